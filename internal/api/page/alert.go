@@ -1,39 +1,53 @@
 package page
 
 import (
-	"encoding/json"
+	"cmp"
 	"errors"
-	"html/template"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
+	"strings"
+	"sync"
+	"time"
 
+	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertapi"
+)
+
+const (
+	// An alert is shown with the alerts of its agent and its address from this long before
+	// and after it, in up to relatedGroups groups each.
+	relatedTime   = time.Hour
+	relatedGroups = 10
 )
 
 // alertPage is the data of alert.html.
 type alertPage struct {
-	List             *alertList
-	Alert            *alertapi.Alert
-	Title, AgentName string
-	Level            template.HTML
-	AgentPath        string
-	Source           string // the address that the event came from, if the decoder found one
+	List    *alertList
+	Pace    pace
+	Alert   *alertapi.Alert
+	Related []*related // nil in a live update, unless that continues a search
 
-	// IsUpdate marks a live update, which refreshes only the list of alerts. The fields
-	// below are then nil.
-	IsUpdate                    bool
-	Rule                        *ruleFacts // also nil if the rule is gone or the user may not read it
-	OfRule, FromSource, OfAgent *alertList
+	// IsUpdate marks a live update, which leaves out the alert. The fields below are then empty.
+	IsUpdate    bool
+	Rule        *ruleSource // also nil if the rule is gone or the user may not read it
+	Explanation *explanation
+	Silence     string // the URL of "Silence this"; empty if it isn't offered
+
+	values map[string][]string // of all fields, by path
+}
+
+// related holds the alerts that share their agent or their address with the opened one.
+type related struct {
+	*alertList
+	Title string
 }
 
 var errNoAlert = &problem{http.StatusNotFound, "There is no such alert.",
 	"Its file may have been deleted, or you may lack the permission agent:read for its agent."}
 
 func (h *Handler) alert(r *request) (content, error) {
-	list, err := h.filteredAlerts(r)
+	f, err := validAlerts(r)
 	if err != nil {
 		return content{}, err
 	}
@@ -49,43 +63,136 @@ func (h *Handler) alert(r *request) (content, error) {
 	if err != nil {
 		return content{}, &problem{http.StatusServiceUnavailable, "This alert is on " + node + ", which can’t show it at present.", err.Error()}
 	}
-	list.opened = &a.Row
-	page := &alertPage{
-		List: list, Alert: a, Title: alertTitle(&a.Row), Level: levelElement(a.Level),
-		AgentName: agentName(&a.Row), AgentPath: agentPath(a.Agent), IsUpdate: r.isUpdate(),
+	page := &alertPage{Alert: a, IsUpdate: r.isUpdate(), values: alertValues(a.JSON)}
+	if err := h.searchAround(r, f, page); err != nil {
+		return content{}, err
 	}
-	for _, f := range a.Fields {
-		if f.Name == "data.srcip" && len(f.Value) <= alertapi.MaxText {
-			page.Source = f.Value
+	if !page.IsUpdate && a.Rule != 0 {
+		page.Rule, page.Explanation = h.ruleSource(r, a.Rule), h.explainAlert(r, a.JSON)
+		if !at.Archive && r.who.Permissions.AllowsAny("rules:update") {
+			page.Silence = prefix + "silence/" + alertPlace(&a.Row)
 		}
 	}
-	if !page.IsUpdate {
-		err = h.addRelated(r, page)
-	}
-	return content{template: "alert", title: page.Title, data: page}, err
+	return content{template: "alert", title: alertTitle(&a.Row), data: page}, nil
 }
 
-// addRelated adds the alert's rule, and other alerts of the same rule, agent and source.
-func (h *Handler) addRelated(r *request, page *alertPage) (err error) {
-	a := page.Alert
-	page.Rule = h.ruleFacts(r, a.Rule)
-	if page.OfRule, err = h.briefAlerts(r, url.Values{"rule": {strconv.Itoa(a.Rule)}}); err != nil {
-		return err
+// alertValues returns the values in a line of alerts.json, by their paths.
+func alertValues(line string) map[string][]string {
+	values := map[string][]string{}
+	new(alertquery.Walker).Walk([]byte(line), func(path, value []byte) bool {
+		values[string(path)] = append(values[string(path)], string(value))
+		return true
+	})
+	return values
+}
+
+// valuesOf returns the values of a field, which may have a short name such as "srcip".
+func valuesOf(values map[string][]string, field string) (found []string) {
+	paths, _ := alertquery.Paths(field) // callers name only valid fields
+	for _, path := range paths {
+		found = append(found, values[path]...)
 	}
-	others := func(query url.Values) (*alertList, error) {
-		list, err := h.briefAlerts(r, query)
-		if err == nil {
-			list.Rows = slices.DeleteFunc(list.Rows, func(row alertapi.Row) bool { return sameAlert(&row, &a.Row) })
+	return found
+}
+
+// searchAround fills in the list beside the alert and the related alerts. The searches run at
+// the same time, so that slow ones delay the page by one second in all.
+func (h *Handler) searchAround(r *request, f *alertFilter, p *alertPage) error {
+	a, q := &p.Alert.Row, f.query()
+	if !p.IsUpdate || !f.now.IsZero() {
+		q.Now = cmp.Or(f.now, time.Now().UTC().Truncate(time.Millisecond))
+		p.Related = []*related{newRelated(a, "On "+agentName(a), agentCondition(a))}
+		if source := p.Source(); source != "" {
+			p.Related = append(p.Related, newRelated(a, "From "+source, alertquery.Term("srcip", source)))
+			p.Related[1].ShowAgent = true
 		}
-		return list, err
 	}
-	if page.OfAgent, err = others(url.Values{"agent": {a.Agent.String()}}); err != nil || page.Source == "" {
+	var wg sync.WaitGroup
+	results, errs := make([]*alertapi.Result, len(p.Related)), make([]error, len(p.Related))
+	for i, list := range p.Related {
+		around := list.Filter.selection()
+		around.Groups, around.Now = relatedGroups, q.Now
+		wg.Go(func() {
+			results[i], errs[i] = h.cfg.Alerts.Search(r.Context(), r.searcher(), around)
+			list.Result = results[i]
+		})
+	}
+	list, err := h.findAlerts(r, f, q)
+	wg.Wait()
+	if err := cmp.Or(err, cmp.Or(errs...)); err != nil {
 		return err
 	}
-	if page.FromSource, err = others(url.Values{"only": {"data.srcip=" + page.Source}}); err == nil {
-		page.FromSource.ShowAgent = true
+	list.ShowAgent, list.Opened = true, a
+	p.List, p.Pace = list, newPace(alertsPath+"/"+alertPlace(a), list, results...)
+	return nil
+}
+
+// newRelated returns a related list, still without its Result.
+func newRelated(a *alertapi.Row, title, condition string) *related {
+	at := a.Time.UTC().Truncate(time.Second)
+	since := slices.MaxFunc([]time.Time{at.Add(-relatedTime), time.Unix(0, 0).UTC()}, time.Time.Compare)
+	query := url.Values{"query": {condition}, "since": {since.Format(time.RFC3339)}, "until": {since.Add(2 * relatedTime).Format(time.RFC3339)}}
+	if a.Position.Archive {
+		query.Set("archives", "1")
 	}
-	return err
+	return &related{&alertList{Filter: must(parseAlertFilter(query)), Opened: a}, title}
+}
+
+// Timeline returns the groups in the order in which they began.
+func (l *related) Timeline() []alertapi.Group {
+	return slices.SortedStableFunc(slices.Values(l.Groups), func(a, b alertapi.Group) int { return a.First.Compare(b.First) })
+}
+
+// Offset formats a time relative to the opened alert, as "3 min before".
+func (l *related) Offset(t time.Time) string {
+	switch d := t.Sub(l.Opened.Time).Round(time.Second); {
+	case d < 0:
+		return roughly(-d) + " before"
+	case d > 0:
+		return roughly(d) + " after"
+	}
+	return "same time"
+}
+
+// Source returns the address that the event came from, or "" if the decoder found none.
+func (p *alertPage) Source() string {
+	const longestHostName = 253
+	for _, source := range valuesOf(p.values, "srcip") {
+		if source != "" && source != "-" && len(source) <= longestHostName { // Windows writes "-" for none
+			return source
+		}
+	}
+	return ""
+}
+
+// AgentPath returns the URL of the alert's agent.
+func (p *alertPage) AgentPath() string { return agentPath(p.Alert.Agent) }
+
+// Techniques returns the alert's MITRE ATT&CK techniques, each with the URL of its alerts.
+func (p *alertPage) Techniques() (techniques []link) {
+	names := p.values["rule.mitre.technique"]
+	for i, id := range p.values["rule.mitre.id"] {
+		t := link{id, p.List.Filter.With("query", alertquery.Term("rule.mitre.id", id))}
+		if i < len(names) { // the IDs without a name come last
+			t.Name += " " + names[i]
+		}
+		techniques = append(techniques, t)
+	}
+	return techniques
+}
+
+// Tactics returns the names of the tactics to which the techniques belong.
+func (p *alertPage) Tactics() string { return strings.Join(p.values["rule.mitre.tactic"], ", ") }
+
+// MoreFields returns the number of decoded fields that only the alert's JSON shows.
+func (p *alertPage) MoreFields() int {
+	all := 0
+	for path, values := range p.values {
+		if strings.HasPrefix(path, "data.") || strings.HasPrefix(path, "syscheck.") {
+			all += len(values)
+		}
+	}
+	return all - len(p.Alert.Fields)
 }
 
 // SigmaFacts returns the attributes of the alert's Sigma rule that the header doesn't show.
@@ -99,52 +206,4 @@ func (p *alertPage) SigmaFacts() (facts []alertapi.Field) {
 		}
 	}
 	return facts
-}
-
-// ruleFacts is a rule as currently defined in its file.
-type ruleFacts struct {
-	File    string
-	Options []alertapi.Field
-}
-
-// ruleFacts returns the file and options of the rule with the given id, or nil if the rule
-// can't be read.
-func (h *Handler) ruleFacts(r *request, id int) *ruleFacts {
-	var found affected[struct {
-		Filename string                     `json:"filename"`
-		Folder   string                     `json:"relative_dirname"`
-		Details  map[string]json.RawMessage `json:"details"`
-	}]
-	if h.get(r, "/rules?status=enabled&rule_ids="+strconv.Itoa(id), &found) != nil || len(found.Data.Items) == 0 {
-		return nil
-	}
-	rule := found.Data.Items[len(found.Data.Items)-1] // a later definition overwrites an earlier one
-	facts := &ruleFacts{File: rule.Folder + "/" + rule.Filename}
-	if rule.Details["sigma"] != nil { // the alert itself has the rule's attributes
-		return facts
-	}
-	for _, name := range slices.Sorted(maps.Keys(rule.Details)) {
-		facts.Options = append(facts.Options, alertapi.Field{Name: name, Value: describeOption(rule.Details[name])})
-	}
-	return facts
-}
-
-// describeOption formats the value of a rule's option, which is a text or a pattern with
-// attributes.
-func describeOption(value json.RawMessage) string {
-	var text string
-	if json.Unmarshal(value, &text) == nil {
-		return text
-	}
-	var pattern struct{ Pattern, Negate, Type string }
-	if json.Unmarshal(value, &pattern) != nil || pattern.Pattern == "" {
-		return string(value)
-	}
-	if text = pattern.Pattern; pattern.Negate == "yes" {
-		text = "not " + text
-	}
-	if pattern.Type != "" {
-		text += " (" + pattern.Type + ")"
-	}
-	return text
 }

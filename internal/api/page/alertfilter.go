@@ -2,10 +2,9 @@ package page
 
 import (
 	"cmp"
-	"fmt"
-	"maps"
-	"net/http"
+	"errors"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,233 +14,224 @@ import (
 	"testudo/internal/api/functions/alertapi"
 )
 
+// The values of the parameter "view".
 const (
-	alertsPath = prefix + "alerts"
-
-	// maxAlertsAddress bounds the URL of a list, in bytes, because every link in the list
-	// repeats it. Proxies have a similar limit.
-	maxAlertsAddress = 8 << 10
+	groupsView = ""
+	listView   = "list"
+	topView    = "top"
 )
 
-// period is one option of the "In the last" filter.
-type period struct {
-	Value, Name string
-	span, step  time.Duration
-	StepName    string
-}
+const (
+	alertsPerPage = 50  // also the default number of groups, and of a field's values
+	maxLimit      = 500 // bounds the parameter "limit"
+	valuesInBrief = 10  // of each of the indexedFields
+	chartBars     = 100
+)
 
-var periods = []period{
-	{"1h", "hour", time.Hour, time.Minute, "minute"},
-	{"24h", "24 hours", 24 * time.Hour, 15 * time.Minute, "15 minutes"},
-	{"7d", "7 days", 7 * 24 * time.Hour, 2 * time.Hour, "2 hours"},
-}
+// indexedFields can be counted without reading the alerts' lines.
+var indexedFields = []string{alertquery.RuleID, alertquery.AgentID, alertquery.RuleLevel, "node"}
 
-// lastDay is the default period.
-var lastDay = periods[1]
-
-// condition requires that an alert has, or doesn't have, a field with exactly this value.
-type condition struct {
-	alertapi.Field
-	Not bool
-}
-
-// alertFilter holds the filters in the URL of a list of alerts.
+// alertFilter is the address of a view of alerts (docs/reference/page.md#alerts).
 type alertFilter struct {
-	Level, Rule        int
-	Agent, Group, Text string
-	Fields             []condition
+	Text         string // in the query language
+	Level        int    // the level in effect
+	Since, Until string
+	Archives     bool
+	View, Field  string
+	limit        int
 
-	Period period
-	cursor string     // from alertapi.Result.Older; empty on the first page
-	values url.Values // the parameters that aren't empty, without the cursor
+	Mistake   *mistake // if not nil, the filter can't be searched for
+	LostPlace bool     // the address had an invalid cursor, so the list starts again
+
+	cursor      string     // from alertapi.Result.Older; empty on the first page
+	now         time.Time  // continues the search that began then; may be zero
+	isCancelled bool       // the search isn't repeated
+	values      url.Values // the parameters that links pass on
 }
 
-// parseAlertFilter reads the filters from the query of a URL.
+// mistake is something wrong in a field of the form.
+type mistake struct {
+	Parameter            string
+	Reason               string
+	Before, Wrong, After string // the query, split at the mistake
+}
+
+// parseAlertFilter reads the query of a URL. What a user may have mistyped in the form gives
+// a Mistake, not an error.
 func parseAlertFilter(query url.Values) (*alertFilter, error) {
-	f := &alertFilter{Period: lastDay, cursor: query.Get("before"), values: filled(query, "q", "level", "rule", "agent", "group", "time", "only", "without")}
-	f.Text, f.Agent, f.Group = f.values.Get("q"), strings.TrimSpace(f.values.Get("agent")), f.values.Get("group")
-	var err error
-	if f.Level, err = strconv.Atoi(cmp.Or(f.values.Get("level"), strconv.Itoa(alertapi.Medium))); err != nil || f.Level < 0 {
+	get := func(name string) string { return strings.TrimSpace(query.Get(name)) }
+	f := &alertFilter{
+		Text: alertquery.All(append(shorthands(query), get("query"))...), Since: cmp.Or(get("since"), get("time")), Until: get("until"),
+		Archives: get("archives") == "1", View: get("view"), Field: get("field"), cursor: get("before"), isCancelled: query.Has("cancel"),
+	}
+	level := get("level")
+	if level == "" && f.Text != "" && get("query")+get("q") == "" { // like a click on a value, a shorthand narrows the default view
+		level = strconv.Itoa(alertapi.Medium)
+	}
+	if f.cursor != "" {
+		f.View = listView
+	} else if f.Field != "" && f.View == groupsView {
+		f.View = topView
+	}
+	f.values = filled(url.Values{
+		"query": {f.Text}, "level": {level}, "since": {f.Since}, "until": {f.Until}, "archives": {get("archives")}, "view": {f.View}, "field": {f.Field},
+	}, "query", "level", "since", "until", "archives", "view", "field")
+	if f.Since == "" && f.Until == "" {
+		f.Since = "24h"
+	}
+	var levelErr, limitErr, nowErr error
+	f.Level, levelErr = strconv.Atoi(cmp.Or(level, strconv.Itoa(f.automaticLevel())))
+	f.limit, limitErr = strconv.Atoi(cmp.Or(get("limit"), strconv.Itoa(alertsPerPage)))
+	if query.Has("now") {
+		f.now, nowErr = time.Parse(time.RFC3339, get("now"))
+	}
+	switch {
+	case levelErr != nil || f.Level < 0:
 		return nil, badFilter("The level must be a number, such as 7.")
-	}
-	if f.Rule, err = strconv.Atoi(cmp.Or(strings.TrimSpace(f.values.Get("rule")), "0")); err != nil || f.Rule < 0 {
-		return nil, badFilter("The rule must be a number, such as 5710.")
-	}
-	if value := f.values.Get("time"); value != "" {
-		i := slices.IndexFunc(periods, func(p period) bool { return p.Value == value })
-		if i < 0 {
-			return nil, badFilter("The time must be 1h, 24h or 7d.")
-		}
-		f.Period = periods[i]
-	}
-	for _, parameter := range []string{"only", "without"} {
-		for _, text := range f.values[parameter] {
-			name, value, _ := strings.Cut(text, "=")
-			f.Fields = append(f.Fields, condition{Field: alertapi.Field{Name: name, Value: value}, Not: parameter == "without"})
-		}
-	}
-	q := f.query(alertsPerPage)
-	if err := q.Validate(); err != nil {
-		return nil, badFilter("There is a limit: " + err.Error() + ".")
-	}
-	if len(f.Here()) > maxAlertsAddress {
+	case limitErr != nil || f.limit < 1 || f.limit > maxLimit:
+		return nil, badFilter("The limit must be a number from 1 to " + number(maxLimit) + ".")
+	case nowErr != nil:
+		return nil, badFilter("The parameter “now” must be a time, such as 2026-05-14T09:30:00Z.")
+	case !slices.Contains([]string{groupsView, listView, topView}, f.View):
+		return nil, badFilter("The view must be list or top, or be left out.")
+	case !slices.Contains([]string{"", "0", "1"}, get("archives")):
+		return nil, badFilter("The parameter “archives” must be 1 or 0.")
+	case !fits(f.Here(), f.limit):
 		return nil, badFilter("Together, the filters are too long.")
 	}
+	if (&alertapi.Query{Cursor: f.cursor}).Validate() != nil {
+		f.cursor, f.LostPlace = "", true
+	}
+	f.Mistake = f.findMistake()
 	return f, nil
 }
 
-// filled returns the named parameters of a query, without the empty ones.
-func filled(query url.Values, names ...string) url.Values {
-	values := url.Values{}
-	for _, name := range names {
-		if query.Get(name) != "" {
-			values[name] = query[name]
+// automaticLevel hides low alerts, unless the user searches for something.
+func (f *alertFilter) automaticLevel() int {
+	if f.Text != "" || f.Archives {
+		return 0
+	}
+	return alertapi.Medium
+}
+
+// shorthands translates the parameters that stand for one condition each.
+func shorthands(query url.Values) []string {
+	terms := []string{alertquery.Parts(query.Get("q"))}
+	for _, name := range []string{"rule", "agent", "group"} {
+		if value := strings.TrimSpace(query.Get(name)); value != "" && (name != "rule" || value != "0") {
+			terms = append(terms, name+":"+alertquery.Quote(value))
 		}
 	}
-	return values
-}
-
-func badFilter(text string) *problem {
-	return &problem{http.StatusBadRequest, "A filter isn’t valid.", text + " Go back and correct it."}
-}
-
-// address builds a URL from a path and a query, after setting one parameter or, if value is
-// empty, removing it.
-func address(path string, query url.Values, name, value string) string {
-	query = maps.Clone(query)
-	if delete(query, name); value != "" {
-		query[name] = []string{value}
-	}
-	if len(query) == 0 {
-		return path
-	}
-	return path + "?" + query.Encode()
-}
-
-func (f *alertFilter) query(rows int) alertapi.Query {
-	terms := []string{alertquery.Parts(f.Text)}
-	if f.Rule != 0 {
-		terms = append(terms, "rule:"+strconv.Itoa(f.Rule))
-	}
-	if f.Agent != "" {
-		terms = append(terms, "agent:"+alertquery.Quote(f.Agent))
-	}
-	if f.Group != "" {
-		terms = append(terms, "group:"+alertquery.Quote(f.Group))
-	}
-	for _, c := range f.Fields {
-		if c.Not {
-			terms = append(terms, "not")
+	for _, parameter := range []string{"only", "without"} {
+		for _, text := range query[parameter] {
+			if name, value, _ := strings.Cut(text, "="); name != "" && parameter == "only" {
+				terms = append(terms, alertquery.Term(name, value))
+			} else if name != "" {
+				terms = append(terms, negate(alertquery.Term(name, value)))
+			}
 		}
-		terms = append(terms, alertquery.Term(c.Name, c.Value))
 	}
-	return alertapi.Query{
-		Text: alertquery.All(terms...), Level: f.Level, Since: f.Period.Value, Bars: int(f.Period.span/f.Period.step) + 1, Rows: rows, Cursor: f.cursor,
-	}
+	return terms
 }
 
-// With returns the URL of the newest alerts with one filter changed.
-func (f *alertFilter) With(name, value string) string {
-	return address(alertsPath, f.values, name, value)
+func (f *alertFilter) findMistake() *mistake {
+	_, err := alertquery.Parse(f.Text)
+	if e, ok := errors.AsType[*alertquery.Error](err); ok {
+		return &mistake{"query", e.Reason, e.Query[:e.Start], e.Query[e.Start:e.End], e.Query[e.End:]}
+	}
+	for _, c := range []struct {
+		parameter string
+		query     alertapi.Query
+	}{
+		{"since", alertapi.Query{Since: f.Since}},
+		{"until", alertapi.Query{Since: f.Since, Until: f.Until, Now: f.now}},
+		{"field", f.query()},
+	} {
+		if err := c.query.Validate(); err != nil {
+			return &mistake{Parameter: c.parameter, Reason: strings.Replace(sentence(err.Error()), "?.", "?", 1)}
+		}
+	}
+	return nil
 }
 
-// Here returns the URL of the list that f describes.
-func (f *alertFilter) Here() string { return f.With("before", f.cursor) }
+// selection returns a Query that selects the filter's alerts, and asks nothing about them.
+func (f *alertFilter) selection() alertapi.Query {
+	return alertapi.Query{Text: f.Text, Level: f.Level, Archives: f.Archives, Since: f.Since, Until: f.Until, Now: f.now}
+}
+
+// query returns the Query for the filter's view.
+func (f *alertFilter) query() alertapi.Query {
+	q := f.selection()
+	switch q.Bars = chartBars; {
+	case f.View == groupsView:
+		q.Groups = f.limit
+	case f.View == listView:
+		q.Rows, q.Cursor = f.limit, f.cursor
+	case f.Field == "":
+		q.Top, q.Values = indexedFields, valuesInBrief
+	default:
+		q.Top, q.Values = []string{f.Field}, f.limit
+	}
+	return q
+}
 
 // IsOlder reports whether f describes a later page than the first.
 func (f *alertFilter) IsOlder() bool { return f.cursor != "" }
 
-// IsNarrow reports whether f has a filter besides the level and the period.
-func (f *alertFilter) IsNarrow() bool {
-	return f.Text != "" || f.Rule != 0 || f.Agent != "" || f.Group != "" || len(f.Fields) > 0
+// isFixed reports whether the view ends in the past, so that new alerts can't change it.
+func (f *alertFilter) isFixed() bool {
+	_, until, _ := alertquery.Period("", f.Until, time.Now()) // the filter has no mistake
+	return f.IsOlder() || f.Until != "now" && !until.IsZero() && until.Before(time.Now())
 }
 
-// Adding returns the URL of the list with one more condition. parameter is "only" or
-// "without". The result is empty if the field can't be a filter.
-func (f *alertFilter) Adding(parameter string, field alertapi.Field) string {
-	if len(field.Value) > alertapi.MaxText || strings.Contains(field.Name, "=") {
-		return ""
+// Noun returns the word for one result.
+func (f *alertFilter) Noun() string {
+	if f.Archives {
+		return "event"
 	}
-	values, text := maps.Clone(f.values), field.Name+"="+field.Value
-	if !slices.Contains(values[parameter], text) {
-		values[parameter] = append(slices.Clone(values[parameter]), text)
-	}
-	if longer := address(alertsPath, values, "", ""); len(longer) <= maxAlertsAddress {
-		return longer
-	}
-	return ""
-}
-
-// fieldFilter is a condition on a field, as the form shows it.
-type fieldFilter struct {
-	condition
-	Parameter, Text string // the condition's query parameter and value
-	Remove          string // URL of the list without this condition
-}
-
-// FieldFilters returns the conditions on fields.
-func (f *alertFilter) FieldFilters() []fieldFilter {
-	list := make([]fieldFilter, len(f.Fields))
-	for i, c := range f.Fields {
-		parameter, at := "only", i
-		if c.Not {
-			parameter, at = "without", i-len(f.values["only"])
-		}
-		values := maps.Clone(f.values)
-		values[parameter] = slices.Delete(slices.Clone(values[parameter]), at, at+1)
-		list[i] = fieldFilter{c, parameter, f.values[parameter][at], address(alertsPath, values, "", "")}
-	}
-	return list
-}
-
-// option is an entry of a <select> element. The template "options" renders a list of them.
-type option struct {
-	Value, Name string
-	Selected    bool
-}
-
-// choose returns a copy of options in which the option with the given value is selected. If
-// no option has that value, it appends one, so that the form always shows the filter that
-// is in effect.
-func choose(value string, options ...option) []option {
-	options = slices.Clone(options)
-	i := slices.IndexFunc(options, func(o option) bool { return o.Value == value })
-	if i < 0 {
-		return append(options, option{value, value, true})
-	}
-	options[i].Selected = true
-	return options
-}
-
-// anyOf returns the option "Any", followed by an option for each name. The option that
-// matches value is selected.
-func anyOf(value string, names []string) []option {
-	options := append(make([]option, 0, 1+len(names)), option{Name: "Any"})
-	for _, name := range names {
-		options = append(options, option{Value: name, Name: name})
-	}
-	return choose(value, options...)
+	return "alert"
 }
 
 // Levels returns the options of the filter "Level".
 func (f *alertFilter) Levels() []option {
-	return choose(strconv.Itoa(f.Level), option{Value: "0", Name: "Any"}, option{Value: "7", Name: "7 and up"}, option{Value: "12", Name: "12 and up"})
+	return choose(f.values.Get("level"), option{Name: "Automatic"}, option{Value: "0", Name: "Any"},
+		option{Value: "7", Name: "7 and up"}, option{Value: "12", Name: "12 and up"})
 }
 
-// Periods returns the options of the filter "In the last".
-func (f *alertFilter) Periods() []option {
-	options := make([]option, len(periods))
-	for i, p := range periods {
-		options[i] = option{p.Value, p.Name, p == f.Period}
-	}
-	return options
-}
+var (
+	lastForm  = regexp.MustCompile(`^(\d+)([smhdw])$`)
+	unitNames = map[string]string{"s": "second", "m": "minute", "h": "hour", "d": "day", "w": "week"}
+)
 
 // Scope describes the filter's level and period as a phrase to follow the word "alerts",
 // such as "of level 7 and up in the last 24 hours".
 func (f *alertFilter) Scope() string {
 	if f.Level == 0 {
-		return "in the last " + f.Period.Name
+		return f.period()
 	}
-	return fmt.Sprintf("of level %d and up in the last %s", f.Level, f.Period.Name)
+	return "of level " + strconv.Itoa(f.Level) + " and up " + f.period()
+}
+
+func (f *alertFilter) period() string {
+	now := cmp.Or(f.now, time.Now())
+	since, until, _ := alertquery.Period(f.Since, f.Until, now) // the filter has no mistake
+	last := lastForm.FindStringSubmatch(f.Since)
+	switch {
+	case since.IsZero() && until.IsZero():
+		return "of all time"
+	case since.IsZero():
+		return "before " + exactTime(until)
+	case !until.IsZero():
+		return "from " + strings.TrimSuffix(exactTime(since), " UTC") + " to " + exactTime(until)
+	case last == nil || time.Since(now).Abs() > 5*time.Minute:
+		return "since " + exactTime(since)
+	case last[1] == "1":
+		return "in the last " + unitNames[last[2]]
+	}
+	return "in the last " + last[1] + " " + unitNames[last[2]] + "s"
+}
+
+// exactTime formats t as "2026-05-14 09:30 UTC", with the seconds unless they are zero.
+func exactTime(t time.Time) string {
+	return strings.TrimSuffix(t.UTC().Format(time.DateTime), ":00") + " UTC"
 }

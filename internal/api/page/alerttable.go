@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"html/template"
-	"net/url"
 	"strconv"
 	"strings"
 
@@ -16,10 +15,10 @@ const maxGroupsInRow = 5
 
 // alertTitle returns the alert's description, or "Rule N" if it has none.
 func alertTitle(a *alertapi.Row) string {
-	if a.Description == "" {
-		return "Rule " + strconv.Itoa(a.Rule)
+	if a.Rule == 0 {
+		return cmp.Or(a.Description, "Event without a rule")
 	}
-	return a.Description
+	return cmp.Or(a.Description, "Rule "+strconv.Itoa(a.Rule))
 }
 
 // agentName returns the name of an alert's agent, or else its ID.
@@ -37,9 +36,6 @@ func levelElement(level int) template.HTML {
 	return template.HTML(`<span class="level ` + class + `">` + strconv.Itoa(level) + " " + word + `</span>`)
 }
 
-// sameAlert reports whether a and b are rows of the same alert.
-func sameAlert(a, b *alertapi.Row) bool { return a.Node == b.Node && a.Position == b.Position }
-
 // TableRows returns the <tr> elements of the template "alert-table". Rendering them with a
 // template costs more than all the rest of an update (BenchmarkOpenPages in
 // testkit/browser).
@@ -49,27 +45,26 @@ func (l *alertList) TableRows() template.HTML {
 	escape := template.HTMLEscapeString
 	filters := escape(strings.TrimPrefix(l.Filter.Here(), alertsPath))
 
-	// filterLink returns a link to the list with one more filter. The URLs are cached,
-	// because many rows have the same links.
-	addresses := map[[2]string]string{}
-	filterLink := func(parameter, value, text string) string {
-		key := [2]string{parameter, value}
-		if addresses[key] == "" {
-			addresses[key] = escape(l.Filter.With(parameter, value))
+	// Many rows have the same choices, and building one costs more than finding it.
+	choices := map[[2]string]template.HTML{}
+	choice := func(kind, value string, build func() template.HTML) template.HTML {
+		key := [2]string{kind, value}
+		if choices[key] == "" {
+			choices[key] = build()
 		}
-		return `<a href="` + addresses[key] + `">` + escape(text) + `</a>`
+		return choices[key]
 	}
 
 	var out strings.Builder
-	out.Grow(len(l.Rows) * 800) // a row takes about 800 bytes
+	out.Grow(len(l.Rows) * 1400) // a row takes about 1,400 bytes
 	for i := range l.Rows {
 		a := &l.Rows[i]
-		place := escape(url.PathEscape(a.Node)) + "/" + a.Position.String()
+		place := escape(alertPlace(a))
 		out.WriteString("\n<tr")
-		if !l.brief { // brief lists get no IDs, because one alert may appear in several of them
+		if !l.Brief { // brief lists get no IDs, because one alert may appear in several of them
 			fmt.Fprintf(&out, ` id="alert/%s"`, place)
 		}
-		if l.opened != nil && sameAlert(a, l.opened) {
+		if l.IsOpened(a) {
 			out.WriteString(` aria-current="true"`)
 		}
 		fmt.Fprintf(&out, `><td class="muted">%s</td><td>%s</td>`+"\n", timeElement(a.Time), levelElement(a.Level))
@@ -80,23 +75,22 @@ func (l *alertList) TableRows() template.HTML {
 		if l.ShowAgent {
 			fmt.Fprintf(&out, ` <span class="phone">%s</span>`, escape(agentName(a)))
 		}
-		if !l.brief {
+		if !l.Brief {
 			fmt.Fprintf(&out, ` <span class="raw muted">%s</span>`, escape(a.Hint))
 		}
 		out.WriteString("</td>")
 		if l.ShowAgent {
-			fmt.Fprintf(&out, `<td class="wide">%s</td>`, filterLink("agent", a.Agent.String(), agentName(a)))
+			fmt.Fprintf(&out, `<td class="wide">%s</td>`, choice(a.Agent.String(), a.AgentName, func() template.HTML { return l.Filter.AgentChoice(a) }))
 		}
 		if l.ShowRuleAndGroups {
-			var groups []string
+			fmt.Fprintf(&out, `<td class="wide n">%s</td>`+"\n"+`<td class="wide groups">`, choice("rule", strconv.Itoa(a.Rule), func() template.HTML { return l.Filter.RuleChoice(a) }))
 			for _, group := range a.Groups[:min(len(a.Groups), maxGroupsInRow)] {
-				groups = append(groups, filterLink("group", group, group))
+				fmt.Fprintf(&out, "%s ", choice("group", group, func() template.HTML { return l.Filter.FieldChoice("group", group) }))
 			}
 			if len(a.Groups) > maxGroupsInRow {
-				groups = append(groups, "…")
+				out.WriteString("…")
 			}
-			rule := strconv.Itoa(a.Rule)
-			fmt.Fprintf(&out, `<td class="wide n">%s</td>`+"\n"+`<td class="wide groups">%s</td>`, filterLink("rule", rule, rule), strings.Join(groups, ", "))
+			out.WriteString("</td>")
 		}
 		out.WriteString("</tr>")
 	}

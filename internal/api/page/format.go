@@ -26,6 +26,8 @@ var templateFunctions = template.FuncMap{
 	"percent":  percent,
 
 	"splitCommands": splitCommands,
+	"alertTitle":    alertTitle,
+	"describeGap":   describeGap,
 }
 
 // splitCommands splits a message of the node after each command that it quotes, as in

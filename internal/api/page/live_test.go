@@ -47,17 +47,19 @@ func TestListSaysWhatItLeavesOut(t *testing.T) {
 	}{
 		{alertapi.Result{Counts: alertapi.Counts{Medium: 900}}, rows, []string{"900 alerts", "faster than this list updates"}},
 		{
-			alertapi.Result{Counts: alertapi.Counts{High: 1}, Gaps: []alertapi.Gap{{Node: "a"}}}, rows,
-			[]string{"At least 1 alert", "w1</span> has too many alerts", "Some alerts weren’t searched"},
+			alertapi.Result{Counts: alertapi.Counts{High: 1}, Gaps: []alertapi.Gap{{Node: "a", Partial: true}}, Notes: []string{"A note."}}, rows,
+			[]string{"At least 1 alert", "Some alerts of a are missing", "Some weren’t searched", "A note."},
 		},
 		{
-			alertapi.Result{Gaps: []alertapi.Gap{{Node: "a"}}, Older: "20260514-0-0~w1"}, nil,
-			[]string{"No alerts found", "among those that were searched", "Search older alerts"},
+			alertapi.Result{Gaps: []alertapi.Gap{{Node: "a"}}}, nil,
+			[]string{"No alerts found", "among those that were searched"},
 		},
+		{alertapi.Result{Counts: alertapi.Counts{High: 1}, Top: []alertapi.Top{{Field: "user", Uncertain: 7}}}, nil, []string{"may be too low by 7"}},
 		{alertapi.Result{Gaps: []alertapi.Gap{{Reason: "Why."}}}, nil, []string{"The alerts of the other nodes are missing. Why."}},
 	} {
 		var page strings.Builder
-		data := alertsPage{alertList: &alertList{Result: &c.result, Filter: filter, Rows: c.rows}}
+		c.result.Done, c.result.Rows, c.result.Bars = true, c.rows, []alertapi.Bar{{All: len(c.rows)}}
+		data := &alertsPage{Filter: filter, List: &alertList{Result: &c.result, Filter: filter}}
 		if err := templates()["alerts"].ExecuteTemplate(&page, "main", frame{Data: data}); err != nil {
 			t.Fatal(err)
 		}

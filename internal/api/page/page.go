@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/analysis/author/logtest"
@@ -88,6 +89,9 @@ type Handler struct {
 	groupChoices shared[[]string]
 	agentChoices shared[[]agentItem]
 	updates      shared[[]byte]
+
+	slowLists slowSearches
+	exports   atomic.Int32 // the number that are running
 }
 
 // New returns a Handler for the requests that [Wants] accepts.
@@ -157,6 +161,9 @@ type content struct {
 
 	redirect string // path to redirect to; if set, the other fields are ignored
 	signOut  bool   // delete the session cookie and show the sign-in form
+
+	// download, if set, writes a file in place of a page. It may return an error only before it writes.
+	download func(http.ResponseWriter) error
 }
 
 func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) {
@@ -177,6 +184,10 @@ func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) 
 	switch {
 	case err != nil:
 		h.showProblem(w, r, v, err)
+	case c.download != nil:
+		if err := c.download(w); err != nil {
+			h.showProblem(w, r, v, err)
+		}
 	case c.signOut:
 		endSession(w, plain)
 	case c.redirect != "":

@@ -15,6 +15,7 @@ func (h *Handler) views() []view {
 		{pattern: "POST /page/signout/everywhere", serve: h.signOutEverywhere},
 
 		{pattern: "GET /page/alerts", section: "Alerts", sharesUpdates: true, serve: h.alerts},
+		{pattern: "GET /page/alerts/export", section: "Alerts", serve: h.exportAlerts},
 		{pattern: "GET /page/alerts/{node}/{position}", section: "Alerts", sharesUpdates: true, serve: h.alert},
 		{pattern: "GET /page/agents", section: "Agents", serve: h.agents},
 		{pattern: "GET /page/agents/{id}", section: "Agents", serve: h.agent},

@@ -135,7 +135,7 @@ func (h *Handler) silencedAlert(r *request, set *ruleset.Ruleset, p *silencePage
 	if chain := cause.Chain; chain != nil && !r.mayReadRules(chain[len(chain)-1].File) {
 		return nil, denied("this alert’s rule", rulesRead)
 	}
-	p.AlertPath, p.Title = alertsPath+"/"+url.PathEscape(node)+"/"+at.String(), alertTitle(&a.Row)
+	p.AlertPath, p.Title = alertsPath+"/"+alertPlace(&a.Row), alertTitle(&a.Row)
 	p.Rule, p.IsSigma = cause.Rule.ID, cause.Sigma != nil
 	return cause, nil
 }

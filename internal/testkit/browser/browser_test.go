@@ -60,12 +60,14 @@ func signInByKeyboard(b *tab) {
 // with the dark theme.
 func everyView(b *tab) {
 	b.open("/page/alerts?q=pwned")
+	b.searched("1 alert")
 	alert := b.evaluate("document.querySelector('.what a').pathname")
 	for _, v := range long.Sample([]struct{ name, path, text string }{
 		{"overview", "/", "1 high alert"},
 		{"alerts", "/page/alerts", "64 alerts"},
-		{"alerts-empty", "/page/alerts?q=customer&only=data.srcip%3D198.51.100.1", "No alert matches"},
-		{"alert", alert, "Decoded fields"},
+		{"alerts-list", "/page/alerts?view=list", "64 alerts"},
+		{"alerts-empty", "/page/alerts?q=customer&only=data.srcip%3D198.51.100.2", "No alert matches"},
+		{"alert", alert, "Why it fired"},
 		{"agents", "/page/agents", "Agents 1 to 40 of 45"},
 		{"agents-empty", "/page/agents?q=wbe-01", "Similar names"},
 		{"agent", "/page/agents/001", "web-01 is connected"},
@@ -117,22 +119,22 @@ func hostileText(b *tab) {
 	b.click(".what a")
 	b.sees("h1", hostile)
 	b.sees("#log", "<script>window.pwned=1</script>")
-	b.click(`a[aria-label="Only alerts with this data.what"]`)
-	b.sees(".condition", hostile)
-	b.sees("#summary", "1 alert of")
+	b.click(`a[title="Only this data.what"]`)
+	b.until("document.querySelector('[name=query]').value.includes('<script>window.pwned=1</script>')")
+	b.searched("1 alert in")
 	checkLayout(b, "hostile-filter", false)
 }
 
 func filters(b *tab) {
 	b.open("/page/alerts")
-	b.evaluate("document.querySelector('[name=group]').value = 'web'")
-	b.click("main [name=q]")
-	b.press("sign" + kb.Enter)
+	b.evaluate("document.querySelector('[name=level]').value = '7'")
+	b.click("[name=query]")
+	b.press("group:web sign*" + kb.Enter)
 	b.sees("#summary", "1 alert of level 7 and up")
 	b.evaluate("document.querySelector('[name=level]').value = '0'")
 	b.click(".filters button")
 	b.sees("#summary", "2 alerts in the last 24 hours")
-	b.click(`a[href*="rule=100100"]`)
+	b.click(`a[title="Only rule 100100"]`)
 	b.sees("#summary", "1 alert in")
 	b.sees("#alerts", "Customer signed in")
 }
@@ -151,8 +153,9 @@ func tabTo(b *tab, selector string) {
 
 func keyboard(b *tab) {
 	b.open("/page/alerts")
+	b.searched("64 alerts")
 	b.press("/")
-	b.until("document.activeElement.matches('main [name=q]')")
+	b.until("document.activeElement.name === 'query'")
 	tabTo(b, ".what a")
 	b.press(kb.ArrowDown + kb.Enter)
 	b.sees("h1", "20 failed sign-ins")
@@ -173,8 +176,8 @@ func withoutScript(b *tab) {
 	command(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
 	defer command(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{})
 	b.resize(360)
-	b.open("/page/alerts")
-	b.sees("#live-state", "Reload the page")
+	b.open("/page/alerts?view=list")
+	b.sees(".pace", "Reload the page")
 	checkLayout(b, "alerts-no-script", false)
 	b.click(".pages a")
 	b.sees("#summary", "14 older alerts")
@@ -193,7 +196,7 @@ func withoutScript(b *tab) {
 func liveAlerts(b *tab, s *site) {
 	const places = "[...document.querySelectorAll('#alerts tr')].map((row) => row.id + '@' + row.getBoundingClientRect().top)"
 	run(b, chromedp.MouseClickXY(1, 1))
-	b.open("/page/alerts#hurry")
+	b.open("/page/alerts?view=list#hurry")
 	s.web.raise("high", "Program replaced in a system folder "+hostile, "203.0.113.9")
 	b.sees("#alerts tbody tr", "Program replaced")
 	b.sees("#summary", "65 alerts")

@@ -177,6 +177,8 @@ type view struct {
 var (
 	tags      = regexp.MustCompile(`<[^>]*>`)
 	csrfField = regexp.MustCompile(`name="csrf" value="([^"]*)"`)
+
+	nextSearch = regexp.MustCompile(`data-next="([^"]*)"[^>]* data-searching`)
 )
 
 // text returns the words of the page's main part.
@@ -230,7 +232,7 @@ func (v *visitor) get(path string) view {
 	return v.load(path, http.Header{})
 }
 
-// load requests a page, and retries until no node has timed out.
+// load requests a page, and retries until its searches are done and no node has timed out.
 func (v *visitor) load(path string, header http.Header) (page view) {
 	v.t.Helper()
 	ctx, cancel := context.WithTimeout(v.t.Context(), patience)
@@ -240,7 +242,11 @@ func (v *visitor) load(path string, header http.Header) (page view) {
 		page, err = v.send(ctx, http.MethodGet, path, "", header)
 		check.Must(v.t, err)
 		has := func(text string) bool { return strings.Contains(page.html, text) }
-		return !has(tooSlow) && (!has("At least") || has("are missing")) // a count of "At least" without a notice also means a timeout
+		if next := nextSearch.FindStringSubmatch(page.html); next != nil {
+			path = html.UnescapeString(next[1])
+			return false
+		}
+		return !has(tooSlow) && !has("The search is at")
 	}))
 	return page
 }

@@ -48,24 +48,29 @@ func TestViews(t *testing.T) {
 	admin := visit(t, s.Nodes[2], apitest.Admin, apitest.AdminPassword)
 	t.Run("lists", func(t *testing.T) { testLists(t, admin) })
 	t.Run("older alerts and one alert", func(t *testing.T) {
-		first := admin.get("/page/alerts")
+		first := admin.get("/page/alerts?view=list")
 		expect(t, first, 200, "Request 59 ", "!Request 0 ")
 		expect(t, admin.get(first.link("Older alerts")), 200, "14 older alerts", "Request 0 ", "!Request 59 ", "!Older alerts")
 		alert := admin.get(first.link("Failed sign-in as root"))
 		expect(t, alert, 200, "web-01 (group web) reported it to worker1", `"what":"Failed sign-in as root"`, "From /var/log/shop.json",
-			"etc/rules/local_rules.xml", "^medium$", "63 alerts of this rule", "4 alerts from this address")
+			"etc/rules/local_rules.xml", "^medium$", "Why it fired", "On web-01, an hour before and after", "Customer signed in", "4 alerts in these two hours")
+		expect(t, admin.get(alert.link("Silence this")), 200, "Failed sign-in as root")
 	})
 	t.Run("permissions", func(t *testing.T) { testPermissions(t, s, admin) })
 	t.Run("actions", func(t *testing.T) { testActions(t, s, admin) })
 	t.Run("node is away", func(t *testing.T) {
-		link := admin.get("/page/alerts").link("Failed sign-in as root")
+		link := admin.get("/page/alerts?view=list").link("Failed sign-in as root")
 		s.Nodes[1].Stop()
 		var page view
 		s.Wait("the page names worker1", func() bool {
 			page = admin.get("/page/alerts?level=8")
 			return strings.Contains(page.text(), "worker1 are missing")
 		})
-		expect(t, page, 200, "At least 2 alerts")
+		expect(t, page, 200, "At least 2 alerts", "Export without the missing alerts")
+		expect(t, admin.get("/page/alerts/export?format=csv"), 503, "The export would be incomplete", "worker1 are missing")
+		if lines := strings.Split(admin.get(page.link("CSV")).html, "\n"); len(lines) != 5 || !strings.HasPrefix(lines[3], "INCOMPLETE: The alerts of worker1 are missing.") {
+			t.Errorf("the export has the lines %q", lines)
+		}
 		s.Wait("the alert is out of reach", func() bool { return admin.get(link).status == http.StatusServiceUnavailable })
 	})
 }
@@ -81,10 +86,15 @@ func testLists(t *testing.T, admin *visitor) {
 		{"/page/alerts?level=12&time=7d", 200, []string{"1 alert of level 12 and up in the last 7 days"}},
 		{"/page/alerts?group=database", 200, []string{"2 alerts", "!blocked"}},
 		{"/page/alerts?agent=WEB-01&level=0&rule=100100", 200, []string{"1 alert in", "Customer"}},
-		{"/page/alerts?without=data.srcip%3D203.0.113.77", 200, []string{"60 alerts", "Without alerts whose data.srcip is 203.0.113.77"}},
-		{"/page/alerts?q=customer", 200, []string{"No alert matches", "hides 1 alert below level 7"}},
-		{"/page/alerts?rule=x", 400, []string{"The rule must be a number"}},
-		{"/page/alerts?before=x", 400, []string{"damaged"}},
+		{"/page/alerts?without=data.srcip%3D203.0.113.77", 200, []string{"60 alerts", "!Failed sign-in"}},
+		{"/page/alerts?q=custom", 200, []string{"1 alert in", "Customer"}},
+		{"/page/alerts?query=customer&level=7", 200, []string{"No alert matches", "hides 1 of the matches"}},
+		{"/page/alerts?limit=2", 200, []string{"Successful sign-in", "Show more groups", "of lower levels"}},
+		{"/page/alerts?field=srcip&limit=2", 200, []string{"198.51.100.0 12", "Show more values"}},
+		{"/page/alerts?rule=x", 200, []string{"rule.id is a whole number", "!No alert"}},
+		{"/page/alerts?before=x", 200, []string{"starts again", "64 alerts"}},
+		{"/page/alerts?level=x", 400, []string{"The level must be a number"}},
+		{"/page/alerts/export?format=csv&query=(", 400, []string{"A condition is missing"}},
 		{"/page/alerts/worker1/20200101-0-0", 404, []string{"no such alert"}},
 		{"/page/alerts/nobody/20200101-0-0", 404, nil},
 
@@ -118,8 +128,11 @@ func testPermissions(t *testing.T, s *site, admin *visitor) {
 	v := visit(t, s.Master(), "webmaster", password)
 	expect(t, v.get("/page/alerts"), 200, "62 alerts", "!db-01", "!missing")
 	expect(t, v.get("/page/alerts?level=0&agent=002"), 200, "0 alerts", "!hides")
-	expect(t, v.get(admin.get("/page/alerts").link("Successful sign-in")), 404, "!Successful")
-	expect(t, v.get(admin.get("/page/alerts").link("Failed sign-in")), 200, "2 alerts from this address", "!db-01", "!local_rules")
+	expect(t, v.get(admin.get("/page/alerts?view=list").link("Successful sign-in")), 404, "!Successful")
+	expect(t, v.get(admin.get("/page/alerts?view=list").link("Failed sign-in")), 200, "2 alerts in these two hours", "!db-01", "!local_rules", "!Silence this")
+	if file := v.get("/page/alerts/export?format=jsonl").html; strings.Count(file, "\n") != 62 || strings.Contains(file, "db-01") {
+		t.Errorf("the export is %.300s", file)
+	}
 	expect(t, v.get("/page/agents"), 200, "1 agent,")
 	expect(t, v.get("/page/agents?q=bd-01"), 200, "!db-01")
 	expect(t, v.get("/page/agents/002"), 403, "!db-01")
@@ -139,6 +152,7 @@ func testPermissions(t *testing.T, s *site, admin *visitor) {
 
 	v = visit(t, s.Master(), "nobody", password)
 	expect(t, v.get("/page/alerts"), 403, "agent:read")
+	expect(t, v.get("/page/alerts/export?format=csv"), 403, "agent:read")
 	expect(t, v.get("/page/agents"), 403, "agent:read")
 	if strings.Contains(v.get("/").text(), "high alert") {
 		t.Error("the overview counts alerts for a user without permissions")

@@ -23,6 +23,7 @@ import (
 
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/page"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/why"
@@ -42,6 +43,7 @@ type world struct {
 	files       survey.Files
 	log         []string
 	groups      []string
+	alerts      *alertapi.Cluster
 	calls       map[string]int // number of calls, by API operation or survey method
 }
 
@@ -191,7 +193,7 @@ func (w *world) Log(context.Context, string, string) ([]string, error) { return 
 func (w *world) handler(secret string) *page.Handler {
 	return page.New(page.Config{
 		Node: "mgr-02", Cluster: "prod", Version: "1.0", Secret: secret,
-		Survey: w, Auth: w, API: w, Log: slog.New(slog.DiscardHandler),
+		Survey: w, Auth: w, API: w, Alerts: w.alerts, Log: slog.New(slog.DiscardHandler),
 	})
 }
 

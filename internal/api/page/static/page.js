@@ -1,5 +1,5 @@
 // The script of all pages. Every page works without it. It adds live updates,
-// relative times that keep up, copy buttons and a few keys.
+// relative times that keep up, dragging over charts, copy buttons and a few keys.
 //
 // The server renders all HTML. The script never builds HTML from data: it loads
 // the same page again and replaces the parts marked data-live.
@@ -50,10 +50,20 @@ let lastUpdate = Date.now();
 let paused = false;
 let waiting = null; // a newer page whose rows the reader has not asked for yet
 
+// pace returns what a page says about its next update: the address, the delay, and whether
+// that continues a search. Only views of alerts have their own pace; without an address they stay.
+function pace(page) {
+  const own = page.querySelector('#live-state')?.dataset;
+  return own ? { next: own.next, wait: Number(own.wait), searching: 'searching' in own } : { next: location.href, wait: interval };
+}
+
+let plan = pace(document);
+let unfinished = plan.searching; // the screen shows a part of a search's results
+
 // load returns the current page from the server, or null if the session has ended.
 // If the server explains why it can't show the page, load throws that explanation.
 async function load() {
-  const response = await fetch(location.href, { headers: { Accept: 'text/html', 'Testudo-Update': '1' }, signal: AbortSignal.timeout(20000) });
+  const response = await fetch(plan.next, { headers: { Accept: 'text/html', 'Testudo-Update': '1' }, signal: AbortSignal.timeout(20000) });
   if (response.status === 401 || response.redirected) return null;
   const page = new DOMParser().parseFromString(await response.text(), 'text/html');
   if (!page.documentElement.dataset.now) throw new Error(`status ${response.status}`);
@@ -75,8 +85,9 @@ function shownState() {
 }
 
 async function update() {
-  if (document.hidden && Date.now() - lastUpdate < hiddenInterval) return void setTimeout(update, 1000);
+  if (document.hidden && !plan.searching && Date.now() - lastUpdate < hiddenInterval) return void setTimeout(update, 1000);
   const slow = setTimeout(() => tell(`The network is slow. ${shownState()}`), patience);
+  let wait = interval;
   try {
     const page = await load();
     if (!page) return sessionEnded();
@@ -84,13 +95,16 @@ async function update() {
     clockOffset = Date.parse(page.documentElement.dataset.now) - Date.now();
     tell('');
     if (page.documentElement.dataset.view !== root.dataset.view) return location.reload();
-    show(page);
+    plan = pace(page);
+    if (unfinished || !plan.searching) show(page, unfinished); // a part never replaces a whole answer
+    unfinished &&= plan.searching;
+    wait = plan.wait;
   } catch (error) {
     tell(`${error instanceof Problem ? error.message : 'This node doesn’t answer; trying again.'} ${shownState()}`);
   } finally {
     clearTimeout(slow);
   }
-  setTimeout(update, interval);
+  if (plan.next) setTimeout(update, wait);
 }
 
 function sessionEnded() {
@@ -131,7 +145,7 @@ function show(page, force = false) {
   document.title = page.title;
   for (const part of all('[data-live]')) {
     const next = page.getElementById(part.id);
-    if (!next || content(next) === content(part)) continue;
+    if (!next || content(next) === content(part) || part.contains(drag?.chart)) continue;
     if (part.dataset.live === 'caption' && !force && isBeingRead(document.querySelector('[data-live=list]'))) continue;
     if (part.dataset.live === 'list') {
       const added = all('tr[id]', next).filter((row) => !document.getElementById(row.id));
@@ -156,23 +170,65 @@ function offer(page, count, orMore) {
   const button = document.querySelector('#more');
   if (!button) return;
   button.hidden = count === 0;
-  button.textContent = count === 1 ? 'Show 1 new alert' : `Show ${orMore ? 'the newest ' + count : count + ' new'} alerts`;
+  const noun = document.querySelector('[data-live=list]').dataset.noun;
+  button.textContent = count === 1 ? `Show 1 new ${noun}` : `Show ${orMore ? 'the newest ' + count : count + ' new'} ${noun}s`;
 }
 
 if (control) {
-  const state = document.querySelector('#live-state');
-  state.textContent = 'Live';
   control.hidden = false;
   control.addEventListener('click', () => {
     paused = !paused;
     control.textContent = paused ? 'Continue' : 'Pause';
-    state.textContent = paused ? 'Paused' : 'Live';
+    control.parentElement.classList.toggle('paused', paused);
   });
   document.querySelector('#more').addEventListener('click', () => {
     show(waiting, true);
     document.querySelector('[data-live=list] a')?.focus();
   });
 }
+
+// Dragging over a chart sets the period to the bars that it covers, and a click to one bar.
+// The form's fields From and To do the same by keyboard.
+
+let drag = null;
+
+// dragTo marks the bars from the start of the drag to the pointer, and returns their period.
+function dragTo(event) {
+  const { chart } = drag;
+  const [first, step, bars] = ['first', 'step', 'bars'].map((name) => Number(chart.dataset[name]));
+  const box = chart.getBoundingClientRect();
+  const bar = (x) => Math.max(0, Math.min(bars - 1, Math.floor((x - box.left) / box.width * bars)));
+  const from = bar(Math.min(drag.x, event.clientX));
+  const to = bar(Math.max(drag.x, event.clientX)) + 1;
+  chart.querySelector('.chosen').setAttribute('x', `${from / bars * 100}%`);
+  chart.querySelector('.chosen').setAttribute('width', `${(to - from) / bars * 100}%`);
+  return [from, to].map((i) => new Date(first + i * step).toISOString().replace(/(:00)?\.000Z$/, 'Z'));
+}
+
+function endDrag() {
+  drag?.chart.querySelector('.chosen').setAttribute('width', 0);
+  drag = null;
+}
+
+addEventListener('pointerdown', (event) => {
+  const chart = event.target.closest('svg[data-address]');
+  if (!chart || event.button !== 0) return;
+  event.preventDefault(); // selects no text
+  drag = { chart, x: event.clientX };
+  chart.setPointerCapture(event.pointerId);
+  dragTo(event);
+});
+addEventListener('pointermove', (event) => drag && dragTo(event));
+addEventListener('pointercancel', endDrag);
+addEventListener('pointerup', (event) => {
+  if (!drag) return;
+  const address = new URL(drag.chart.dataset.address, location.href);
+  const [since, until] = dragTo(event);
+  address.searchParams.set('since', since);
+  address.searchParams.set('until', until);
+  endDrag();
+  location.assign(address);
+});
 
 // Keys. Arrows move between the rows of a list, Escape closes what is open, and
 // the slash goes to the search field. The slash can be switched off in the footer.
@@ -194,7 +250,8 @@ addEventListener('keydown', (event) => {
     if (link) { event.preventDefault(); link.focus(); }
   } else if (event.key === 'Escape' && !typing) {
     const open = event.target.closest('details[open]');
-    if (open) { open.open = false; open.querySelector('summary').focus(); }
+    if (drag) endDrag();
+    else if (open) { open.open = false; open.querySelector('summary').focus(); }
     else document.querySelector('[data-close]')?.click();
   }
 });
@@ -234,13 +291,20 @@ addEventListener('click', async (event) => {
 // Narrow screens start with the extra filters closed; wide ones always show them.
 const filters = document.querySelector('.filters details');
 if (filters) {
-  const fit = () => { filters.open = !narrow.matches; };
+  const fit = () => { filters.open = !narrow.matches || filters.querySelector('[aria-invalid]') !== null; };
   narrow.addEventListener('change', fit);
   fit();
+}
+
+// A mistake in a query is selected, ready to be typed over.
+const wrong = document.querySelector('#mistake mark');
+if (wrong) {
+  const start = wrong.previousSibling?.length ?? 0;
+  document.querySelector('[name=query]').setSelectionRange(start, start + wrong.textContent.length);
 }
 
 showTimes();
 showCopyButtons();
 setInterval(showTimes, 10000, document);
 
-if (connection && !('still' in root.dataset)) setTimeout(update, interval);
+if (connection && !('still' in root.dataset) && plan.next) setTimeout(update, plan.wait);

@@ -1,0 +1,190 @@
+package page
+
+import (
+	"bufio"
+	"encoding/csv"
+	"encoding/json"
+	"io"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/api/functions/alertapi"
+)
+
+const (
+	exportPath = alertsPath + "/export"
+
+	exportRows = 5000 // an export holds this many alerts in memory at a time
+	maxExports = 4    // that a node runs at once
+	maxGaps    = 100  // that an export lists
+)
+
+// exportFormat writes a file of alerts. Write errors stay in the bufio.Writer.
+type exportFormat struct {
+	contentType, head string
+	alert             func(*bufio.Writer, *alertapi.Row)
+	warning           func(*bufio.Writer, string)
+}
+
+var exportFormats = map[string]exportFormat{
+	"csv": {
+		// Excel reads a file as UTF-8 only if it begins with a byte order mark.
+		"text/csv; charset=utf-8", "\ufefftime,level,rule,agent_id,node," + strings.Join(csvFields, ",") + ",json\n",
+		func(w *bufio.Writer, a *alertapi.Row) { writeCSV(w, csvCells(a)) },
+		func(w *bufio.Writer, text string) { writeCSV(w, []string{text}) },
+	},
+	"jsonl": {
+		"application/x-ndjson", "",
+		func(w *bufio.Writer, a *alertapi.Row) { _, _ = w.WriteString(a.JSON + "\n") },
+		func(w *bufio.Writer, text string) { _ = json.NewEncoder(w).Encode(map[string]string{"error": text}) },
+	},
+}
+
+// Export returns the URL of a file with all matches. The user sees the list's gaps beside the
+// link, and so accepts them.
+func (l *alertList) Export(format string) string {
+	incomplete := ""
+	if len(l.Gaps) > 0 {
+		incomplete = "1"
+	}
+	return l.Filter.link(exportPath, "format", format, "incomplete", incomplete, "view", "", "field", "")
+}
+
+// exportAlerts sends all alerts that the request's filter selects, the newest first.
+func (h *Handler) exportAlerts(r *request) (content, error) {
+	f, err := validAlerts(r)
+	if err != nil {
+		return content{}, err
+	}
+	suffix := r.URL.Query().Get("format")
+	e := &export{format: exportFormats[suffix], query: f.selection(), acceptsGaps: r.URL.Query().Get("incomplete") == "1"}
+	if e.format.alert == nil {
+		return content{}, badFilter("The format must be csv or jsonl.")
+	}
+	e.query.Rows, e.query.JSON = exportRows, true
+	e.search = func(q alertapi.Query) (*alertapi.Result, error) {
+		return h.cfg.Alerts.Finish(r.Context(), r.searcher(), q, nil)
+	}
+	name := f.Noun() + "s-" + time.Now().UTC().Format("20060102-150405")
+	if e.acceptsGaps {
+		name += "-incomplete"
+	}
+	return content{download: func(w http.ResponseWriter) error {
+		defer h.exports.Add(-1)
+		if h.exports.Add(1) > maxExports {
+			return &problem{http.StatusTooManyRequests, "Too many exports are running on this node.", "Try again when one has ended, or use another node."}
+		}
+		return e.send(w, name+"."+suffix)
+	}}, nil
+}
+
+// export is one download of alerts.
+type export struct {
+	format      exportFormat
+	query       alertapi.Query
+	search      func(alertapi.Query) (*alertapi.Result, error)
+	acceptsGaps bool
+	gaps        []string
+}
+
+// send writes the response. It returns an error only if it has written nothing. After a later
+// failure it aborts the response, so that the browser reports a failed download.
+func (e *export) send(w http.ResponseWriter, name string) error {
+	page, err := e.next()
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", e.format.contentType)
+	w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
+	out := bufio.NewWriterSize(w, 64<<10)
+	// Flushing also tells the server not to count the time of the next search against the client.
+	flush := func() {
+		if out.Flush() != nil || http.NewResponseController(w).Flush() != nil {
+			panic(http.ErrAbortHandler)
+		}
+	}
+	_, _ = io.WriteString(out, e.format.head)
+	for err == nil {
+		for i := range page.Rows {
+			e.format.alert(out, &page.Rows[i])
+		}
+		if flush(); page.Older == "" {
+			break
+		}
+		page, err = e.next()
+	}
+	// The file says what it lacks, because a proxy may hide that the response was aborted.
+	for _, gap := range e.gaps {
+		e.format.warning(out, "INCOMPLETE: "+gap)
+	}
+	if err != nil {
+		e.format.warning(out, "INCOMPLETE: The export broke off here.")
+	}
+	if flush(); err != nil {
+		panic(http.ErrAbortHandler)
+	}
+	return nil
+}
+
+// next returns the next page of alerts. It fails at a gap that the user hasn't accepted.
+func (e *export) next() (*alertapi.Result, error) {
+	page, err := e.search(e.query)
+	if err != nil {
+		return nil, err
+	}
+	e.query.Now, e.query.Cursor = page.Now, page.Older
+	for _, gap := range page.Gaps {
+		if text := describeGap(gap); len(e.gaps) < maxGaps && !slices.Contains(e.gaps, text) {
+			e.gaps = append(e.gaps, text)
+		}
+	}
+	if len(e.gaps) > 0 && !e.acceptsGaps {
+		return nil, &problem{http.StatusServiceUnavailable, "The export would be incomplete.",
+			strings.Join(e.gaps, " ") + " To export the rest, go back and reload the list first."}
+	}
+	return page, nil
+}
+
+// describeGap says whose alerts are missing, and why.
+func describeGap(g alertapi.Gap) string {
+	share, node := "The", g.Node
+	if g.Partial {
+		share = "Some"
+	}
+	if node == "" {
+		node = "the other nodes"
+	}
+	return share + " alerts of " + node + " are missing. " + g.Reason
+}
+
+// csvFields are the columns that are taken from an alert's JSON, named as in a query.
+var csvFields = []string{"agent.name", "rule.description", "mitre", "srcip", "user", "location", "full_log"}
+
+func csvCells(a *alertapi.Row) []string {
+	cells := []string{a.Time.UTC().Format("2006-01-02T15:04:05.000Z"), strconv.Itoa(a.Level), strconv.Itoa(a.Rule), a.Agent.String(), keepText(a.Node)}
+	values := alertValues(a.JSON)
+	for _, field := range csvFields {
+		cells = append(cells, keepText(strings.Join(valuesOf(values, field), ", ")))
+	}
+	return append(cells, keepText(a.JSON))
+}
+
+// notText matches the cells that a spreadsheet would take for a formula, a number or a date. It
+// includes those that begin with an apostrophe, so that a program can always remove the first one.
+var notText = regexp.MustCompile(`^(?:['\t\r\n]|[\s\pZ\pC]*(?:[-=+@＝＋－＠]|[\d,:/ -]*\.?\d+(?:[eE][-+]?\d+)?%?\s*$))`)
+
+// keepText puts an apostrophe before a cell that a spreadsheet wouldn't keep as text.
+func keepText(cell string) string {
+	if notText.MatchString(cell) {
+		return "'" + cell
+	}
+	return cell
+}
+
+func writeCSV(w *bufio.Writer, cells []string) {
+	_ = csv.NewWriter(w).Write(cells) // it writes into w, without a buffer of its own
+}

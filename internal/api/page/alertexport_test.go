@@ -1,0 +1,49 @@
+package page
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"testudo/internal/api/functions/alertapi"
+)
+
+func TestKeepText(t *testing.T) {
+	for _, text := range []string{"=1+1", "+1", "-x", "@SUM(A1)", "\tx", "\rx", " \u00a0=1", "＝1", "'quoted", "007", "1E5", "3.10", "1-2", "12:30"} {
+		if keepText(text) != "'"+text {
+			t.Errorf("%q stays as it is", text)
+		}
+	}
+	for _, text := range []string{"", "root", "a=1", "203.0.113.7", "T1110", "20 failed sign-ins", `{"a":1}`} {
+		if got := keepText(text); got != text {
+			t.Errorf("%q becomes %q", text, got)
+		}
+	}
+}
+
+func TestExport_NodeFailsHalfway(t *testing.T) {
+	const gap = `{"error":"INCOMPLETE: The alerts of b are missing. It left."}` + "\n"
+	pages := map[string]*alertapi.Result{
+		"":  {Rows: []alertapi.Row{{JSON: "1"}}, Older: "2"},
+		"2": {Rows: []alertapi.Row{{JSON: "2"}}, Older: "3", Gaps: []alertapi.Gap{{Node: "b", Reason: "It left."}}},
+		"3": {Rows: []alertapi.Row{{JSON: "3"}}},
+	}
+	for acceptsGaps, want := range map[bool]string{true: "1\n2\n3\n" + gap, false: "1\n" + gap + `{"error":"INCOMPLETE: The export broke off here."}` + "\n"} {
+		e := &export{format: exportFormats["jsonl"], acceptsGaps: acceptsGaps, search: func(q alertapi.Query) (*alertapi.Result, error) { return pages[q.Cursor], nil }}
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if err := e.send(w, "a.jsonl"); err != nil {
+				t.Error(err)
+			}
+		}))
+		t.Cleanup(server.Close)
+		answer, err := server.Client().Do(must(http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL, nil)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := io.ReadAll(answer.Body)
+		if _ = answer.Body.Close(); string(got) != want || (err == nil) != acceptsGaps {
+			t.Errorf("got %q and the error %v, want %q", got, err, want)
+		}
+	}
+}
