@@ -47,7 +47,7 @@ func (l *alertList) Chart() *barChart {
 		c.Label += " Most from " + start(busiest) + ": " + l.Number(most) + "."
 		c.Scale += ", up to " + l.Number(most)
 	}
-	if l.Until.IsZero() && l.Filter.now.IsZero() {
+	if l.Until.IsZero() && l.Filter.isRecent() {
 		c.To = "Now"
 	}
 	return c

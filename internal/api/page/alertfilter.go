@@ -184,6 +184,11 @@ func (f *alertFilter) isFixed() bool {
 	return f.IsOlder() || f.Until != "now" && !until.IsZero() && until.Before(time.Now())
 }
 
+// isRecent reports whether the search began so recently that words such as "now" still fit.
+func (f *alertFilter) isRecent() bool {
+	return f.now.IsZero() || time.Since(f.now).Abs() < 5*time.Minute
+}
+
 // Noun returns the word for one result.
 func (f *alertFilter) Noun() string {
 	if f.Archives {
@@ -213,8 +218,7 @@ func (f *alertFilter) Scope() string {
 }
 
 func (f *alertFilter) period() string {
-	now := cmp.Or(f.now, time.Now())
-	since, until, _ := alertquery.Period(f.Since, f.Until, now) // the filter has no mistake
+	since, until, _ := alertquery.Period(f.Since, f.Until, cmp.Or(f.now, time.Now())) // the filter has no mistake
 	last := lastForm.FindStringSubmatch(f.Since)
 	switch {
 	case since.IsZero() && until.IsZero():
@@ -223,7 +227,7 @@ func (f *alertFilter) period() string {
 		return "before " + exactTime(until)
 	case !until.IsZero():
 		return "from " + strings.TrimSuffix(exactTime(since), " UTC") + " to " + exactTime(until)
-	case last == nil || time.Since(now).Abs() > 5*time.Minute:
+	case last == nil || !f.isRecent():
 		return "since " + exactTime(since)
 	case last[1] == "1":
 		return "in the last " + unitNames[last[2]]

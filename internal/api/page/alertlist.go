@@ -119,6 +119,8 @@ func (l *alertList) Count(one, many string) string {
 		return "At least " + count(n, one, many)
 	case l.Done:
 		return "No " + many + " found"
+	case l.Filter.isCancelled:
+		return "Stopped searching for " + many
 	}
 	return "Searching for " + many
 }

@@ -58,7 +58,7 @@ func (s shown) find(pattern string) string {
 func TestSlowSearch_CancelAndContinue(t *testing.T) {
 	v := withSlowNode(t)
 	first := v.get("/page/alerts?query=a+b").expect(200, "Searching: 25 %", "Searching for alerts", "!No alert", "!0 alerts")
-	cancelled := v.get(first.find(`href="([^"]*)">Cancel`)).expect(200, "cancelled at 50 %", "!No alert")
+	cancelled := v.get(first.find(`href="([^"]*)">Cancel`)).expect(200, "cancelled at 50 %", "Stopped searching", "!No alert")
 	resume := cancelled.find(`href="([^"]*)">Continue`)
 	if refresh := first.find(`<noscript><meta http-equiv="refresh" content="1; url=([^"]*)"`); refresh != resume {
 		t.Errorf("without the script, the search continues at %s, not at %s", refresh, resume)
