@@ -90,7 +90,7 @@ func (c *groupCounter) ranked(weekStart time.Time, past *history) []rank {
 	isRare := rareRules(c.rules)
 	list := make([]rank, 0, len(c.groups))
 	for key, g := range c.groups {
-		isNew := past != nil && len(past.pairs) > 0 && g.first >= weekStart.UnixMilli() && !past.has(key)
+		isNew := past != nil && g.first >= weekStart.UnixMilli() && !past.has(key)
 		list = append(list, rank{key: key, level: g.level, last: g.latest.time, isRare: isRare(int(key.Rule)), isNew: isNew})
 	}
 	sortRanks(list)
@@ -166,14 +166,19 @@ func (c *groupCounter) report(r *request, wanted []groupKey, past *history) node
 			listed[key], out.List = true, append(out.List, g)
 		}
 	}
-	ranks := c.ranked(r.weekStart(), past)
-	for _, g := range ranks[:min(len(ranks), r.Groups)] {
-		list(g.key)
+	pasts := []*history{past}
+	if out.KnowsPast && !out.HasPast { // its groups are new only if another node has a past
+		pasts = append(pasts, nil)
+	}
+	for _, past := range pasts {
+		for _, g := range c.ranked(r.weekStart(), past)[:min(len(c.groups), r.Groups)] {
+			list(g.key)
+		}
 	}
 	for _, key := range wanted {
 		list(key)
 	}
-	out.More = len(ranks) > r.Groups
+	out.More = len(c.groups) > r.Groups
 	return out
 }
 
