@@ -148,7 +148,7 @@ var examples = map[string]string{
 	"rules filename": "spare.xml", "decoders filename": "spare.xml", "lists filename": "spare",
 	"policy_id": "105", "role_id": "105", "rule_id": "105", "user_id": "105",
 	"policy_ids": "104", "role_ids": "104", "rule_ids": "104", "user_ids": "104",
-	"token": "0123abcd", "file_path": "HOME/var/upgrade/agent.wpk",
+	"token": "0123abcd", "file_path": "HOME/var/upgrade/agent.wpk", "reference": "master-node:20200305-0-0",
 
 	"runActiveResponse agents_list": "001",
 	"deleteAgents agents_list":      "012", "deleteAgents older_than": "0s",

@@ -88,6 +88,7 @@ func prepare(n *apitest.Node) {
 	n.Write("etc/decoders/spare.xml", decoderText)
 	n.Write("etc/lists/spare", listText)
 	n.Write("var/upgrade/agent.wpk", "package")
+	n.Write("logs/alerts/2020/Mar/ossec-alerts-05.json", `{"timestamp":"2020-03-05T12:00:00.000+0000","rule":{"level":5,"id":"1"},"agent":{"id":"001"}}`+"\n")
 }
 
 var clusterKey = regexp.MustCompile(`<key>(\w+)</key>`)

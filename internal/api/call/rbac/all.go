@@ -22,3 +22,17 @@ func (p Permissions) AllowsAll(action, kind string) bool {
 func (p Permissions) AllowsAny(action string) bool {
 	return p.mode == Black || slices.ContainsFunc(p.entries(action), entry.allows)
 }
+
+// DeniesAll reports whether the action is certainly denied on every resource of a type. As
+// with AllowsAll, false proves nothing.
+func (p Permissions) DeniesAll(action, kind string) bool {
+	none := p.mode != Black
+	for _, e := range p.entries(action) {
+		if e.allows() {
+			none = false
+		} else if e.resource == kind+":*" {
+			none = true
+		}
+	}
+	return none
+}

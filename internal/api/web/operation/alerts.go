@@ -27,7 +27,7 @@ const defaultTimeout = 10 * time.Second
 // because a search asks each node several times.
 func searchAlerts(operation alertsearch.Operation) func(*Runner, context.Context, *request) (*Answer, error) {
 	return func(r *Runner, ctx context.Context, q *request) (*Answer, error) {
-		if !q.who.Permissions.AllowsAny("agent:read") {
+		if q.who.Permissions.DeniesAll("agent:read", "agent:id") {
 			return nil, rbac.Denied("agent:id")
 		}
 		search := alertsearch.Request{Operation: operation}

@@ -77,3 +77,17 @@ func TestAlerts_NeverPassForWholeUnlessTheyAre(t *testing.T) {
 		}
 	})
 }
+
+func TestAlerts_RefuseUsersWhoMayReadNoAgent(t *testing.T) {
+	for entries, want := range map[string]int{
+		``:                           http.StatusForbidden,
+		`"agent:group:web": "allow"`: http.StatusOK,
+		`"agent:group:web": "allow", "agent:id:*": "deny"`:   http.StatusForbidden,
+		`"agent:id:*": "deny", "agent:group:web": "allow"`:   http.StatusOK,
+		`"agent:group:web": "allow", "agent:id:001": "deny"`: http.StatusOK,
+	} {
+		if a := newFakeCluster().ask(t, userWith(t, `"agent:read": {`+entries+`}`), "GET /alerts", ""); a.Status != want {
+			t.Errorf("%s: got %d, want %d", entries, a.Status, want)
+		}
+	}
+}
