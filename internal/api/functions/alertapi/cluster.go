@@ -226,10 +226,10 @@ func (s sentence) Error() string { return string(s) }
 func (c *Cluster) listNodes(ctx context.Context, who User) ([]Node, error) {
 	alone := []Node{{Name: c.cfg.Node, Connected: true, Testudo: true}}
 	if c.cfg.Alone {
-		return alone, sentence("The distributed API is turned off on this node. Open the page of each node.")
+		return alone, sentence("The distributed API is turned off on this node. Search on each node.")
 	}
 	if c.cfg.WazuhMaster != nil && c.cfg.WazuhMaster() {
-		return alone, sentence("The master runs Wazuh, which doesn’t pass on alerts. Open the page of each Testudo node.")
+		return alone, sentence("The master runs Wazuh, which doesn’t pass on alerts. Search on each Testudo node.")
 	}
 	nodes, err := c.nodes.get(ctx, "", func(ctx context.Context) ([]Node, error) {
 		return call[[]Node](ctx, c.cfg.Calls, who, &dapi.Request{Function: dapi.Callable(module, nodesFunction), Type: dapi.LocalMaster})
