@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -34,7 +35,7 @@ func (s *alertSearch) finish() (*alertsearch.Answer, error) {
 	for {
 		a, err := s.source(s.ctx, s.request)
 		if err != nil || a.Search == nil {
-			return a, err
+			return a, cmp.Or(s.ctx.Err(), err)
 		}
 		if s.request.Now = a.Now; a.Done {
 			return a, nil

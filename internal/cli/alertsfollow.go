@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
@@ -22,8 +25,9 @@ const (
 	// followPause keeps a busy feed at 60 requests a minute, a fifth of the API's default limit.
 	followPause = time.Second
 
-	// followWait is how many seconds a node holds a request while it has no alerts.
-	followWait = 5
+	// followWait is how many seconds a node holds a request while it has no alerts. A node
+	// that stops waits for the request.
+	followWait = 2
 
 	// followTimeout ends a request to a machine that has vanished. It exceeds the minute for
 	// which a request may wait for the rate limit.
@@ -72,9 +76,12 @@ func (f *alertFollower) next() (isBehind bool, err error) {
 	switch status := refusalStatus(err); {
 	case err == nil:
 	case f.request.Cursor == "" || status > 0 && status < http.StatusInternalServerError:
-		return false, err
+		return false, cmp.Or(f.ctx.Err(), err)
 	default:
 		if f.ctx.Err() == nil && !f.isCutOff {
+			if request, ok := errors.AsType[*url.Error](err); ok { // leave out the URL with its long cursor
+				err = request.Err
+			}
 			f.isCutOff = true
 			f.update([]string{"Can't get new alerts; trying again each second: " + err.Error()})
 		}

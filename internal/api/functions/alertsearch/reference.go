@@ -49,10 +49,7 @@ func (s *Service) get(ctx context.Context, who alertapi.User, r *Request) (*Answ
 		second, _ := strconv.ParseInt(m[1], 10, 64) // the pattern admits only digits
 		return s.getByID(ctx, who, r, time.Unix(second, 0).UTC())
 	}
-	node, at, err := parseReference(r.Reference)
-	if err != nil {
-		return nil, invalid(err)
-	}
+	node, at, _ := parseReference(r.Reference) // the request is valid
 	found, err := s.cluster.Alert(ctx, who, node, at)
 	switch isUnasked := len(s.unasked) > 0 && node != s.node; {
 	case err == nil:

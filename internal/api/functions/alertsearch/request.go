@@ -74,9 +74,14 @@ func (r *Request) query() (q alertapi.Query, err error) {
 		}
 	case Groups:
 		q.Groups = r.Limit
-	case Follow, Get:
+	case Follow:
 		q.Rows = r.Limit
 		return q, q.Validate()
+	case Get:
+		if !idForm.MatchString(r.Reference) {
+			_, _, err = parseReference(r.Reference)
+		}
+		return q, err
 	default:
 		return q, fmt.Errorf("there is no operation %.40q", r.Operation)
 	}
