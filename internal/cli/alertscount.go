@@ -127,7 +127,7 @@ func (c *alertsTopCmd) Run(e *env) error {
 }
 
 func topTables(a *alertsearch.Answer, width int) string {
-	var tables []string
+	tables := make([]string, 0, len(a.Fields))
 	for _, top := range a.Fields {
 		columns := []screen.Column{{Title: "count", Right: true}, {Title: printable(top.Field)}}
 		var rows [][]string
