@@ -3,6 +3,7 @@ package page
 import (
 	"cmp"
 	"context"
+	"net/url"
 	"strconv"
 	"time"
 
@@ -20,6 +21,7 @@ const (
 // silenceCount says how many of the last week's alerts an exception would have removed.
 type silenceCount struct {
 	Covered string // such as "at least 3 alerts"
+	Path    string // lists them
 	OfRule  string // the number of all alerts of the rule; "" if unknown
 	Gaps    []string
 	Problem string // why nothing was counted
@@ -44,6 +46,7 @@ func (h *Handler) countSilenced(r *request, id int, chosen []exception.Value) *s
 	}
 	c := &silenceCount{
 		Covered: count(found.Counts.Total(), "alert", "alerts"), Gaps: gapsOfCount(r, found),
+		Path: alertsPath + "?" + url.Values{"query": {q.Text}, "since": {silencePeriod}, "view": {"list"}}.Encode(),
 	}
 	if !found.Complete() {
 		c.Covered = "at least " + c.Covered

@@ -40,6 +40,7 @@ func TestBrowser_Office(t *testing.T) {
 			{"rules-files", "/page/rules", "office.xml"},
 			{"rules-search", "/page/rules/search?q=ssh+login", "5710"},
 			{"rule", "/page/rules/5710", "Counted by"},
+			{"alert-explained", strings.Replace(silence, "silence", "alerts", 1), "log must match"},
 			{"silence", silence, "would have removed"},
 		} {
 			b.open(v.path)

@@ -58,7 +58,7 @@ var (
 func (o *office) silencePath(v *visitor, rule string) string {
 	var found []string
 	o.Wait("the page lists an alert of rule "+rule, func() bool {
-		found = alertLink.FindStringSubmatch(v.get("/page/alerts?level=0&rule=" + rule).html)
+		found = alertLink.FindStringSubmatch(v.get("/page/alerts?view=list&level=0&rule=" + rule).html)
 		return found != nil
 	})
 	return "/page/silence/" + found[1]
@@ -176,6 +176,7 @@ func testSilenceForm(t *testing.T, o *office, admin *visitor) {
 	path := o.silencePath(admin, "5710")
 	draft := admin.get(path)
 	expect(t, draft, 200, "would have removed 2 alerts. The rule raised 4 in all.", "<if_sid>5710</if_sid>", "<srcip>203.0.113.7</srcip>", `^bob\z`, "no longer see the silenced events", "5712, level")
+	expect(t, admin.get(draft.link("<b>2 alerts")), 200, "2 alerts", "!Bob")
 
 	wider := saving(draft, "our scanner")
 	wider["value"] = []string{"data.srcip"}
