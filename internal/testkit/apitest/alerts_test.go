@@ -93,12 +93,15 @@ func TestAlerts_SharedKey(t *testing.T) {
 	checkAlerts(t, false)
 }
 
+// prepareAlerts stores alerts, and lets User read only the agent 002.
+func prepareAlerts(n *Node) {
+	if storeAlerts(n, 0); n.Name == MasterName {
+		n.writeUsers(Users{Policies: []json.RawMessage{[]byte(`{"actions": ["agent:read"], "resources": ["agent:id:002"], "effect": "allow"}`)}})
+	}
+}
+
 func checkAlerts(t *testing.T, joined bool) {
-	c := Start(t, Options{FewRules: true, Joined: joined, Prepare: func(n *Node) {
-		if storeAlerts(n, 0); n.Name == MasterName {
-			n.writeUsers(Users{Policies: []json.RawMessage{[]byte(`{"actions": ["agent:read"], "resources": ["agent:id:002"], "effect": "allow"}`)}})
-		}
-	}})
+	c := Start(t, Options{FewRules: true, Joined: joined, Prepare: prepareAlerts})
 	worker := c.Nodes[1]
 	admin, restricted := apiOf(t, worker, Admin, AdminPassword), apiOf(t, worker, User, UserPassword)
 	day := client.ListAlertsParams{Since: alertsDay, Until: alertsDay, Limit: 5}

@@ -17,6 +17,7 @@ type fallback struct {
 
 	census *census
 	before map[string]time.Time // the nodes whose alerts the indexer supplies, and up to when; zero if unlimited
+	former time.Time            // the limit for nodes that have left the cluster
 
 	notes []string
 	gaps  []Gap // of nodes that have no part
@@ -99,14 +100,14 @@ func (f *fallback) divide(ctx context.Context) (err error) {
 	}
 	f.before = map[string]time.Time{}
 	// A node that isn't in the cluster may have been renamed, and then its files have its alerts.
-	var beforeAll time.Time
+	f.former = time.Time{}
 	for _, p := range f.parts {
-		if f.unknown == nil && p.err == nil && !p.Oldest.IsZero() && isBefore(p.Oldest, beforeAll) {
-			beforeAll = p.Oldest
+		if f.unknown == nil && p.err == nil && !p.Oldest.IsZero() && isBefore(p.Oldest, f.former) {
+			f.former = p.Oldest
 		}
 	}
 	for name, held := range f.census.nodes {
-		limit, isSilent := beforeAll, f.unknown != nil
+		limit, isSilent := f.former, f.unknown != nil
 		if p := f.partOf(name); p != nil {
 			limit, isSilent = p.Oldest, p.err != nil // Oldest is zero after a failure
 		}

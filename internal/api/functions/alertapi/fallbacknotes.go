@@ -94,7 +94,8 @@ func (f *fallback) accountFor(p *part) {
 // accountForOthers handles the nodes that only the indexer knows.
 func (f *fallback) accountForOthers(trouble string) {
 	others := slices.DeleteFunc(slices.Sorted(maps.Keys(f.before)), func(name string) bool { return f.partOf(name) != nil })
-	names := shorten([]byte(strings.Join(others, ", ")), maxDescription)
+	names := listOf(others)
+	f.noteLeftOut()
 	switch {
 	case len(others) == 0 && f.unknown != nil:
 		f.unknown = sentence(strings.TrimSpace(f.unknown.Error() + " The indexer has no other node’s alerts of this period. " + trouble))
@@ -104,12 +105,26 @@ func (f *fallback) accountForOthers(trouble string) {
 	case f.unknown != nil:
 		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s come from the indexer. Alerts that these or further nodes haven’t delivered are missing. %v", names, f.unknown))
 		f.unknown = nil
-	case f.before[others[0]].IsZero():
-		f.notes = append(f.notes, fmt.Sprintf("The alerts of former nodes (%s) come from the indexer.", names))
 	default:
-		f.notes = append(f.notes, fmt.Sprintf("The alerts of former nodes (%s) come from the indexer, but only those before %s.", names, minute(f.before[others[0]])))
+		f.notes = append(f.notes, fmt.Sprintf("The alerts of former nodes (%s) come from the indexer.", names))
 	}
 	if trouble != "" {
 		f.gaps = append(f.gaps, Gap{Node: names, Partial: true, Reason: trouble})
 	}
 }
+
+// noteLeftOut names the former nodes that have alerts in the time that the files cover.
+func (f *fallback) noteLeftOut() {
+	var names []string
+	for _, name := range slices.Sorted(maps.Keys(f.census.nodes)) {
+		held := f.census.nodes[name]
+		if f.partOf(name) == nil && !isBefore(held.last, f.former) && !held.last.Before(f.since) && isBefore(f.former, f.until) && isBefore(held.first, f.until) {
+			names = append(names, name)
+		}
+	}
+	if len(names) > 0 {
+		f.notes = append(f.notes, fmt.Sprintf("The alerts of former nodes (%s) from %s on are left out, unless a renamed node has them in its files.", listOf(names), minute(f.former)))
+	}
+}
+
+func listOf(names []string) string { return shorten([]byte(strings.Join(names, ", ")), maxDescription) }

@@ -74,7 +74,7 @@ func (s *indexerSearch) describeGroups(ctx context.Context, groups []*Group) err
 	for _, g := range groups {
 		byKey[g.key()], agents[g.Rule] = g, append(agents[g.Rule], g.Agent.String())
 	}
-	var clauses []object
+	clauses := make([]object, 0, len(agents))
 	for rule, ids := range agents {
 		clauses = append(clauses, allOf(oneOf(alertquery.RuleID, []string{strconv.Itoa(rule)}, "0"), oneOf(alertquery.AgentID, ids, agent.Manager.String())))
 	}

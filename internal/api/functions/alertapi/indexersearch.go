@@ -85,7 +85,7 @@ func (in *indices) ofNodes(before map[string]time.Time) object {
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		byLimit[before[name]] = append(byLimit[before[name]], name)
 	}
-	var clauses []object
+	clauses := make([]object, 0, len(byLimit))
 	for _, limit := range slices.SortedFunc(maps.Keys(byLimit), time.Time.Compare) {
 		clauses = append(clauses, allOf(oneOf(nodeName, byLimit[limit], in.Store.cfg.Node), between(time.Time{}, limit)))
 	}
@@ -106,7 +106,7 @@ func (s *indexerSearch) agentIDs(ctx context.Context, scope object) (ids []strin
 // eachBucket visits each combination of the fields' values, page by page, with the aggregations
 // aggs. It reports whether it has stopped at limit.
 func (s *indexerSearch) eachBucket(ctx context.Context, match object, fields []string, aggs object, size, limit int, visit func(tree)) (isCut bool, err error) {
-	var sources []object
+	sources := make([]object, 0, len(fields))
 	for _, field := range fields {
 		sources = append(sources, object{field: object{"terms": object{"field": field, "missing_bucket": true}}})
 	}

@@ -282,7 +282,8 @@ func TestOpenSearch_PagesShowEveryAlertOnce(t *testing.T) {
 	}
 	wantGaps(t, first)
 	wantNote(t, first, "The alerts of b before "+minute(midnight))
-	wantNote(t, first, "former nodes (former)")
+	wantNote(t, first, "former nodes (former) come from the indexer")
+	wantNote(t, first, "on are left out")
 	wantGaps(t, w.ask(admin, Query{Since: "30d", Rows: 1}), "a: The indexer has none of its alerts before", "b: Its older files were deleted")
 	if r := w.ask(admin, Query{Text: "node:b", Until: midnight.Format(time.RFC3339), Bars: 10}); r.Counts.Total() != 8 || !r.FirstBar.Before(midnight.Add(-time.Hour)) {
 		t.Errorf("the deleted time has %d alerts, from %v", r.Counts.Total(), r.FirstBar)
