@@ -138,6 +138,11 @@ func newRelated(a *alertapi.Row, title, condition string) *related {
 	return &related{&alertList{Filter: must(parseAlertFilter(query)), Opened: a}, title}
 }
 
+// HasOthers reports whether the search has found more than the opened alert.
+func (l *related) HasOthers() bool {
+	return slices.ContainsFunc(l.Groups, func(g alertapi.Group) bool { return g.Count > 1 || !l.IsOpened(&g.Latest) })
+}
+
 // Timeline returns the groups in the order in which they began.
 func (l *related) Timeline() []alertapi.Group {
 	return slices.SortedStableFunc(slices.Values(l.Groups), func(a, b alertapi.Group) int { return a.First.Compare(b.First) })

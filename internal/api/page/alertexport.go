@@ -61,7 +61,7 @@ func (h *Handler) exportAlerts(r *request) (content, error) {
 		return content{}, err
 	}
 	suffix := r.URL.Query().Get("format")
-	e := &export{format: exportFormats[suffix], query: f.selection(), acceptsGaps: r.URL.Query().Get("incomplete") == "1"}
+	e := &export{format: exportFormats[suffix], noun: f.Noun(), query: f.selection(), acceptsGaps: r.URL.Query().Get("incomplete") == "1"}
 	if e.format.alert == nil {
 		return content{}, badFilter("The format must be csv or jsonl.")
 	}
@@ -69,7 +69,7 @@ func (h *Handler) exportAlerts(r *request) (content, error) {
 	e.search = func(q alertapi.Query) (*alertapi.Result, error) {
 		return h.cfg.Alerts.Finish(r.Context(), r.searcher(), q, nil)
 	}
-	name := f.Noun() + "s-" + time.Now().UTC().Format("20060102-150405")
+	name := e.noun + "s-" + time.Now().UTC().Format("20060102-150405")
 	if e.acceptsGaps {
 		name += "-incomplete"
 	}
@@ -85,6 +85,7 @@ func (h *Handler) exportAlerts(r *request) (content, error) {
 // export is one download of alerts.
 type export struct {
 	format      exportFormat
+	noun        string
 	query       alertapi.Query
 	search      func(alertapi.Query) (*alertapi.Result, error)
 	acceptsGaps bool
@@ -137,9 +138,9 @@ func (e *export) next() (*alertapi.Result, error) {
 		return nil, err
 	}
 	e.query.Now, e.query.Cursor = page.Now, page.Older
-	for _, gap := range page.Gaps {
-		if text := describeGap(gap); len(e.gaps) < maxGaps && !slices.Contains(e.gaps, text) {
-			e.gaps = append(e.gaps, text)
+	for _, gap := range describeGaps(page.Gaps, e.noun) {
+		if len(e.gaps) < maxGaps && !slices.Contains(e.gaps, gap) {
+			e.gaps = append(e.gaps, gap)
 		}
 	}
 	if len(e.gaps) > 0 && !e.acceptsGaps {
@@ -147,18 +148,6 @@ func (e *export) next() (*alertapi.Result, error) {
 			strings.Join(e.gaps, " ") + " To export the rest, go back and reload the list first."}
 	}
 	return page, nil
-}
-
-// describeGap says whose alerts are missing, and why.
-func describeGap(g alertapi.Gap) string {
-	share, node := "The", g.Node
-	if g.Partial {
-		share = "Some"
-	}
-	if node == "" {
-		node = "the other nodes"
-	}
-	return share + " alerts of " + node + " are missing. " + g.Reason
 }
 
 // csvFields are the columns that are taken from an alert's JSON, named as in a query.

@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/alertapi"
 )
 
@@ -22,6 +23,17 @@ func TestKeepText(t *testing.T) {
 	}
 }
 
+func TestExportsAreBounded(t *testing.T) {
+	var h Handler
+	h.exports.Store(maxExports)
+	r := &request{Request: httptest.NewRequestWithContext(t.Context(), http.MethodGet, exportPath+"?format=csv", nil)}
+	r.who.Permissions = must(rbac.Parse(nil))
+	err := must(h.exportAlerts(r)).download(httptest.NewRecorder())
+	if err == nil || h.explain(err).Status != http.StatusTooManyRequests || h.exports.Load() != maxExports {
+		t.Errorf("got %v, and %d exports are running", err, h.exports.Load())
+	}
+}
+
 func TestExport_NodeFailsHalfway(t *testing.T) {
 	const gap = `{"error":"INCOMPLETE: The alerts of b are missing. It left."}` + "\n"
 	pages := map[string]*alertapi.Result{
@@ -30,7 +42,7 @@ func TestExport_NodeFailsHalfway(t *testing.T) {
 		"3": {Rows: []alertapi.Row{{JSON: "3"}}},
 	}
 	for acceptsGaps, want := range map[bool]string{true: "1\n2\n3\n" + gap, false: "1\n" + gap + `{"error":"INCOMPLETE: The export broke off here."}` + "\n"} {
-		e := &export{format: exportFormats["jsonl"], acceptsGaps: acceptsGaps, search: func(q alertapi.Query) (*alertapi.Result, error) { return pages[q.Cursor], nil }}
+		e := &export{format: exportFormats["jsonl"], noun: "alert", acceptsGaps: acceptsGaps, search: func(q alertapi.Query) (*alertapi.Result, error) { return pages[q.Cursor], nil }}
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			if err := e.send(w, "a.jsonl"); err != nil {
 				t.Error(err)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -29,9 +30,9 @@ func fits(address string, rows int) bool {
 // name and a value; an empty value removes the parameter.
 func (f *alertFilter) link(path string, changes ...string) string {
 	values := maps.Clone(f.values)
-	for i := 0; i < len(changes); i += 2 {
-		if values.Del(changes[i]); changes[i+1] != "" {
-			values.Set(changes[i], changes[i+1])
+	for change := range slices.Chunk(changes, 2) {
+		if values.Del(change[0]); change[1] != "" {
+			values.Set(change[0], change[1])
 		}
 	}
 	return address(path, values, "", "")

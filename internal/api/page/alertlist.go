@@ -1,9 +1,11 @@
 package page
 
 import (
+	"cmp"
 	"maps"
 	"net/url"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -140,6 +142,31 @@ func (l *alertList) Number(n int) string {
 		return number(n)
 	}
 	return number(n) + "+"
+}
+
+// describeGaps says whose alerts or events are missing, and why. Nodes with the same reason share
+// a text.
+func describeGaps(gaps []alertapi.Gap, noun string) (texts []string) {
+	var kinds []alertapi.Gap
+	nodes := map[alertapi.Gap][]string{}
+	for _, g := range gaps {
+		kind := alertapi.Gap{Partial: g.Partial, Reason: g.Reason}
+		if nodes[kind] == nil {
+			kinds = append(kinds, kind)
+		}
+		nodes[kind] = append(nodes[kind], cmp.Or(g.Node, "the other nodes"))
+	}
+	for _, kind := range kinds {
+		share, each := "The ", ""
+		if kind.Partial {
+			share = "Some "
+		}
+		if len(nodes[kind]) > 1 {
+			each = "For each node: "
+		}
+		texts = append(texts, share+noun+"s of "+strings.Join(nodes[kind], ", ")+" are missing. "+each+kind.Reason)
+	}
+	return texts
 }
 
 // IsBurst reports whether more than a page of alerts arrives between two updates.

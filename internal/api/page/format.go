@@ -27,7 +27,7 @@ var templateFunctions = template.FuncMap{
 
 	"splitCommands": splitCommands,
 	"alertTitle":    alertTitle,
-	"describeGap":   describeGap,
+	"describeGaps":  describeGaps,
 }
 
 // splitCommands splits a message of the node after each command that it quotes, as in

@@ -55,6 +55,7 @@ func TestListSaysWhatItLeavesOut(t *testing.T) {
 			[]string{"No alerts found", "among those that were searched"},
 		},
 		{alertapi.Result{Counts: alertapi.Counts{High: 1}, Top: []alertapi.Top{{Field: "user", Uncertain: 7}}}, nil, []string{"may be too low by 7"}},
+		{alertapi.Result{Gaps: []alertapi.Gap{{Node: "a", Reason: "X."}, {Node: "b"}, {Node: "c", Reason: "X."}}}, nil, []string{"of a, c are missing. For each node: X.", "of b are"}},
 		{alertapi.Result{Gaps: []alertapi.Gap{{Reason: "Why."}}}, nil, []string{"The alerts of the other nodes are missing. Why."}},
 	} {
 		var page strings.Builder

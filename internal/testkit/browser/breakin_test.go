@@ -3,6 +3,7 @@ package browser
 import (
 	"encoding/csv"
 	"fmt"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -246,8 +247,10 @@ func slowSearch(b *tab) {
 }
 
 func testExport(t *testing.T, v *visitor, want int) {
-	list := v.get("/page/alerts?query=not+agent:000") // the nodes raise alerts about their own start
-	lines := strings.Split(strings.TrimSpace(v.get(list.link("JSON lines")).html), "\n")
+	list := v.get("/page/alerts?query=not+agent:000")                                            // the nodes raise alerts about their own start
+	file, err := v.send(t.Context(), http.MethodGet, list.link("JSON lines"), "", http.Header{}) // may take longer than a page
+	check.Must(t, err)
+	lines := strings.Split(strings.TrimSpace(file.html), "\n")
 	if slices.Sort(lines); len(lines) != want || len(slices.Compact(lines)) != want {
 		t.Errorf("the export has %d lines, want %d different ones", len(lines), want)
 	}
