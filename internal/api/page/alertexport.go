@@ -44,11 +44,11 @@ var exportFormats = map[string]exportFormat{
 	},
 }
 
-// Export returns the URL of a file with all matches. The user sees the list's gaps beside the
-// link, and so accepts them.
+// Export returns the URL of a file with all matches. The user sees the list's gaps and notes
+// beside the link, and so accepts them.
 func (l *alertList) Export(format string) string {
 	incomplete := ""
-	if len(l.Gaps) > 0 {
+	if len(l.Gaps)+len(l.Notes) > 0 {
 		incomplete = "1"
 	}
 	return l.Filter.link(exportPath, "format", format, "incomplete", incomplete, "view", "", "field", "")
@@ -138,7 +138,11 @@ func (e *export) next() (*alertapi.Result, error) {
 		return nil, err
 	}
 	e.query.Now, e.query.Cursor = page.Now, page.Older
-	for _, gap := range describeGaps(page.Gaps, e.noun) {
+	gaps := describeGaps(page.Gaps, e.noun)
+	for _, note := range page.Notes { // the indexer stands in for a node, but may lack some of its alerts
+		gaps = append(gaps, "Some "+e.noun+"s may be missing. "+note)
+	}
+	for _, gap := range gaps {
 		if len(e.gaps) < maxGaps && !slices.Contains(e.gaps, gap) {
 			e.gaps = append(e.gaps, gap)
 		}

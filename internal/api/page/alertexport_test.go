@@ -36,12 +36,13 @@ func TestExportsAreBounded(t *testing.T) {
 
 func TestExport_NodeFailsHalfway(t *testing.T) {
 	const gap = `{"error":"INCOMPLETE: The alerts of b are missing. It left."}` + "\n"
+	const note = `{"error":"INCOMPLETE: Some alerts may be missing. From the indexer."}` + "\n"
 	pages := map[string]*alertapi.Result{
 		"":  {Rows: []alertapi.Row{{JSON: "1"}}, Older: "2"},
 		"2": {Rows: []alertapi.Row{{JSON: "2"}}, Older: "3", Gaps: []alertapi.Gap{{Node: "b", Reason: "It left."}}},
-		"3": {Rows: []alertapi.Row{{JSON: "3"}}},
+		"3": {Rows: []alertapi.Row{{JSON: "3"}}, Notes: []string{"From the indexer."}},
 	}
-	for acceptsGaps, want := range map[bool]string{true: "1\n2\n3\n" + gap, false: "1\n" + gap + `{"error":"INCOMPLETE: The export broke off here."}` + "\n"} {
+	for acceptsGaps, want := range map[bool]string{true: "1\n2\n3\n" + gap + note, false: "1\n" + gap + `{"error":"INCOMPLETE: The export broke off here."}` + "\n"} {
 		e := &export{format: exportFormats["jsonl"], noun: "alert", acceptsGaps: acceptsGaps, search: func(q alertapi.Query) (*alertapi.Result, error) { return pages[q.Cursor], nil }}
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			if err := e.send(w, "a.jsonl"); err != nil {
