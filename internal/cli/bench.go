@@ -21,7 +21,7 @@ type benchCmd struct {
 	Line      benchLineCmd      `cmd:"" name:"agents-line" help:"Measure the whole path from connected agents to alerts. Also measure the cost of idle agents."`
 	Inventory benchInventoryCmd `cmd:"" help:"Measure many agents that synchronise their whole inventory at once."`
 	Indexer   benchIndexerCmd   `cmd:"" help:"Measure the delivery of alerts to OpenSearch."`
-	Search    benchSearchCmd    `cmd:"" help:"Measure searches among millions of alerts, and the cost of their index."`
+	Search    benchSearchCmd    `cmd:"" help:"Measure searches among millions of alerts."`
 	Failover  benchFailoverCmd  `cmd:"" help:"Measure outage and losses when the elected master is killed. With --cost, compare three masters with one."`
 	Scale     benchScaleCmd     `cmd:"" help:"Measure how costs grow with the fleet, and what a crash loses."`
 
