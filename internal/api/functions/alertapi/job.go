@@ -6,8 +6,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"testudo/internal/analysis/alerts/alertindex"
 )
 
 // job is a search on this node.
@@ -74,50 +72,6 @@ func (j *job) run(ctx context.Context) {
 	j.mu.Lock()
 	j.took = time.Since(j.started)
 	j.mu.Unlock()
-}
-
-// checkFiles finds out which part of the period the node has files for.
-func (j *job) checkFiles() {
-	f, listing := j.scan.filter, j.scan.listing
-	j.store.checkOutput(&j.scan.problems, f.dir)
-	if len(listing.Files) == 0 {
-		return
-	}
-	first := listing.Files[0]
-	date := first.Date()
-	oldest, pruned := time.Date(date.Year(), date.Month(), date.Day(), 0, 0, 0, 0, time.Local).UTC(), false
-	if f.since.Before(oldest.Add(2 * day)) {
-		keep := j.store.cfg.RetentionDays(f.dir.Archives)
-		pruned = listing.IsPruned() || keep > 0 && time.Since(oldest) >= time.Duration(keep)*day
-		if t, ok := firstTime(f.dir, first); ok && t.After(oldest.Add(-week)) && (!pruned || t.Before(oldest)) {
-			oldest = t
-		}
-	}
-	since := slices.MaxFunc([]time.Time{f.since, oldest.Add(day)}, time.Time.Compare)
-	if days := listing.Deleted(since, f.until); len(days) == 1 {
-		j.scan.report("The files of %s in %s were deleted.", days[0].Format(time.DateOnly), f.dir)
-	} else if len(days) > 1 {
-		j.scan.report("The files of %d days from %s to %s in %s were deleted.", len(days), days[0].Format(time.DateOnly), days[len(days)-1].Format(time.DateOnly), f.dir)
-	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.oldest, j.pruned = oldest, pruned
-}
-
-// firstTime returns the oldest time in the first block of a file.
-func firstTime(d alertindex.Dir, id alertindex.FileID) (time.Time, bool) {
-	f, err := d.Open(id)
-	if err != nil {
-		return time.Time{}, false // the scan reports it
-	}
-	defer f.Close()
-	if f.ReadIndex(); len(f.Blocks) > 0 {
-		return time.UnixMilli(f.Blocks[0].Oldest).UTC(), f.Blocks[0].Oldest <= f.Blocks[0].Newest
-	}
-	var r alertindex.Reader
-	e, err := f.Rest(false).Next(&r)
-	r.Build(&e)
-	return time.UnixMilli(e.Oldest).UTC(), err == nil && e.Oldest <= e.Newest
 }
 
 func (j *job) waitWhilePaused(ctx context.Context) {

@@ -1,7 +1,9 @@
 package alertapi
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"testudo/internal/analysis/alerts/alertindex"
@@ -16,7 +18,8 @@ func (s *Store) find(ctx context.Context, user string, p rbac.Permissions, r req
 		return s.search(ctx, user, p, &r, pollTime)
 	}
 	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the request is valid
-	start, isPruned := s.start(r.Archives, since)
+	listing, _ := s.dir(r.Archives).List() // the scan reports a failure
+	start, isPruned := s.start(s.dir(r.Archives), listing, since)
 	if isPruned && since.Before(start) {
 		if !until.IsZero() && !until.After(start) {
 			return &reply{Done: true, Progress: 1, Oldest: start, Pruned: true}, nil
@@ -31,9 +34,7 @@ func (s *Store) find(ctx context.Context, user string, p rbac.Permissions, r req
 
 // start returns the time from which the node's files have every alert, or zero without files. It
 // also reports whether earlier files were deleted. It takes a shortcut if since is days later.
-func (s *Store) start(archives bool, since time.Time) (start time.Time, isPruned bool) {
-	d := s.dir(archives)
-	listing, _ := d.List() // the scan reports a failure
+func (s *Store) start(d alertindex.Dir, listing *alertindex.Listing, since time.Time) (start time.Time, isPruned bool) {
 	if len(listing.Files) == 0 {
 		return time.Time{}, false
 	}
@@ -43,7 +44,7 @@ func (s *Store) start(archives bool, since time.Time) (start time.Time, isPruned
 	if since.After(midnight.Add(2 * day)) {
 		return midnight, false
 	}
-	if keep := s.cfg.RetentionDays(archives); listing.IsPruned() || keep > 0 && time.Since(midnight) >= time.Duration(keep)*day {
+	if keep := s.cfg.RetentionDays(d.Archives); listing.IsPruned() || keep > 0 && time.Since(midnight) >= time.Duration(keep)*day {
 		return midnight, true
 	}
 	if t, ok := oldestIn(d, first); ok && t.After(midnight.Add(-week)) { // else the clock was wrong
@@ -52,19 +53,37 @@ func (s *Store) start(archives bool, since time.Time) (start time.Time, isPruned
 	return midnight, false
 }
 
-// oldestIn returns the oldest time in a file's first block and in its index.
+// oldestIn returns the oldest time in a file's index, or else in its first block.
 func oldestIn(d alertindex.Dir, id alertindex.FileID) (time.Time, bool) {
-	oldest, ok := firstTime(d, id)
 	f, err := d.Open(id)
 	if err != nil {
-		return oldest, false
+		return time.Time{}, false // the scan reports it
 	}
 	defer f.Close()
 	f.ReadIndex()
-	for _, e := range f.Blocks {
-		if e.Oldest <= e.Newest && (!ok || e.Oldest < oldest.UnixMilli()) {
-			oldest, ok = time.UnixMilli(e.Oldest).UTC(), true
-		}
+	blocks := f.Blocks
+	if len(blocks) == 0 {
+		var r alertindex.Reader
+		e, _ := f.Rest(false).Next(&r) // after an error, the block is empty
+		r.Build(&e)
+		blocks = append(blocks, e)
 	}
-	return oldest, ok
+	oldest := slices.MinFunc(blocks, func(a, b alertindex.Extent) int { return cmp.Compare(a.Oldest, b.Oldest) })
+	return time.UnixMilli(oldest.Oldest).UTC(), oldest.Oldest <= oldest.Newest
+}
+
+// checkFiles finds out which part of the period the node has files for.
+func (j *job) checkFiles() {
+	f, listing := j.scan.filter, j.scan.listing
+	j.store.checkOutput(&j.scan.problems, f.dir)
+	oldest, pruned := j.store.start(f.dir, listing, f.since)
+	since := slices.MaxFunc([]time.Time{f.since, oldest}, time.Time.Compare)
+	if days := listing.Deleted(since, f.until); len(days) == 1 {
+		j.scan.report("The files of %s in %s were deleted.", days[0].Format(time.DateOnly), f.dir)
+	} else if len(days) > 1 {
+		j.scan.report("The files of %d days from %s to %s in %s were deleted.", len(days), days[0].Format(time.DateOnly), days[len(days)-1].Format(time.DateOnly), f.dir)
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.oldest, j.pruned = oldest, pruned
 }
