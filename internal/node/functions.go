@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"time"
 
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/dapi"
@@ -43,7 +44,7 @@ type apiFunctions struct {
 type nodeState interface {
 	isStarting(daemon string) bool
 	receivedEvents() uint64
-	isAnalysisBehind() bool
+	analysisTime() time.Duration
 	vitals() survey.Vitals
 	restarter() func()
 	storeConf(ctx context.Context, text []byte, write func() error) error
@@ -61,7 +62,7 @@ func newFunctions(b *base, files *files, db *database, tokens *auth.Service, sta
 		// Requests about vulnerabilities are refused, unless an executor may be able to answer them.
 		moduleapi.NoScanner{Agents: changes, Off: cfg.Testudo.Executor.Program != ""},
 	}
-	s.addAlertStore(b, agents, state.isAnalysisBehind)
+	s.addAlertStore(b, agents, state.analysisTime)
 	if set := cfg.Testudo.Executor; set.Program != "" { // docs/internals/executor.md
 		pool := executor.New(executor.Config{
 			Program: set.Program, Home: cfg.Home, Processes: set.Processes, IdleTime: set.IdleTime,

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"time"
+
 	"os"
 
 	"testudo/internal/analysis/alerts/alertindex"
@@ -11,10 +13,10 @@ import (
 
 // addAlertStore builds the search in this node's alerts, and the task that indexes them. Both
 // only use the log files, so they also work with an external analysis engine.
-func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, isAnalysisBehind func() bool) {
+func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysisTime func() time.Duration) {
 	analyses, pacer := b.plan.Embeds(config.AnalysisService), &alertindex.Pacer{}
 	if analyses {
-		pacer.IsBehind = isAnalysisBehind
+		pacer.Analysis = analysisTime
 	}
 	s.alerts = alertapi.NewStore(alertapi.StoreConfig{
 		Home: b.cfg.Home, Node: b.cfg.Cluster.NodeName, Agents: agents, Pacer: pacer,

@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/page/survey"
@@ -73,8 +74,8 @@ func (n *Node) restarter() func() { return n.execd.restart }
 // receivedEvents returns how many events the embedded analysis has received.
 func (n *Node) receivedEvents() uint64 { return n.analysis.analyser.Statistics().Received }
 
-// isAnalysisBehind reports whether the embedded analysis needs the processors.
-func (n *Node) isAnalysisBehind() bool { return n.analysis.analyser.IsBehind() }
+// analysisTime returns the time that the embedded analysis has spent on events.
+func (n *Node) analysisTime() time.Duration { return n.analysis.analyser.Worked() }
 
 // vitals returns the data about this node that the operators' page shows.
 func (n *Node) vitals() survey.Vitals {

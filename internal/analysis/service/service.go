@@ -145,6 +145,7 @@ type Service struct {
 	isStalled  atomic.Bool
 	backlogAge atomic.Int64     // see Statistics.Backlog
 	reported   chan struct{}    // wakes watchOutput
+	worked     atomic.Int64     // see Worked
 	behind     status.Stopwatch // time that senders spend waiting for room in the spool, or workers for log file writes
 }
 

@@ -78,17 +78,8 @@ func (s *Service) saveMemory() error {
 // IsStalled reports whether alerts can't be written, for example because the disk is full.
 func (s *Service) IsStalled() bool { return s.isStalled.Load() }
 
-// IsBehind reports whether a worker has more events waiting than it takes at once, although it
-// can write their alerts.
-func (s *Service) IsBehind() bool {
-	const few = 256
-	for i := range s.workers {
-		if s.running.Load() && !s.IsStalled() && s.spool.Waiting(i) > few {
-			return true
-		}
-	}
-	return false
-}
+// Worked returns the time that all workers together have spent on events.
+func (s *Service) Worked() time.Duration { return time.Duration(s.worked.Load()) }
 
 func (s *Service) setStalled(isStalled bool) {
 	if s.isStalled.Swap(isStalled) != isStalled && s.c.Stalled != nil {

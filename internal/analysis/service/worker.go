@@ -101,7 +101,8 @@ func (w *worker) analyseBatch(limit int) int {
 	w.busy.Lock()
 	defer w.busy.Unlock()
 	w.engine.Update()
-	w.output.Clock = time.Now()
+	start := time.Now()
+	w.output.Clock = start
 	for _, e := range w.batch.Events {
 		if w.analysing.Err() != nil {
 			break // the others stay in the spool
@@ -113,6 +114,7 @@ func (w *worker) analyseBatch(limit int) int {
 	if w.engine.HasSightings() && w.service.output.Journal().Commit() {
 		w.engine.ShareSightings()
 	}
+	w.service.worked.Add(int64(time.Since(start)))
 	return taken
 }
 

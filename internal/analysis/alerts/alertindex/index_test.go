@@ -3,13 +3,13 @@ package alertindex
 import (
 	"bytes"
 	"compress/gzip"
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -271,16 +271,19 @@ func TestListing_Around(t *testing.T) {
 	}
 }
 
-func TestPacer_LeavesTheProcessorsToABusyAnalysis(t *testing.T) {
+func TestPacer_TakesWhatTheAnalysisCanSpare(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	synctest.Test(t, func(t *testing.T) {
-		for _, isBehind := range []bool{false, true} {
-			p, start := Pacer{IsBehind: func() bool { return isBehind }}, time.Now()
-			for since, i := start, 0; i < 100; i++ {
+		for load, want := range map[float64]float64{0: 1, 0.1: 0.5, 0.3: leastShare} {
+			start := time.Now()
+			p := Pacer{Analysis: func() time.Duration { return time.Duration(load * float64(time.Since(start))) }}
+			const turns = 2000
+			for since, i := start, 0; i < turns; i++ {
 				time.Sleep(turn)
-				p.Rest(context.Background(), &since)
+				p.Rest(t.Context(), &since)
 			}
-			if paused := time.Since(start) - 100*turn; paused > 0 != isBehind {
-				t.Errorf("with a backlog %v, the pauses take %v", isBehind, paused)
+			if share := float64(turns*turn) / float64(time.Since(start)); share < 0.99*want || share > 1.05*want {
+				t.Errorf("beside a load of %v, the work gets %v, want %v", load, share, want)
 			}
 		}
 	})

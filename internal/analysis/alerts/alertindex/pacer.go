@@ -10,47 +10,65 @@ import (
 )
 
 const (
-	// busyShare is the share of all processors that searches and indexing get together while
-	// the analysis is behind.
-	busyShare = 0.04
-	// busyTime is how long the limit outlasts a backlog, which the limit itself tends to remove.
-	busyTime = time.Second
-	// turn is how long a goroutine works between two looks at the backlog.
+	// reserve is how many times their present use of the processors the workers of the analysis
+	// keep free. It covers the receiving of events, and lets their rate rise. A backlog would be
+	// too late a sign: a search also slows the stages before it.
+	reserve = 5
+	// leastShare of the processors always goes to searches and indexing together.
+	leastShare = 0.03
+
+	// turn is how long a goroutine works between two pauses.
 	turn = 2 * time.Millisecond
+	// window is how long the analysis is watched for each estimate.
+	window = 100 * time.Millisecond
 )
 
-// Pacer gives the analysis priority over searches and indexing. It is safe for concurrent use.
+// Pacer limits searches and indexing to the processor time that the analysis can spare. It is
+// safe for concurrent use.
 type Pacer struct {
-	IsBehind func() bool // reports whether events are waiting for the analysis; may be nil
+	Analysis func() time.Duration // returns the total time that its workers have worked; may be nil
 
 	mu        sync.Mutex
-	busyUntil time.Time
-	paidUntil time.Time // when the work done so far is within busyShare
+	watched   time.Time     // the start of the current window
+	worked    time.Duration // of the analysis, at that time
+	load      float64       // the analysis's share of the processors
+	paidUntil time.Time     // when the work done so far is within the spare share
 }
 
 // Rest is called between steps of work that began at *since. It pauses if the analysis needs the
 // processors, and then updates *since.
 func (p *Pacer) Rest(ctx context.Context, since *time.Time) {
 	now := time.Now()
-	worked := now.Sub(*since)
-	if worked < turn || p.IsBehind == nil {
+	if now.Sub(*since) < turn || p.Analysis == nil {
 		return
 	}
-	isBehind := p.IsBehind()
-	p.mu.Lock()
-	if isBehind {
-		p.busyUntil = now.Add(busyTime)
-	}
-	var pause time.Duration
-	if now.Before(p.busyUntil) {
-		worked = min(worked, 10*turn) // a longer step has mostly waited for a disk or a processor
-		pause = max(p.paidUntil.Sub(now), 0) + time.Duration(float64(worked)/busyShare/float64(runtime.GOMAXPROCS(0)))
-		p.paidUntil = now.Add(pause)
-	}
-	p.mu.Unlock()
-	if pause > 0 {
+	if pause := p.pay(now, min(now.Sub(*since), 10*turn)); pause > 0 { // a longer step has mostly waited
 		lifecycle.Sleep(ctx, pause)
 	}
 	runtime.Gosched()
 	*since = time.Now()
+}
+
+// pay returns how long a goroutine must pause for its work.
+func (p *Pacer) pay(now time.Time, work time.Duration) time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	processors := float64(runtime.GOMAXPROCS(0))
+	switch age := now.Sub(p.watched); {
+	case age > 20*window: // nothing has asked for a while, so the last figures are stale
+		p.watched, p.worked, p.load = now, p.Analysis(), 0
+	case age >= window:
+		worked := p.Analysis()
+		p.load = max(p.load*0.8, float64(worked-p.worked)/float64(age)/processors) // it rises at once, and falls slowly
+		p.watched, p.worked = now, worked
+	}
+	share := max(1-reserve*p.load, leastShare)
+	if share > 0.9 {
+		return 0
+	}
+	if start := now.Add(-work); p.paidUntil.Before(start) {
+		p.paidUntil = start
+	}
+	p.paidUntil = p.paidUntil.Add(time.Duration(float64(work) / share / processors))
+	return p.paidUntil.Sub(now)
 }

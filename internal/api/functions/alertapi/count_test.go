@@ -120,3 +120,13 @@ func TestRoundAxis(t *testing.T) {
 		}
 	}
 }
+
+func TestGroups_RuleThatFiresEverywhereHidesNoOther(t *testing.T) {
+	w := newWorld(t, "a")
+	for id := range agent.ID(100) {
+		w.nodes[0].raise(daysAgo(0), testAlert{name: "noise", level: 12, rule: 1, agent: id}, testAlert{name: "usual", level: 7, rule: 2, agent: 1})
+	}
+	if got := describeGroups(w.ask(admin, Query{Groups: groupsOfNotableRule + 1})); !strings.HasSuffix(got, "usual/1×100") {
+		t.Errorf("got %s", got)
+	}
+}

@@ -20,6 +20,9 @@ const (
 	// groupsOfRareRule is how many groups of a rare rule come before those of the other rules.
 	// Any other rule gets one, so that a few rules that fire everywhere can't fill the screen.
 	groupsOfRareRule = 3
+	// groupsOfNotableRule is how many high, rare or new groups of a rule come before the first
+	// group of a rule that is none of these.
+	groupsOfNotableRule = 5
 )
 
 type groupKey struct {
@@ -105,9 +108,9 @@ func rareRules(counts map[int]int) func(rule int) bool {
 	return func(rule int) bool { return counts[rule] <= rareCount && counts[rule]*rareShare < total }
 }
 
-// sortRanks puts the groups that are high, rare or new first, in this order of importance.
+// sortRanks puts the groups that are high, rare or new first (docs/reference/search.md#groups).
 func sortRanks(list []rank) {
-	const isNew, isRare, isHigh, isAmongFirst, isNotable = 1 << 8, 1 << 9, 1 << 10, 1 << 11, 1 << 12 // above any level
+	const isNew, isRare, isHigh, part = 1 << 8, 1 << 9, 1 << 10, 1 << 11 // above any level
 	compare := func(a, b rank) int {
 		if a.score != b.score {
 			return b.score - a.score
@@ -115,14 +118,20 @@ func sortRanks(list []rank) {
 		return cmp.Or(cmp.Compare(b.last, a.last), cmp.Compare(a.key.Rule, b.key.Rule), cmp.Compare(a.key.Agent, b.key.Agent))
 	}
 	for i, r := range list {
-		list[i].score = min(r.level, isNew-1) | when(r.level >= High, isNotable|isHigh) | when(r.isRare, isNotable|isRare) | when(r.isNew, isNotable|isNew)
+		list[i].score = min(r.level, isNew-1) | when(r.level >= High, isHigh) | when(r.isRare, isRare) | when(r.isNew, isNew)
 	}
 	slices.SortFunc(list, compare)
 	seen := map[int32]int{}
 	for i, r := range list {
 		seen[r.key.Rule]++
-		n := seen[r.key.Rule]
-		list[i].score |= when(n == 1 || r.isRare && n <= groupsOfRareRule, isAmongFirst)
+		switch n, isNotable := seen[r.key.Rule], r.score >= isNew; {
+		case isNotable && (n == 1 || r.isRare && n <= groupsOfRareRule):
+			list[i].score += 3 * part
+		case isNotable && n <= groupsOfNotableRule:
+			list[i].score += 2 * part
+		case n == 1:
+			list[i].score += part
+		}
 	}
 	slices.SortFunc(list, compare)
 }
