@@ -3,11 +3,10 @@ package alertindex
 import (
 	"bytes"
 	"encoding/binary"
+	"hash/maphash"
 	"math"
-	"math/bits"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/platform/sums"
 )
 
 // Build returns the table of the block whose text r has read last, and sets the times of its
@@ -93,7 +92,7 @@ func (b *builder) sourceOf(rec *Record) uint64 {
 }
 
 func (b *builder) addWords(path, value []byte) {
-	if !alertquery.IsSearched(string(path)) || !b.values.add(sums.Hash(value)) {
+	if !alertquery.IsSearched(string(path)) || !b.values.add(maphash.Bytes(seed, value)) {
 		return
 	}
 	b.hashes = alertquery.AppendWords(b.hashes[:0], value)
@@ -116,6 +115,10 @@ func (b *builder) appendBody(body []byte) []byte {
 	return body
 }
 
+// seed keeps the author of a log from choosing collisions. One between values would leave words
+// out of the filter, and many between slots would take quadratic time. The index doesn't depend on it.
+var seed = maphash.MakeSeed()
+
 // hashSet is a set of hashes. It halves the cost of a map (BenchmarkBuild).
 type hashSet struct {
 	slots   []uint32 // 1 more than an index of members; 0 is free
@@ -131,7 +134,7 @@ func (s *hashSet) reset() {
 
 // add reports whether hash is new.
 func (s *hashSet) add(hash uint64) bool {
-	i, _ := bits.Mul64(hash*0x9e3779b97f4a7c15, uint64(len(s.slots)))
+	i := maphash.Comparable(seed, hash) & uint64(len(s.slots)-1)
 	for ; s.slots[i] != 0; i = (i + 1) & uint64(len(s.slots)-1) {
 		if s.members[s.slots[i]-1] == hash {
 			return false
