@@ -132,7 +132,7 @@ func (d Dir) parseName(month time.Time, name string) (id FileID, suffix string) 
 }
 
 // Around returns the files that can hold records of a period, the newest first. A zero time is
-// no limit.
+// no limit. The times must be in the node's time zone.
 //
 // A file is named for the local day on which it was opened. It may stay in use after that day,
 // and may get events that have waited since an earlier one. So the result includes the two
@@ -144,10 +144,10 @@ func (l *Listing) Around(since, until time.Time) []FileID {
 		days = append(days, f.Day)
 	}
 	days = slices.Compact(days)
-	first, _ := slices.BinarySearch(days, DayOf(since.UTC()))
+	first, _ := slices.BinarySearch(days, DayOf(since))
 	end := len(days)
 	if !until.IsZero() {
-		end, _ = slices.BinarySearch(days, DayOf(until.UTC())+1)
+		end, _ = slices.BinarySearch(days, DayOf(until)+1)
 	}
 	days = days[max(first-margin, 0):min(end+margin, len(days))]
 	var files []FileID

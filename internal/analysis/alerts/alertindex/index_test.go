@@ -271,6 +271,14 @@ func TestListing_Around(t *testing.T) {
 	}
 }
 
+func TestListing_AroundCountsLocalDays(t *testing.T) {
+	l := Listing{Files: []FileID{{20260515, 0}, {20260516, 0}, {20260517, 0}, {20260518, 0}}}
+	morning := time.Date(2026, 5, 15, 6, 0, 0, 0, time.FixedZone("Tokyo", 9*3600)) // still the 14th in UTC
+	if got := l.Around(morning, morning.Add(time.Hour)); len(got) != 3 {
+		t.Errorf("got %v, want the day and the next two", got)
+	}
+}
+
 func TestPacer_TakesWhatTheAnalysisCanSpare(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	synctest.Test(t, func(t *testing.T) {

@@ -47,7 +47,7 @@ func (s *Store) newScan(f *filter, visit func(*scanner) error) *scan {
 
 // eachFile opens the files that can hold matches.
 func (s *scan) eachFile(ctx context.Context, use func(f *alertindex.File, rest *alertindex.Stream)) {
-	for _, id := range s.listing.Around(s.filter.since, s.filter.until) {
+	for _, id := range s.listing.Around(s.filter.since.Local(), s.filter.until.Local()) {
 		if ctx.Err() != nil {
 			return
 		}
