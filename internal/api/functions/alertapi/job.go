@@ -39,9 +39,6 @@ func (s *Store) newJob(user string, r *request, f *filter) *job {
 	if !r.readsAll() {
 		f.level = r.Level
 	}
-	if c := j.tally.cursor; c != nil && (f.until.IsZero() || c.Time.Before(f.until)) {
-		f.until = c.Time.Add(time.Millisecond)
-	}
 	j.scan = s.newScan(f, func(sc *scanner) error {
 		floor, err := j.tally.add(sc)
 		if !r.readsAll() && floor > j.scan.floor.Load() {
@@ -49,6 +46,10 @@ func (s *Store) newJob(user string, r *request, f *filter) *job {
 		}
 		return err
 	})
+	// The scan has chosen its files for the whole period, because a new file may hold a late alert.
+	if c := j.tally.cursor; c != nil && (f.until.IsZero() || c.Time.Before(f.until)) {
+		f.until = c.Time.Add(time.Millisecond)
+	}
 	if j.scan.wait = j.waitWhilePaused; s.onJob != nil {
 		s.onJob(j)
 	}

@@ -26,6 +26,7 @@ type scan struct {
 	filter  *filter
 	pacer   *alertindex.Pacer
 	listing *alertindex.Listing
+	files   []alertindex.FileID   // the files that can hold matches, the newest first
 	visit   func(*scanner) error  // takes the matches of a block; called concurrently
 	wait    func(context.Context) // may pause the scan between blocks; may be nil
 
@@ -42,12 +43,13 @@ func (s *Store) newScan(f *filter, visit func(*scanner) error) *scan {
 	if sc.listing, err = f.dir.List(); err != nil {
 		sc.report("It can’t list a folder of %s: %s.", f.dir, reason(err))
 	}
+	sc.files = sc.listing.Around(f.since.Local(), f.until.Local())
 	return sc
 }
 
 // eachFile opens the files that can hold matches.
 func (s *scan) eachFile(ctx context.Context, use func(f *alertindex.File, rest *alertindex.Stream)) {
-	for _, id := range s.listing.Around(s.filter.since.Local(), s.filter.until.Local()) {
+	for _, id := range s.files {
 		if ctx.Err() != nil {
 			return
 		}

@@ -264,6 +264,17 @@ func TestLateAlertIsFoundAtItsTime(t *testing.T) {
 	wantNames(t, w.ask(admin, Query{Since: "21d", Until: "19d", Rows: 5}), "late")
 }
 
+func TestLateAlertIsOnALaterPage(t *testing.T) {
+	w := newWorld(t, "master")
+	for _, age := range []int{6, 4, 3, 2, 1} {
+		w.nodes[0].raise(daysAgo(age), testAlert{name: fmt.Sprint(age), age: time.Duration(age) * day})
+	}
+	w.nodes[0].raise(daysAgo(0), testAlert{name: "late", age: 7 * day})
+	if got := strings.Join(w.allPages(admin, Query{Since: "10d", Rows: 1}), " "); got != "1 2 3 4 6 late" {
+		t.Errorf("the pages have %q", got)
+	}
+}
+
 func TestLargeRowsAreSplitOverPages(t *testing.T) {
 	w := newWorld(t, "a", "b")
 	large := numbered("a", 3, time.Second)
