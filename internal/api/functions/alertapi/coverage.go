@@ -74,16 +74,22 @@ func oldestIn(d alertindex.Dir, id alertindex.FileID) (time.Time, bool) {
 
 // checkFiles finds out which part of the period the node has files for.
 func (j *job) checkFiles() {
-	f, listing := j.scan.filter, j.scan.listing
-	j.store.checkOutput(&j.scan.problems, f.dir)
-	oldest, pruned := j.store.start(f.dir, listing, f.since)
-	since := slices.MaxFunc([]time.Time{f.since, oldest}, time.Time.Compare)
-	if days := listing.Deleted(since, f.until); len(days) == 1 {
-		j.scan.report("The files of %s in %s were deleted.", days[0].Format(time.DateOnly), f.dir)
-	} else if len(days) > 1 {
-		j.scan.report("The files of %d days from %s to %s in %s were deleted.", len(days), days[0].Format(time.DateOnly), days[len(days)-1].Format(time.DateOnly), f.dir)
-	}
+	j.store.checkOutput(&j.scan.problems, j.scan.filter.dir)
+	oldest, pruned := j.store.checkDays(j.scan)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.oldest, j.pruned = oldest, pruned
+}
+
+// checkDays reports the deleted days between the files of a scan, and returns the results of start.
+func (s *Store) checkDays(sc *scan) (oldest time.Time, pruned bool) {
+	f, listing := sc.filter, sc.listing
+	oldest, pruned = s.start(f.dir, listing, f.since)
+	since := slices.MaxFunc([]time.Time{f.since, oldest}, time.Time.Compare)
+	if days := listing.Deleted(since, f.until); len(days) == 1 {
+		sc.report("The files of %s in %s were deleted.", days[0].Format(time.DateOnly), f.dir)
+	} else if len(days) > 1 {
+		sc.report("The files of %d days from %s to %s in %s were deleted.", len(days), days[0].Format(time.DateOnly), days[len(days)-1].Format(time.DateOnly), f.dir)
+	}
+	return oldest, pruned
 }

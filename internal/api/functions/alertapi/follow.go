@@ -132,8 +132,18 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 	f.Next = r.From.At
 	s.checkOutput(&f.scan.problems, selected.dir)
 	files := f.scan.listing.Files
-	if r.AtEnd {
+	for len(files) > 0 && isOfTheFuture(selected.dir, files[len(files)-1]) {
+		files = files[:len(files)-1]
+	}
+	switch f.scan.listing.Files = files; {
+	case r.AtEnd:
 		files = files[max(len(files)-1, 0):]
+	case f.Next == Position{}:
+		if oldest, pruned := s.checkDays(f.scan); pruned && !selected.since.IsZero() && selected.since.Before(oldest) {
+			f.scan.report(prunedFormat, minute(oldest))
+		}
+	case f.Next.Offset > 0 && !slices.Contains(files, f.Next.file()): // the node deletes a file that stays empty
+		f.scan.report("%s was deleted or the clock was set back, so later alerts may be missing.", selected.dir.Name(f.Next.file()))
 	}
 	for _, id := range files {
 		if order := id.Compare(f.Next.file()); order > 0 && !f.More {
@@ -152,6 +162,20 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 	s.addGroups(ctx, &f.scan.problems, rows)
 	f.Problems = f.scan.all()
 	return &f.followReply, ctx.Err()
+}
+
+// isOfTheFuture reports whether a file was written while the clock was ahead. It sorts after the
+// file in use, so a follower that entered it would get no further alerts.
+func isOfTheFuture(d alertindex.Dir, id alertindex.FileID) bool {
+	if id.Day <= alertindex.DayOf(time.Now()) {
+		return false
+	}
+	f, err := d.Open(id)
+	if err != nil {
+		return false // readFile reports it
+	}
+	defer f.Close()
+	return time.Until(f.Changed) > time.Minute // else its writer only has another time zone
 }
 
 // readFile reads a file from f.Next, until it ends or the reply is full.

@@ -1,6 +1,7 @@
 package alertapi
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -63,4 +64,38 @@ func TestFollow_NodeThatReturnsCatchesUp(t *testing.T) {
 	b.Connected, w.Cluster.nodes.results = true, nil
 	f.expect("meanwhile")
 	(&tail{w: w, q: Query{Since: "2h"}}).expect("before meanwhile")
+}
+
+func TestFollow_NamesDeletedFiles(t *testing.T) {
+	w := newWorld(t, "a")
+	n, f := w.nodes[0], tail{w: w}
+	old, today := daysAgo(5), daysAgo(0)
+	n.raise(old, testAlert{name: "before"})
+	f.expect("")
+	n.raise(old, testAlert{name: "lost"})
+	n.raise(today, testAlert{name: "kept"})
+	check.Must(t, os.Remove(n.path(old)))
+	if gaps := f.expect("kept"); len(gaps) != 1 {
+		t.Errorf("after the cursor's file was deleted, got the gaps %v", gaps)
+	}
+	if gaps := f.expect(""); gaps != nil {
+		t.Errorf("the gaps %v are repeated", gaps)
+	}
+	check.Must(t, os.WriteFile(n.path(today)+".sum", []byte("Chained checksum:\nMD5  (y) = 0123\n"), 0o600))
+	if gaps := (&tail{w: w, q: Query{Since: "7d"}}).expect("kept"); len(gaps) != 1 {
+		t.Errorf("from before the oldest file, got the gaps %v", gaps)
+	}
+}
+
+// A clock that was ahead leaves a file that sorts after the one in use.
+func TestFollow_FileOfAFutureDay(t *testing.T) {
+	w := newWorld(t, "a")
+	n, f, today := w.nodes[0], tail{w: w}, daysAgo(0)
+	future := daysAgo(-30)
+	n.raise(future, testAlert{name: "future", age: -30 * day})
+	check.Must(t, os.Chtimes(n.path(future), time.Time{}, future.Date()))
+	n.raise(today, testAlert{name: "before"})
+	f.expect("")
+	n.raise(today, testAlert{name: "new"})
+	f.expect("new")
 }

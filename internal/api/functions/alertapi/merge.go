@@ -67,6 +67,8 @@ func (p *part) nameRows() {
 	}
 }
 
+const prunedFormat = "Its files before %s were deleted."
+
 // add merges one node's counts and problems into r.
 func (r *Result) add(p *part) {
 	r.Done, r.Progress, r.Took = r.Done && p.Done, min(r.Progress, p.Progress), max(r.Took, p.Took)
@@ -81,7 +83,7 @@ func (r *Result) add(p *part) {
 	}
 	problems := p.Problems
 	if p.Pruned && !r.Since.IsZero() && r.Since.Before(p.Oldest) {
-		problems = append(problems, fmt.Sprintf("Its files before %s were deleted.", minute(p.Oldest)))
+		problems = append(problems, fmt.Sprintf(prunedFormat, minute(p.Oldest)))
 	}
 	if len(problems) > 0 {
 		r.Gaps = append(r.Gaps, Gap{Node: p.node.Name, Partial: true, Reason: strings.Join(problems, " ")})
