@@ -18,7 +18,7 @@ func (s *Store) find(ctx context.Context, user string, p rbac.Permissions, r req
 		return s.search(ctx, user, p, &r, pollTime)
 	}
 	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the request is valid
-	listing, _ := s.dir(r.Archives).List() // the scan reports a failure
+	listing, _ := s.dir(r.Archives).List()                        // the scan reports a failure
 	start, isPruned := s.start(s.dir(r.Archives), listing, since)
 	if isPruned && since.Before(start) {
 		if !until.IsZero() && !until.After(start) {
