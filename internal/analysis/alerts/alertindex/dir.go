@@ -90,7 +90,12 @@ func (d Dir) List() (*Listing, error) {
 	var failure error
 	names := func(dir string) []fs.DirEntry {
 		entries, err := os.ReadDir(d.path(dir))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
+		if errors.Is(err, fs.ErrNotExist) {
+			if _, notLink := os.Readlink(d.path(dir)); notLink != nil { // a link's volume may not be mounted
+				return nil
+			}
+		}
+		if err != nil && !errors.Is(err, syscall.ENOTDIR) {
 			failure = err
 		}
 		return entries

@@ -221,6 +221,9 @@ func TestProblemsAreNamed(t *testing.T) {
 		{"Its files before", func(n *testNode, _ fileID) {
 			check.Must(n.t, os.WriteFile(n.path(daysAgo(0))+".sum", []byte("Chained checksum:\nMD5  (y) = 0123\n"), 0o600))
 		}},
+		{"list a folder", func(n *testNode, _ fileID) { // a year on a volume that isn't mounted
+			check.Must(n.t, os.Symlink("unmounted", filepath.Join(n.cfg.Home, n.dir(false).String(), "1999")))
+		}},
 		{"jsonout_output", func(n *testNode, _ fileID) { n.cfg.IsOff = func(bool) bool { return true } }},
 	} {
 		t.Run(c.want, func(t *testing.T) {
