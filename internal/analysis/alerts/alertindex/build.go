@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"hash/maphash"
 	"math"
+	"math/bits"
 
 	"testudo/internal/analysis/alerts/alertquery"
 )
@@ -115,9 +116,13 @@ func (b *builder) appendBody(body []byte) []byte {
 	return body
 }
 
-// seed keeps the author of a log from choosing collisions. One between values would leave words
-// out of the filter, and many between slots would take quadratic time. The index doesn't depend on it.
-var seed = maphash.MakeSeed()
+// These random numbers keep the author of a log from choosing collisions. One between values would
+// leave words out of the filter, and many between slots would take quadratic time. The index
+// doesn't depend on them.
+var (
+	seed       = maphash.MakeSeed()
+	multiplier = maphash.Bytes(seed, []byte("slots")) | 1
+)
 
 // hashSet is a set of hashes. It halves the cost of a map (BenchmarkBuild).
 type hashSet struct {
@@ -134,7 +139,7 @@ func (s *hashSet) reset() {
 
 // add reports whether hash is new.
 func (s *hashSet) add(hash uint64) bool {
-	i := maphash.Comparable(seed, hash) & uint64(len(s.slots)-1)
+	i, _ := bits.Mul64(hash*multiplier, uint64(len(s.slots)))
 	for ; s.slots[i] != 0; i = (i + 1) & uint64(len(s.slots)-1) {
 		if s.members[s.slots[i]-1] == hash {
 			return false
