@@ -75,6 +75,15 @@ func (d Dir) Name(f FileID) string {
 	return name + ".json"
 }
 
+// StoredName is like Name, but ends with ".gz" if the file is compressed.
+func (d Dir) StoredName(f FileID) string {
+	_, plainErr := os.Lstat(d.path(d.Name(f)))
+	if _, err := os.Lstat(d.path(d.Name(f) + ".gz")); err == nil && plainErr != nil {
+		return d.Name(f) + ".gz"
+	}
+	return d.Name(f)
+}
+
 func (d Dir) path(name string) string { return filepath.Join(d.Home, name) }
 
 // Listing holds the files of a Dir.

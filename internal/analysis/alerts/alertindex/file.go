@@ -48,6 +48,7 @@ const endBytes = 512
 type File struct {
 	ID         FileID
 	Compressed bool
+	IsLinked   bool  // it has a second name, as the file in use has even if the clock was set back
 	Stored     int64 // its size on disk
 	Changed    time.Time
 	Blocks     []Extent // the indexed blocks, in the file's order
@@ -79,7 +80,8 @@ func (d Dir) Open(id FileID) (*File, error) {
 		_, _ = data.ReadAt(trailer[:], f.Stored-8) // reading the file reports the failure
 		f.identity = identity{uint64(f.Stored), binary.LittleEndian.Uint64(trailer[:])}
 	} else {
-		f.identity = identity{info.Sys().(*syscall.Stat_t).Ino}
+		stat := info.Sys().(*syscall.Stat_t)
+		f.identity, f.IsLinked = identity{stat.Ino}, stat.Nlink > 1
 	}
 	return f, nil
 }

@@ -336,3 +336,13 @@ func BenchmarkBuild(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed())/float64(b.N*r.block.Rows()), "ns/alert")
 	b.ReportMetric(float64(len(r.body))/float64(r.block.Rows()), "B/alert")
 }
+
+func TestIndex_FileInUseIsNotTheNewestAfterAWrongClock(t *testing.T) {
+	f := newFixture(t)
+	f.write(FileID{Day: 99990101}, record(9))
+	f.write(today, record(0)+record(1)[:20])
+	check.Must(t, os.Link(f.file(today), filepath.Join(f.dir.Home, "alerts.json")))
+	f.round()
+	f.write(today, record(1)[20:])
+	f.expect(today, "[0 1]*")
+}

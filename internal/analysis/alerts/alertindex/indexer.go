@@ -131,14 +131,15 @@ func (x *Indexer) index(ctx context.Context, d Dir, id FileID, isNewest bool) (n
 	if f.ReadIndex(); len(f.Blocks) > 0 {
 		name = indexName(id, f.Compressed)
 	}
-	if f.IsIndexed() || isNewest && !f.Compressed && f.Stored-f.Indexed() < blockgzip.BlockSize {
+	isGrowing := f.IsLinked || isNewest && !f.Compressed
+	if f.IsIndexed() || isGrowing && f.Stored-f.Indexed() < blockgzip.BlockSize {
 		return name, nil
 	}
 	out, err := f.openIndex()
 	if err != nil {
 		return name, err
 	}
-	err = errors.Join(x.write(ctx, f, out, isNewest && !f.Compressed), out.Close())
+	err = errors.Join(x.write(ctx, f, out, isGrowing), out.Close())
 	if errors.Is(err, errUnreadable) {
 		f.dropIndex()
 		return "", err

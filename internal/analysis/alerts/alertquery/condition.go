@@ -34,6 +34,10 @@ func (p *parser) condition(field name) *Expr {
 	switch isPlain := !v.isQuoted && len(v.parts) == 1; {
 	case text == "" && (!v.isQuoted || field.text == ""):
 		return p.fail(v.start, v.end, "A value is missing here.")
+	case !v.isQuoted && strings.HasPrefix(text, "'"):
+		return p.fail(v.start, v.start+1, `Write "double quotes".`)
+	case !v.isQuoted && field.text != "" && strings.Contains(text, ",") && (field.paths == nil || !IsText(field.paths[0])):
+		return p.fail(v.start, v.end, "Write several values as (a or b).%s", useQuotes)
 	case field.text == groupAlias || field.text == nodeAlias:
 		if len(v.parts) > 1 || text == "" {
 			return p.fail(v.start, v.end, "Write the whole name of a %s.", field.text)
@@ -56,9 +60,13 @@ func (p *parser) condition(field name) *Expr {
 	if _, err := agent.ParseID(text); field.text == agentAlias && (err == nil || e.Op == Range) {
 		field.paths = []string{AgentID} // an agent chooses its name, so it must not pose as another's ID
 	}
-	alternatives := make([]*Expr, len(field.paths))
+	alternatives := make([]*Expr, len(field.paths), len(field.paths)+1)
 	for i, path := range field.paths {
 		alternatives[i] = p.forField(e, path, v)
+	}
+	if field.text == mitreAlias && e.Op == Pattern && len(e.Parts) == 1 { // a technique includes its sub-techniques
+		e.Parts = []string{text + ".", ""}
+		alternatives = append(alternatives, p.forField(e, field.paths[0], v))
 	}
 	return combine(Or, alternatives)
 }

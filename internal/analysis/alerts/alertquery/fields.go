@@ -21,11 +21,12 @@ const (
 	agentAlias = "agent"
 	groupAlias = "group"
 	nodeAlias  = "node"
+	mitreAlias = "mitre"
 )
 
 // aliases lists the short names of fields. A condition holds if it holds for any of the paths.
 var aliases = map[string][]string{
-	"level": {RuleLevel}, "rule": {RuleID}, "mitre": {"rule.mitre.id"}, agentAlias: {AgentName},
+	"level": {RuleLevel}, "rule": {RuleID}, mitreAlias: {"rule.mitre.id"}, agentAlias: {AgentName},
 	"srcip": {"data.srcip", "data.win.eventdata.ipAddress"},
 	"user":  {"data.dstuser", "data.srcuser", "data.win.eventdata.targetUserName"},
 }

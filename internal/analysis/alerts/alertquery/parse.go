@@ -117,7 +117,9 @@ func (p *parser) any(field name) *Expr {
 func (p *parser) all(field name) *Expr {
 	args := []*Expr{p.one(field)}
 	for !p.atEnd() && p.text[p.at] != ')' && !p.sees("or") {
-		p.take("and")
+		if start := p.at; !p.take("and") && field.text != "" && (field.paths == nil || !IsText(field.paths[0])) {
+			p.fail(start, start, `Write "or" between the values of a field, or "and" for a list that has both.`)
+		}
 		args = append(args, p.one(field))
 	}
 	return combine(And, args)
@@ -157,21 +159,25 @@ func (p *parser) one(field name) *Expr {
 
 var (
 	fieldForm      = regexp.MustCompile(`^(?:[A-Za-z_][^\s:()"]*|"(?:[^"]|"")+"):`)
+	pathForm       = regexp.MustCompile(`^(?:[a-z]{2,5}://|[A-Za-z]:[\\/])`) // a URL, or a path on Windows
 	negatedField   = regexp.MustCompile(`^[-!+]([\w.]+):`)
-	comparisonForm = regexp.MustCompile(`^([\w.]+)(!=|==|[<>]=?|=)`)
+	comparisonForm = regexp.MustCompile(`^([\w.]+)(\s*(?:!=|==|[<>]=?|=)|\s+:)`)
 )
 
 // refuseForeignSyntax fails on the operators of other query languages, which would otherwise
 // be searched for as text and find nothing.
 func (p *parser) refuseForeignSyntax() {
 	word := p.word()
-	isField := func(name string) bool { _, err := Paths(name); return err == nil }
+	isField := func(name string) bool {
+		_, err := Paths(name)
+		return err == nil || name == groupAlias || name == nodeAlias
+	}
 	if word == "&&" || word == "||" || word == "!" || word == "|" {
 		p.fail(p.at, p.at+len(word), `Write "and", "or" or "not".%s`, useQuotes)
 	} else if m := negatedField.FindStringSubmatch(word); m != nil && isField(m[1]) {
 		p.fail(p.at, p.at+1, `To leave alerts out, write "not %s".`, word[1:])
-	} else if m := comparisonForm.FindStringSubmatch(word); m != nil && isField(m[1]) && (m[2] != "=" || strings.Contains(m[1], ".")) {
-		p.fail(p.at+len(m[1]), p.at+len(m[0]), `Write a colon after a field, as in %[1]s:7, %[1]s:>=7 or not %[1]s:7.%s`, m[1], useQuotes)
+	} else if m := comparisonForm.FindStringSubmatch(p.text[p.at:]); m != nil && isField(m[1]) {
+		p.fail(p.at+len(m[1]), p.at+len(m[0]), `Write a colon right after a field, as in %[1]s:VALUE, %[1]s:>=7 or not %[1]s:VALUE.%s`, m[1], useQuotes)
 	}
 }
 
@@ -179,7 +185,7 @@ func (p *parser) refuseForeignSyntax() {
 func (p *parser) field() name {
 	start, written := p.at, fieldForm.FindString(p.text[p.at:])
 	address, _, _ := strings.Cut(p.word(), "/")
-	if _, err := netip.ParseAddr(address); written == "" || err == nil {
+	if _, err := netip.ParseAddr(address); written == "" || err == nil || pathForm.MatchString(p.word()) {
 		return name{}
 	}
 	p.at += len(written)

@@ -21,7 +21,7 @@ func matches(e *Expr, line string) bool {
 }
 
 const line = `{"timestamp":"2026-05-14T10:00:00.250+0200","rule":{"level":10,"description":"sshd: brute force","id":"5712","firedtimes":77,` +
-	`"mitre":{"id":["T1110"]}},"agent":{"id":"007","name":"web-1"},"id":"1778745600.55",` +
+	`"mitre":{"id":["T1110.001"]}},"agent":{"id":"007","name":"web-1"},"id":"1778745600.55",` +
 	`"full_log":"Failed password for root from 203.0.113.77 port 22, “Müller” ran mimikatz.exe via [2001:db8::5]:443 and 198.51.100.9.4242 uid=0 日本語",` +
 	`"data":{"srcip":"203.0.113.77","dstuser":"root","size":"-1.5","empty":"","odd name":"a\"b","win":{"image":"C:\\\\Windows\\\\cmd.exe"}}}`
 
@@ -31,7 +31,7 @@ func TestQueries(t *testing.T) {
 			``, `203.0.113.77 root`, `ROOT and Failed`, `"failed password"`, `müller`, `mimikatz`, `mimikatz.exe`, `mimi*`, `*katz`, `fail*root`, `uid=0`, `本`,
 			`nothing or root`, `root or nothing missing`, `not nothing`, `NOT not root`, `(nothing or root) (port or missing)`, `"and"`,
 			`data.dstuser:ROOT`, `data.dstuser:=root`, `user:ro*`, `user:(admin or root)`, `user:(not admin)`, `full_log:password`, `rule.description:brute`,
-			`rule:5712`, `rule:57*`, `agent:7`, `agent.id:0007`, `agent:WEB-1`, `agent:5..9`, `mitre:t1110`, `id:1778745600.55`, `timestamp:2026-05-14*`,
+			`rule:5712`, `rule:57*`, `agent:7`, `agent.id:0007`, `agent:WEB-1`, `agent:5..9`, `mitre:t1110`, `mitre:T1110.001`, `c:\windows`, `not http://example.com/a`, `full_log:(root port)`, `id:1778745600.55`, `timestamp:2026-05-14*`,
 			`level:10`, `level:>9`, `level:>=10`, `level:<=10`, `level:7..11`, `data.size:<0`, `data.size:-2..-1`, `rule.firedtimes:77`,
 			`srcip:203.0.113.0/24`, `srcip:203.0.113.99/24`, `203.0.113.64/26`, `198.51.100.0/24`, `2001:db8::/32`, `2001:db8::5`, `full_log:203.0.0.0/8`,
 			`data.win:*`, `data.empty:*`, `data.empty:""`, `"data.odd name":"a""b"`, `data.win.image:"c:\windows\cmd.exe"`, `data.win.image:*\cmd.exe`,
@@ -40,7 +40,7 @@ func TestQueries(t *testing.T) {
 			`203.0.113.7 root`, `"password failed"`, `mimi`, `katz`, `"mimi*"`, `root*failed`, `ller`, `not root`, `(root or nothing) missing`,
 			`dstuser`, `2026`, `1778745600`, `data.dstuser:=ROOT`, `data.dstuser:roo`, `data.dstuser:=ro*`, `agent:web`, `agent:1`, `full_log:brute`,
 			`level:>10`, `level:<10`, `data.dstuser:>0`, `srcip:203.0.113.0/26`, `3.0.113.0/24`, `2001:db9::/32`, `data.dstuser:0.0.0.0/0`,
-			`data.wi:*`, `data.url:*`, `data.url:""`, `full_log:""`,
+			`mitre:T111`, `data.wi:*`, `data.url:*`, `data.url:""`, `full_log:""`,
 		},
 	} {
 		for _, query := range queries {
@@ -68,9 +68,15 @@ func TestMistakesAreShownAtTheirPlace(t *testing.T) {
 		`‹dstport›:22`:            "did you mean data.dstport?",
 		`‹rul.id›:5`:              "did you mean rule.id?",
 		`‹rule.group›:sshd`:       "did you mean rule.groups?",
+		`not user‹=›root`:         "user:VALUE",
+		`rule.level‹ >=› 10`:      "Write a colon",
+		`data.srcip‹ :› x`:        "Write a colon",
+		`user:‹'›root'`:           "double quotes",
+		`user:‹root,admin›`:       "(a or b)",
+		`rule:(5710 ‹›5712)`:      `Write "or"`,
 		`‹agent.nme›:x`:           "agent has id, name",
 		`‹data›:x`:                "name one",
-		`‹http›://example.com`:    "quotes",
+		`‹aa›:bb:cc:dd:ee:ff`:     "quotes",
 		`rule:‹› 5710`:            "value is missing",
 		`level:‹high›`:            "whole number",
 		`level:‹[7› TO 9]`:        "such as 7..11",

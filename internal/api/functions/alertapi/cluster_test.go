@@ -172,3 +172,20 @@ func TestOlderNodesCanStillSearch(t *testing.T) {
 		request["before"] = r.Next
 	}
 }
+
+func TestNodesAndGroupsInAQuery(t *testing.T) {
+	w := newWorld(t, "master", "away")
+	w.nodes[0].raise(daysAgo(0), testAlert{name: "a"})
+	w.nodes[1].Connected = false
+	for query, want := range map[string]string{
+		"node:master":      "1 0 []",
+		"node:master or a": "1 1 []",
+		"node:mastre":      "0 0 [The cluster has no node mastre.]",
+		"group:sshd":       "0 1 [“group” means a group of agents. For a group of rules, write rule.groups:sshd.]",
+	} {
+		r := w.find(admin, query, 5, "")
+		if got := fmt.Sprint(len(r.Rows), len(r.Gaps), r.Hints); got != want {
+			t.Errorf("%s gives %s, want %s", query, got, want)
+		}
+	}
+}

@@ -204,7 +204,7 @@ func (f *follower) readFile(ctx context.Context, id alertindex.FileID) error {
 			f.readBlock(ctx, file, e, false, &since)
 		}
 	}
-	for rest := file.From(f.Next.Offset, isGrowing(f.scan.listing, file)); !f.More && !file.IsIndexed() && err == nil; {
+	for rest := file.From(f.Next.Offset, isGrowing(f.scan.listing, file)); !f.More && !file.IsIndexed() && err == nil; err = cmp.Or(err, ctx.Err()) {
 		var e alertindex.Extent
 		if e, err = rest.Next(&f.scanner.reader); err == nil && e.End() > f.Next.Offset {
 			f.readBlock(ctx, file, e, true, &since)

@@ -26,12 +26,15 @@ func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
 	if r.Chart.Count > 0 {
 		out.FirstBar, out.Step = time.UnixMilli(r.Chart.Start).UTC(), time.Duration(r.Chart.Step)*time.Millisecond
 	}
+	query, _ := alertquery.Parse(r.Text)
 	var groups []nodeGroups
 	tops := make([][]nodeTop, len(r.Top))
 	for i := range parts {
 		p := &parts[i]
 		if p.err != nil {
-			out.Gaps = append(out.Gaps, Gap{Node: p.node.Name, Reason: p.err.Error()})
+			if p.node.Name == "" || mayMatchOn(query, p.node.Name) {
+				out.Gaps = append(out.Gaps, Gap{Node: p.node.Name, Reason: p.err.Error()})
+			}
 			continue
 		}
 		if p.node.Name != "" {
@@ -54,7 +57,31 @@ func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
 	if r.Groups > 0 {
 		out.Groups, out.MoreGroups, more.Groups = mergeGroups(r, groups, unknown == nil && len(groups) == len(parts))
 	}
+	if out.Done && unknown == nil && len(out.Rows) == 0 && out.AnyLevel.Total() == 0 && r.Cursor == "" {
+		query.Conditions(func(e *alertquery.Expr) { out.Hints = append(out.Hints, explainEmpty(e, parts)...) })
+	}
 	return out, more
+}
+
+// mayMatchOn reports false if a query rules out a node by its name.
+func mayMatchOn(query *alertquery.Expr, node string) bool {
+	m := alertquery.NewMatcher(query)
+	return m.Rows(1, func(test int, rows []alertquery.Truth) {
+		if rows[0] = alertquery.Maybe; m.Tests[test].Op == alertquery.OnNode {
+			rows[0] = alertquery.Known(m.Tests[test].Parts[0] == node)
+		}
+	})[0] != alertquery.No
+}
+
+// explainEmpty returns a hint if a condition may be why nothing matches.
+func explainEmpty(e *alertquery.Expr, parts []part) []string {
+	switch {
+	case e.Op == alertquery.InGroup:
+		return []string{"“group” means a group of agents. For a group of rules, write rule.groups:" + alertquery.Quote(e.Parts[0]) + "."}
+	case e.Op == alertquery.OnNode && !slices.ContainsFunc(parts, func(p part) bool { return p.node.Name == e.Parts[0] }):
+		return []string{"The cluster has no node " + alertquery.Quote(e.Parts[0]) + "."}
+	}
+	return nil
 }
 
 // nameRows gives the rows the name of their node.

@@ -35,6 +35,7 @@ type Result struct {
 
 	Gaps  []Gap    // what is missing from the answer
 	Notes []string // sentences to show with the answer, such as that a part comes from the indexer
+	Hints []string // sentences about why nothing may have matched
 }
 
 // Complete reports whether every alert of the period was searched.

@@ -73,7 +73,7 @@ func endsBefore(f *alertindex.File, ms int64) bool {
 }
 
 func isGrowing(l *alertindex.Listing, f *alertindex.File) bool {
-	return !f.Compressed && f.ID == l.Files[len(l.Files)-1]
+	return !f.Compressed && (f.IsLinked || f.ID == l.Files[len(l.Files)-1])
 }
 
 // size returns about how much text the scan covers, and how much of that has no index.
@@ -185,7 +185,7 @@ func (p *problems) all() []string {
 // cantRead ignores a missing file: it was deleted because it was empty or past its retention.
 func (p *problems) cantRead(d alertindex.Dir, id alertindex.FileID, err error) {
 	if !errors.Is(err, fs.ErrNotExist) {
-		p.report("It can’t read all of %s: %s.", d.Name(id), reason(err))
+		p.report("It can’t read all of %s: %s.", d.StoredName(id), reason(err))
 	}
 }
 
@@ -194,7 +194,7 @@ func (p *problems) check(sc *scanner, err error) {
 	if err != nil {
 		p.cantRead(sc.dir, sc.file.ID, err)
 	} else if sc.isDamaged {
-		p.report("Some lines of %s are damaged.", sc.dir.Name(sc.file.ID))
+		p.report("Some lines of %s are damaged.", sc.dir.StoredName(sc.file.ID))
 	}
 }
 

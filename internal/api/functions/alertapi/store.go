@@ -149,7 +149,7 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at Position) (a *
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return nil, fault.New(fault.Unspecified, "It can’t read "+d.Name(at.file())+": "+reason(err)+".")
+		return nil, fault.New(fault.Unspecified, "It can’t read "+d.StoredName(at.file())+": "+reason(err)+".")
 	case a == nil || visible != nil && !visible(a.Agent):
 		return nil, nil
 	}

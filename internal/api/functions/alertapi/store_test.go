@@ -208,7 +208,7 @@ func TestProblemsAreNamed(t *testing.T) {
 			n.write(old, "not compressed\x40\x00\x00\x00")
 			check.Must(n.t, os.Rename(n.path(old), n.path(old)+".gz"))
 		}},
-		{"unexpected EOF", func(n *testNode, old fileID) {
+		{".json.gz: unexpected EOF", func(n *testNode, old fileID) {
 			n.raise(old, testAlert{age: 100 * time.Hour})
 			n.compress(old)
 			check.Must(n.t, os.Truncate(n.path(old)+".gz", 30))

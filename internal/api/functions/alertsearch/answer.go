@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -92,7 +93,7 @@ func newAnswer(gaps []alertapi.Gap, notes []string) *Answer {
 
 // answer returns the answer to a request that searches a period.
 func (r *Request) answer(found *alertapi.Result) *Answer {
-	a := newAnswer(found.Gaps, found.Notes)
+	a := newAnswer(found.Gaps, slices.Concat(found.Notes, found.Hints))
 	a.Search = &Search{found.Done, found.Progress, found.Now.Format(time.RFC3339Nano), found.Since, found.Until, found.Oldest}
 	if a.Complete = found.Complete(); !found.Done {
 		return a
