@@ -21,7 +21,7 @@ func (r *Reader) Build(e *Extent) *Block {
 		if isRecord := b.record.Read(&b.walker, line, visit); isRecord {
 			e.Oldest, e.Newest = min(e.Oldest, b.record.Time), max(e.Newest, b.record.Time)
 			b.addRow(uint64(b.record.Time), b.kindOf(&b.record), b.sourceOf(&b.record), offset)
-		} else if len(b.kind) == 0 || b.kind[len(b.kind)-1] != Damaged { // a run of damaged lines is one row
+		} else if len(bytes.Trim(line, " \t\r\n")) > 0 && (len(b.kind) == 0 || b.kind[len(b.kind)-1] != Damaged) { // a run of damaged lines is one row
 			b.addRow(0, Damaged, 0, offset)
 		}
 		offset += len(line)

@@ -340,7 +340,7 @@ func BenchmarkBuild(b *testing.B) {
 func TestIndex_FileInUseIsNotTheNewestAfterAWrongClock(t *testing.T) {
 	f := newFixture(t)
 	f.write(FileID{Day: 99990101}, record(9))
-	f.write(today, record(0)+record(1)[:20])
+	f.write(today, "\n"+record(0)+" \r\n"+record(1)[:20]) // blank lines aren't damage
 	check.Must(t, os.Link(f.file(today), filepath.Join(f.dir.Home, "alerts.json")))
 	f.round()
 	f.write(today, record(1)[20:])

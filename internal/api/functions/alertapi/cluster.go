@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -272,6 +273,10 @@ func call[T any](ctx context.Context, calls dapi.Caller, who User, r *dapi.Reque
 		return none, sentence("It doesn’t answer in time.")
 	case a.Err.Code == fault.NotConnected:
 		return none, sentence("This node isn’t connected to it.")
+	case strings.Contains(a.Err.Error(), r.Function.Key()+" is not there"):
+		return none, sentence("It runs an earlier Testudo, which lacks this search. Upgrade it, or open its own page.")
+	case a.Err.Code == fault.NotForWorkers && !strings.Contains(a.Err.Error(), fault.OrLogIn):
+		return none, sentence("The master runs an earlier Testudo, which doesn’t pass this search on. Upgrade the master, or open its page.")
 	default:
 		return none, sentence("It answers: " + a.Err.Error())
 	}

@@ -52,17 +52,18 @@ func TestPagesShowEveryAlertOnce(t *testing.T) {
 
 func TestMissingNodesAreNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, "master", "away", "busy", "old", "slow")
+		w := newWorld(t, "master", "away", "busy", "old", "slow", "stale")
 		w.nodes[0].raise(daysAgo(0), numbered("a", 3, 0)...)
 		w.nodes[1].Connected = false
 		w.nodes[2].failure = fault.New(fault.Unspecified, "no room")
 		w.nodes[3].Testudo = false
 		w.nodes[4].silent = true
+		w.nodes[5].failure = fault.New(fault.Unspecified, "the function testudo.alerts.find is not there on this node")
 		r := w.find(admin, "", 2, "")
 		wantNames(t, r, "a2 a1")
 		for _, page := range []*Result{r, w.find(admin, "", 2, r.Older)} {
-			for i, want := range []string{"away: It isn’t connected", "busy: It answers", "old: It runs Wazuh", "slow: It doesn’t answer in time"} {
-				if len(page.Gaps) != 4 || !strings.HasPrefix(page.Gaps[i].Node+": "+page.Gaps[i].Reason, want) {
+			for i, want := range []string{"away: It isn’t connected", "busy: It answers", "old: It runs Wazuh", "slow: It doesn’t answer in time", "stale: It runs an earlier Testudo"} {
+				if len(page.Gaps) != 5 || !strings.HasPrefix(page.Gaps[i].Node+": "+page.Gaps[i].Reason, want) {
 					t.Fatalf("the gaps %+v lack %q", page.Gaps, want)
 				}
 			}
