@@ -35,6 +35,10 @@ func TestCheck_Reports(t *testing.T) {
 		"child in another file": {
 			sourceOf("", counter, `<rule id="21" level="6"><if_sid>11</if_sid><user>root</user></rule>`), ".*uncounted-events.*rule 21.*\n",
 		},
+		"exception for a member of a counted group": {
+			sourceOf("", `<rule id="20" level="9" frequency="3" timeframe="60"><if_matched_group>bad</if_matched_group></rule>`,
+				`<rule id="21" level="1"><if_sid>11</if_sid><user>root</user><options>no_log</options></rule>`), ".*uncounted-events.*rule 21.*\n",
+		},
 		"cluster group without a count": {
 			sourceOf("", `<rule id="20" level="3"><if_sid>11</if_sid><group>cluster_frequency,</group></rule>`), ".*no-effect.*counts nothing.*\n",
 		},

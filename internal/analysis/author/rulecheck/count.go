@@ -89,7 +89,7 @@ func (t *tree) checkCountedRule(e *entry) {
 	case counted == e:
 		t.reportMissingRule(countsNothing, e.source, at, e.ID)
 	case counted.isRemembered():
-		t.checkLeaks(e, counted)
+		t.checkLeaks(e, counted, at)
 	case slices.ContainsFunc(counted.children, func(child *entry) bool { return child.Ignore > 0 && child.Counts == nil }):
 		// Nothing to report: the counted rule has a child with an "ignore" attribute. While
 		// that child is suppressed, its events count for the parent, so e can still fire.
@@ -107,15 +107,17 @@ func (t *tree) checkCountedRule(e *entry) {
 
 // checkLeaks reports events that the frequency rule e misses because they match a child
 // of the counted rule. Two kinds of children are assumed to be intentional: those with
-// level 0 or noalert, and those in the same file as e.
-func (t *tree) checkLeaks(e, counted *entry) {
+// level 0 or noalert, and those in the same file as e. For a group count, only
+// children with no_log are reported, such as the page's exceptions.
+func (t *tree) checkLeaks(e, counted *entry, at Place) {
 	leaks := slices.DeleteFunc(slices.Clone(counted.children), func(child *entry) bool {
-		return child.File == e.File || child.Counts != nil || child.Level == 0 || child.NoAlert
+		return child.File == e.File || child.Counts != nil || child.Level == 0 || child.NoAlert ||
+			e.Counts.SID == 0 && (!child.NoLog || slices.Contains(e.counted, child))
 	})
 	if len(leaks) == 0 {
 		return
 	}
-	f := t.report(uncountedEvents, e.source.place("if_matched_sid"), "Rule %d doesn't count the events of rule %d that end in a child: %s.", e.ID, counted.ID, ids(leaks)).
+	f := t.report(uncountedEvents, at, "Rule %d doesn't count the events of rule %d that end in a child: %s.", e.ID, counted.ID, ids(leaks)).
 		advise("An event counts only for the rule that it ends in. Write a frequency rule for the child too.")
 	for _, child := range leaks {
 		f.causedBy(child.place())
@@ -138,6 +140,7 @@ func (t *tree) checkCountedGroup(e *entry) {
 			missed, causes = append(missed, member), append(causes, t.countersByID(member)...)
 		default:
 			counted = append(counted, member)
+			t.checkLeaks(e, member, at)
 			if times := member.CountedBy[i].Times; times > 1 && e.Frequency > 2 && member.Counts == nil {
 				t.report(multipliedCount, at, "Rule %d fires too early: it counts each event of %s %d times, once for each occurrence of that rule in the tree.", e.ID, member, times).
 					advise("Count rule %d with <if_matched_sid>, or give it and its ancestors one parent each.", member.ID).causedBy(member.place())
