@@ -113,21 +113,23 @@ func checkAlerts(t *testing.T, joined bool) {
 	t.Run("answers fit the contract", func(t *testing.T) {
 		plain := c.Master().Admin()
 		for target, want := range map[string]string{
-			"/alerts?since=all&query=log7":            `"full_log":"log7 <b>"`,
-			"/alerts?query=log7":                      `"items":[]`,
-			"/alerts?until=2020-03-05T12:00:01Z":      `"since":"2020-03-04T12:00:01Z"`,
-			"/alerts/counts?until=2020-03-05":         `{"start":"2020-03-05T12:00:00Z","all":12,"high":3}`,
-			"/alerts/top?until=2020-03-05":            `{"value":"5710","count":12,"label":"Login failed"}`,
-			"/alerts/top?query=nothing&fields=user":   `"values":[]`,
-			"/alerts/groups?until=2020-03-05&limit=1": `"description":"Login failed","agent_id":"002","agent_name":"web2","level":12,"count":6`,
-			"/alerts/follow?since=all&query=log7":     `"full_log":"log7 <b>"`,
-			"/alerts/" + all[0].Reference:             `"full_log":"log11 <b>"`,
-			"/alerts/1583409604.4":                    `"full_log":"log4 <b>"`,
-			"/alerts/1583409604.5":                    `No alert has this id`,
-			"/alerts/1583409610.0":                    all[0].Reference + ", " + all[1].Reference + ", " + all[2].Reference,
-			"/alerts/x":                               `neither the reference`,
-			"/alerts?since=soon":                      `since: \"soon\" isn't a time`,
-			"/alerts?query=%C3%A4+or":                 `"mistake": {"column":3,"length":2,`,
+			"/alerts?since=all&query=log7":                  `"full_log":"log7 <b>"`,
+			"/alerts?query=log7":                            `"items":[]`,
+			"/alerts?until=2020-03-05T12:00:01Z":            `"since":"2020-03-04T12:00:01Z"`,
+			"/alerts/counts?until=2020-03-05":               `{"start":"2020-03-05T12:00:00Z","all":12,"high":3}`,
+			"/alerts/top?until=2020-03-05":                  `{"value":"5710","count":12,"label":"Login failed"}`,
+			"/alerts/top?query=nothing&fields=user":         `"values":[]`,
+			"/alerts/groups?until=2020-03-05&limit=1":       `"description":"Login failed","agent_id":"002","agent_name":"web2","level":12,"count":6`,
+			"/alerts/follow?since=all&query=log7":           `"full_log":"log7 <b>"`,
+			"/alerts/" + all[0].Reference:                   `"full_log":"log11 <b>"`,
+			"/alerts/1583409604.4":                          `"full_log":"log4 <b>"`,
+			"/alerts/1583409604.5":                          `No alert has this id`,
+			"/alerts/1583409610.0":                          all[0].Reference + ", " + all[1].Reference + ", " + all[2].Reference,
+			"/alerts/counts?query=a&query=b":                `'query' takes one value`,
+			"/alerts/top?query=no&fields=user&fields=srcip": `"field":"user","values":[],"missing":0,"more":false,"uncertain":0},{"field":"srcip"`,
+			"/alerts/x":               `neither the reference`,
+			"/alerts?since=soon":      `since: \"soon\" isn't a time`,
+			"/alerts?query=%C3%A4+or": `"mistake": {"column":3,"length":2,`,
 		} {
 			request := plain.NewRequest(http.MethodGet, target, "")
 			a := plain.Send(request)

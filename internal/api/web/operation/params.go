@@ -47,6 +47,9 @@ func (c checker) params(op *contract.Operation, in Input) (params, error) {
 			if text := in.Path[p.Name]; place == contract.InPath && text != "" {
 				texts = []string{text}
 			}
+			if len(texts) > 1 && p.Type != contract.Array && op.Tag == "Alerts" { // in Wazuh's operations, the last value counts
+				return nil, invalid("The parameter '%s' takes one value, but is given %d times", p.Name, len(texts))
+			}
 			v, err := c.param(p, texts)
 			if err != nil {
 				return nil, err
