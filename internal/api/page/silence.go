@@ -34,6 +34,7 @@ type silencePage struct {
 
 	Suggested, Others []silenceChoice
 	Unusable          []exception.Value
+	Untested          []silenceChoice // telling values that the draft leaves out
 	Reason, Problem   string
 	Ticked            string // the keys of the values in Draft, to notice that the ticks have changed since
 
@@ -150,6 +151,8 @@ func (p *silencePage) read(r *request, x *exception.Exception) (chosen []excepti
 		}
 		if choice.Checked {
 			chosen, keys = append(chosen, v), append(keys, v.Key)
+		} else if v.Telling {
+			p.Untested = append(p.Untested, choice)
 		}
 		switch {
 		case v.Unusable != "":

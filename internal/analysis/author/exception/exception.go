@@ -25,7 +25,9 @@ type Value struct {
 	Key       string // "agent", or the path of a field in the alert, such as "data.srcip"
 	Text      string
 	Query     string // selects the alerts that have the value, in the language of package alertquery
+	Telling   bool   // an exception without the value is probably too wide
 	Suggested bool
+	LogStart  string // if set, a rule can't test the field, and tests that the log begins with this text
 	Unusable  string // why a rule can't test the value, or ""
 
 	condition string // lines of XML or YAML
@@ -71,7 +73,8 @@ func New(rules *ruleset.Ruleset, c *explain.Cause) (*Exception, error) {
 	}
 	for i := range x.Values {
 		v := &x.Values[i]
-		v.Suggested = v.Unusable == "" && (slices.Contains(origins, v.Key) || !x.Counts && slices.Contains(subjects, v.Key))
+		v.Telling = v.Telling || slices.Contains(origins, v.Key) || !x.Counts && slices.Contains(subjects, v.Key)
+		v.Suggested = v.Telling && v.Unusable == ""
 	}
 	return x, nil
 }

@@ -19,7 +19,8 @@ import (
 
 const (
 	decoders = `<decoder name="app"><program_name>^app</program_name></decoder>
-<decoder name="login"><parent>app</parent><regex type="pcre2">^login (.*) from (\S+)</regex><order>srcuser,srcip</order></decoder>
+<decoder name="login"><parent>app</parent><prematch>^login </prematch><regex type="pcre2">^login (.*) from (\S+)</regex><order>srcuser,srcip</order></decoder>
+<decoder name="su"><parent>app</parent><prematch>^su </prematch><regex type="pcre2">^su to (\S+) by (\S+) at (\S+)</regex><order>dstuser,srcuser,srcip</order></decoder>
 <decoder name="json"><prematch>^{</prematch><plugin_decoder>JSON_Decoder</plugin_decoder></decoder>`
 	xmlRules = `<group name="g,">
 <rule id="1" level="0" noalert="1"><description>d</description></rule>
@@ -137,6 +138,7 @@ func TestException(t *testing.T) {
 	one := func(message string) []string { return []string{message} }
 	thrice := func(message string) []string { return []string{message, message, message} }
 	twice := func(message string) []string { return []string{message, message} }
+	su := func(text string) []string { return one("1:" + web + ":Oct  1 12:00:00 web app: su to " + text) }
 	processes := [][]string{one(process(`"C:\a.exe" /x a.txt &amp;&amp; b`)), one(process(commandLine + "c"))}
 	for name, c := range map[string]struct {
 		silenced []string
@@ -147,6 +149,9 @@ func TestException(t *testing.T) {
 	}{
 		"plain": {one(login(web, "bob", home)), 0, nil, [][]string{
 			one(login(db, "bob", home)), one(login(web, "bob", home+"0")), one(login(web, "bobby", home)), one(login(web, "Bob", home)), one(login("/log", "bob", home)),
+		}, "[12]"},
+		"values that only the log has": {su("eve by eve at pc"), 0, nil, [][]string{
+			su("eve by bob at pc"), su("eve by evelyn at pc"), su("eve by eve at pc2"), su("eve by bob at pc su to eve by eve at pc"),
 		}, "[12]"},
 		"a child still fires":      {one(login(web, "bob", home)), 0, []string{"data.srcip"}, [][]string{one(login(web, "root", home))}, "[12]"},
 		"IPv6":                     {one(login(web, "bob", "2001:db8::1")), 0, nil, [][]string{one(login(web, "bob", "2001:db8::2"))}, "[12]"},
@@ -218,7 +223,7 @@ func FuzzValue(f *testing.F) {
 
 func TestRefusals(t *testing.T) {
 	set := load(t)
-	line := alerts(t, set, `1:`+web+`:{"shop":"xml","a\"><x":"1","list":[1],"srcip":"host","srcuser":"a","dstuser":"b","long":"`+strings.Repeat("<", 600)+`"}`)[0]
+	line := alerts(t, set, `1:`+web+`:{"shop":"xml","a\"><x":"1","list":[1],"long":"`+strings.Repeat("<", 600)+`","srcip":"host","srcuser":"a","dstuser":"b"}`)[0]
 	x := prepare(t, set, line)
 	var usable []string
 	for _, v := range x.Values {
@@ -226,7 +231,7 @@ func TestRefusals(t *testing.T) {
 			usable = append(usable, v.Key)
 		}
 	}
-	if want := []string{"agent", "data.dstuser", "data.shop"}; !slices.Equal(usable, want) {
+	if want := []string{"agent", "data.dstuser", "data.shop", `data.a"><x`}; !slices.Equal(usable, want) {
 		t.Errorf("usable values: %v, want %v", usable, want)
 	}
 	if _, err := x.Draft(nil, "", "ada", 1); err == nil {

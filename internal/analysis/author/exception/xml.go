@@ -21,6 +21,8 @@ const (
 	firstID, lastID = 900001, 999999
 	// maxPattern is the longest text of an element that Wazuh nodes also take.
 	maxPattern = 2047
+	// maxLogStart is how far into a log a pattern reaches for a value, in bytes.
+	maxLogStart = 200
 )
 
 // ruleForm has level 1 with no_log rather than level 0. Level 0 is tried before all other
@@ -50,13 +52,13 @@ func (x *Exception) NextID(after int) int {
 	return 0
 }
 
-// entities makes a text harmless in a rule file. A backslash could escape the next tag, and "$("
-// would name a field.
-var entities = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", `\`, "&#92;", "$", "&#36;")
+// lookalikes makes a text harmless in a rule file, which has no entities. "$" would name a
+// variable or a field.
+var lookalikes = strings.NewReplacer("<", "‹", ">", "›", "$", "＄")
 
 // ruleFile names the file after the id. So if two users take the same id, the second upload fails.
 func (x *Exception) ruleFile(title, conditions string, id int) File {
-	return File{fmt.Sprint(filePrefix, id, ".xml"), fmt.Sprintf(ruleForm, id, x.cause.XML.ID, conditions, entities.Replace(title))}
+	return File{fmt.Sprint(filePrefix, id, ".xml"), fmt.Sprintf(ruleForm, id, x.cause.XML.ID, conditions, lookalikes.Replace(title))}
 }
 
 func (x *Exception) prepareRule() error {
@@ -73,6 +75,10 @@ func (x *Exception) prepareRule() error {
 		if f.Name == "srcuser" || f.Name == "dstuser" { // <user> takes srcuser only in place of a missing dstuser
 			v.Query = fmt.Sprintf("(%s or %s not data.dstuser:*)", alertquery.Term("data.dstuser", f.Value), alertquery.Term("data.srcuser", f.Value))
 		}
+		if v.Unusable != "" && !f.IsList && f.Value != "" {
+			x.testInLog(&v, f)
+		}
+		v.Telling = strings.Contains(c.XML.Description, "$("+f.Name+")")
 		x.Values = append(x.Values, v)
 	}
 	for i := range x.Values {
@@ -135,22 +141,18 @@ func (x *Exception) addOrigin() {
 
 // fieldCondition returns the element that tests a field for its value, or why there is none.
 func fieldCondition(e *event.Event, f explain.Field) (condition, unusable string) {
-	const changed = "the decoders no longer give it"
+	if fieldOf(e, f.Name) != f.Value {
+		return "", "the decoders no longer give it"
+	}
 	static, isStatic := event.FieldByName(f.Name)
 	if !isStatic {
 		lower := strings.ToLower(f.Name)
 		if _, reserved := event.FieldByName(lower); reserved || slices.Contains([]string{"user", "srcgeoip", "dstgeoip"}, lower) {
 			return "", "rules can't test a field of this name"
 		}
-		i := slices.IndexFunc(e.Dynamic, func(d event.DynamicField) bool { return strings.EqualFold(d.Name, f.Name) })
-		if i < 0 || e.Dynamic[i].Value != f.Value {
-			return "", changed
-		}
 		return element("field", ` name="`+f.Name+`"`, exactly(f.Value)), ""
 	}
-	switch value, _ := e.Static.Get(static); {
-	case value != f.Value:
-		return "", changed
+	switch value := f.Value; {
 	case static == event.SrcIP || static == event.DstIP:
 		if address, err := netip.ParseAddr(value); err != nil || address.Zone() != "" {
 			return "", "rules can test it only if it is an IP address"
@@ -162,6 +164,47 @@ func fieldCondition(e *event.Event, f explain.Field) (condition, unusable string
 		return element("user", "", exactly(value)), ""
 	}
 	return element(f.Name, "", exactly(f.Value)), ""
+}
+
+// nextWord matches a text up to the end of its first word.
+var nextWord = regexp.MustCompile(`^[^\pL\pN]*[\pL\pN]*`)
+
+// testInLog makes v usable if the decoders take its field from the log's start. The pattern is
+// anchored, so the same text elsewhere in a log, such as in a command, doesn't satisfy it.
+func (x *Exception) testInLog(v *Value, f explain.Field) {
+	c, log := x.cause, x.cause.Event.Log
+	if !c.IsReplayable() || !strings.HasSuffix(*c.Log, log) {
+		return
+	}
+	header, last := strings.TrimSuffix(*c.Log, log), string([]rune(f.Value)[len([]rune(f.Value))-1])
+	for end := 1; end <= min(len(log), maxLogStart); end++ {
+		if !strings.HasSuffix(log[:end], f.Value) {
+			continue
+		}
+		// This occurrence is the field's source if the field changes with it.
+		if e, err := c.WithLog(header + log[:end] + last + log[end:]); err != nil || fieldOf(e, f.Name) != f.Value+last {
+			continue
+		}
+		start := log[:end] + nextWord.FindString(log[end:])
+		pattern := literal(start)
+		if start == log {
+			pattern += `\z`
+		}
+		v.condition = element("regex", "", "^(?="+pattern+")") // a look-ahead, because a rule joins its <regex> elements
+		v.LogStart, v.Unusable = strings.TrimSpace(start), ""
+		v.Query = alertquery.All(alertquery.Term(f.Path, f.Value), "full_log:"+alertquery.Quote(v.LogStart))
+		return
+	}
+}
+
+// fieldOf returns the value of an event's field, or "".
+func fieldOf(e *event.Event, name string) (value string) {
+	if static, ok := event.FieldByName(name); ok {
+		value, _ = e.Static.Get(static)
+	} else if i := slices.IndexFunc(e.Dynamic, func(d event.DynamicField) bool { return strings.EqualFold(d.Name, name) }); i >= 0 {
+		value = e.Dynamic[i].Value
+	}
+	return value
 }
 
 func element(name, attributes, pattern string) string {

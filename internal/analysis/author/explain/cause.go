@@ -29,6 +29,15 @@ type Cause struct {
 	Matches bool
 	// Instead is the XML rule that now takes the event, if that isn't the alert's rule.
 	Instead *rule.Rule
+
+	worker *engine.Worker
+}
+
+// WithLog returns the event that the decoders give if the alert has another full_log.
+func (c *Cause) WithLog(log string) (*event.Event, error) {
+	a := *c.Recorded
+	a.Log = &log
+	return a.event(c.worker)
 }
 
 // Link is one rule of a Cause.
@@ -69,7 +78,8 @@ func Alert(rules *ruleset.Ruleset, line string) (*Cause, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the rules: %w", err)
 	}
-	w, c := private.Worker(), &Cause{Recorded: a}
+	w := private.Worker()
+	c := &Cause{Recorded: a, worker: w}
 	if c.Event, err = a.event(w); err != nil {
 		return nil, err
 	}
