@@ -7256,6 +7256,7 @@ paths:
       description: >-
         Returns one alert. An alert of an agent that the user may not read is reported as missing. If
         several alerts have the given `id`, the status is 400, and the error lists their references.
+        If another event in the archives has that `id`, a note gives its reference.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -9441,7 +9442,7 @@ components:
         value: {type: string}
         count: {type: integer}
         label:
-          description: The description of a rule, or the name of an agent.
+          description: For an agent, its name. For a rule, the description of one of the counted alerts, as an example; the others may name other users or addresses.
           type: string
         cut:
           description: The text has over 1,024 bytes, so `value` is its start and a checksum.
@@ -9494,7 +9495,7 @@ components:
         latest:
           description: The `reference` of its newest alert.
           type: string
-        description: {description: The rule's description., type: string}
+        description: {description: The description of its newest alert. The others may name other users or addresses., type: string}
         agent_name: {type: string}
 
     AlertGroups:

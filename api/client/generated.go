@@ -283,7 +283,7 @@ type AlertGroup struct {
 	AgentName string `json:"agent_name,omitempty,omitzero"`
 	Count     int    `json:"count"`
 
-	// Description The rule's description.
+	// Description The description of its newest alert. The others may name other users or addresses.
 	Description string    `json:"description,omitempty,omitzero"`
 	First       time.Time `json:"first"`
 	Last        time.Time `json:"last"`
@@ -459,7 +459,7 @@ type AlertValue struct {
 	// Cut The text has over 1,024 bytes, so `value` is its start and a checksum.
 	Cut bool `json:"cut,omitempty,omitzero"`
 
-	// Label The description of a rule, or the name of an agent.
+	// Label For an agent, its name. For a rule, the description of one of the counted alerts, as an example; the others may name other users or addresses.
 	Label string `json:"label,omitempty,omitzero"`
 	Value string `json:"value"`
 }
@@ -5435,7 +5435,7 @@ func (c *Client) ListTopAlertValues(ctx context.Context, params *ListTopAlertVal
 
 // GetAlert calls GET /alerts/{reference}: get an alert.
 //
-// Returns one alert. An alert of an agent that the user may not read is reported as missing. If several alerts have the given `id`, the status is 400, and the error lists their references.
+// Returns one alert. An alert of an agent that the user may not read is reported as missing. If several alerts have the given `id`, the status is 400, and the error lists their references. If another event in the archives has that `id`, a note gives its reference.
 func (c *Client) GetAlert(ctx context.Context, reference string, params *GetAlertParams) (*AlertAnswer, error) {
 	return call[AlertAnswer](ctx, c, request{method: "GET", path: "/alerts/{reference}", pathValues: []string{reference}, params: params})
 }

@@ -5,10 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"testudo/api/client"
+	"testudo/internal/installation/fault"
 	"testudo/internal/platform/screen"
 )
 
@@ -20,7 +23,7 @@ type agentShowCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*agentShowCmd) Help() string {
-	return "The node must be running. If a part can't be read, the command shows the rest and fails. 'testudo agents data' lists the packages, ports, files and checks."
+	return "The node must be running. If a part can't be read, the command shows the rest and fails. 'testudo agents data AGENT packages' lists the packages; it has other kinds of data too."
 }
 
 // Validate checks that the argument is a valid agent ID if --by=id is given.
@@ -120,13 +123,19 @@ func readAgentDetails(access agentAccess, id string) (*agentDetails, error) {
 
 // addReports adds the counts and the policies. It returns the reasons for those that it can't read.
 func (d *agentDetails) addReports(access agentAccess) error {
-	var failures []error
+	var unread, reasons []string
 	isRead := func(kind string, err error) bool {
-		if err != nil && !hasNoDatabase(err) {
-			failures = append(failures, fmt.Errorf("can't read the agent's %s: %w", kind, access.advise(err)))
-			return false
+		if err == nil || hasNoDatabase(err) {
+			return true
 		}
-		return true
+		reason := access.advise(err).Error()
+		if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Code == int(fault.PermissionDenied) {
+			reason = "you lack " + strings.TrimPrefix(dataKinds[kind].module, "wazuh.") + ":read for it"
+		}
+		if unread = append(unread, strings.Replace(kind, "sca", "policies", 1)); !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
+		}
+		return false
 	}
 	count := func(kind string) *int {
 		if _, total, err := access.data(d.ID, kind, 1); isRead(kind, err) {
@@ -140,10 +149,13 @@ func (d *agentDetails) addReports(access agentAccess) error {
 	for i := 0; i < len(items) && err == nil; i++ {
 		err = json.Unmarshal(items[i].JSON(), &policies[i])
 	}
-	if isRead("policies", err) {
+	if isRead("sca", err) {
 		d.Policies = policies
 	}
-	return errors.Join(failures...)
+	if unread == nil {
+		return nil
+	}
+	return fmt.Errorf("can't read the agent's %s: %s", strings.Join(unread, ", "), strings.Join(reasons, "; "))
 }
 
 func (d *agentDetails) text(width int) string {

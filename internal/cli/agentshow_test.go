@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/api/client"
+	"testudo/internal/api/call/result"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/sqlfile"
 )
@@ -44,5 +46,15 @@ func TestAgentsShowAndRestart(t *testing.T) {
 		if !strings.Contains(local, "testudo:") && keepalive.ReplaceAllString(local, "") != keepalive.ReplaceAllString(remote, "") {
 			t.Errorf("%s: locally\n%s\nthrough the API\n%s", line, local, remote)
 		}
+	}
+}
+
+func TestAgentsShow_NamesEachMissingPermissionOnce(t *testing.T) {
+	err := new(agentDetails).addReports(agentAccess{advise: withAPIRemedy, data: func(string, string, int) ([]result.Object, int, error) {
+		return nil, 0, &client.Error{Code: 4000}
+	}})
+	const want = "can't read the agent's packages, ports, files, policies: you lack syscollector:read for it; you lack syscheck:read for it; you lack sca:read for it"
+	if err == nil || err.Error() != want {
+		t.Errorf("got %v", err)
 	}
 }

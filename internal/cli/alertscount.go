@@ -130,10 +130,13 @@ func topTables(a *alertsearch.Answer, width int) string {
 	tables := make([]string, 0, len(a.Fields))
 	for _, top := range a.Fields {
 		columns := []screen.Column{{Title: "count", Right: true}, {Title: printable(top.Field)}}
-		var rows [][]string
+		rows := make([][]string, 0, len(top.Values))
 		for _, v := range top.Values {
 			if v.Label != "" && len(columns) == 2 {
 				columns = append(columns, screen.Column{Title: "name"})
+				if strings.HasPrefix(top.Field, "rule") { // a description can hold the values of one alert
+					columns[2].Title = "example"
+				}
 			}
 			rows = append(rows, []string{strconv.Itoa(v.Count), printable(v.Value), printable(v.Label)})
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/platform/screen"
 )
@@ -84,7 +85,11 @@ func (s *alertSearch) summarise(a *alertsearch.Answer, found int, more string) {
 		text += " before " + alertTime(a.Until) + " UTC"
 	}
 	if text = strings.TrimSuffix(text, ",") + "."; found == 0 {
-		more = strings.TrimSpace(partsHint(r.Query) + " " + more)
+		word, note := alertsearch.WhyEmpty(r.Query)
+		if word != "" {
+			note += " Only whole words match. To find a part of a word, write '*" + alertquery.Quote(word) + "*'."
+		}
+		more = strings.TrimSpace(note + " " + more)
 	}
 	s.say(text + " " + more)
 }

@@ -45,6 +45,9 @@ func (f *clusterFlags) withAlerts(e *env, run func(alertSource) error) error {
 	isJoined := isJoinedWorker(dir)
 	return run(func(ctx context.Context, r alertsearch.Request) (*alertsearch.Answer, error) {
 		if isJoined { // its master would refuse the request
+			if fault.Has(node.Running(ctx), fault.NotRunning) {
+				return fromFiles(ctx, r, "This node isn't running, so only its files were searched. Ask another node with --url, or run this on the master.")
+			}
 			return fromFiles(ctx, r, "A joined worker gets them only for a user: log in with --url, or run this on the master.")
 		}
 		switch a, err := node.Alerts(ctx, r); { // decide for each request, because the node may stop or start meanwhile

@@ -96,17 +96,3 @@ func markMistake(m *alertquery.Error) string {
 	line := strings.NewReplacer("\t", " ", "\r", " ", "\n", " ").Replace(string(before) + string(wrong) + string(after))
 	return fmt.Sprintf("  %s\n  %s%s\n", printable(line), strings.Repeat(" ", len(before)), strings.Repeat("^", max(len(wrong), 1)))
 }
-
-// partsHint returns advice for a query that looks for a whole word, or else "".
-func partsHint(query string) (hint string) {
-	parsed, err := alertquery.Parse(query)
-	if err != nil {
-		return ""
-	}
-	parsed.Conditions(func(e *alertquery.Expr) {
-		if hint == "" && e.Op == alertquery.Words && len(e.Parts) == 1 {
-			hint = fmt.Sprintf("Only whole words match. To find a part of a word, write '*%s*'.", alertquery.Quote(e.Parts[0]))
-		}
-	})
-	return hint
-}

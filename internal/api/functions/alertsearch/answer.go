@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -190,4 +192,29 @@ func GapText(g alertapi.Gap) string {
 		return "Some alerts of " + g.Node + " are missing. " + g.Reason
 	}
 	return "The alerts of " + g.Node + " are missing. " + g.Reason
+}
+
+// wordEdge matches a text that could be a part of a longer word. In the other scripts, each
+// character is a word.
+var wordEdge = regexp.MustCompile(`^[^\PL\p{Han}\p{Hiragana}\p{Katakana}\p{Thai}]|^\pN|[^\PL\p{Han}\p{Hiragana}\p{Katakana}\p{Thai}]$|\pN$`)
+
+// WhyEmpty returns advice for a query without matches: the first word for which wildcards could
+// find more, and a sentence about the names of fields. Each may be "".
+func WhyEmpty(query string) (word, note string) {
+	var visit func(e *alertquery.Expr, isNegated bool)
+	visit = func(e *alertquery.Expr, isNegated bool) {
+		if word == "" && !isNegated && e.Op == alertquery.Words && len(e.Parts) == 1 && wordEdge.MatchString(e.Parts[0]) {
+			word = e.Parts[0]
+		}
+		if top, _, _ := strings.Cut(e.Field, "."); (top == "data" || top == "syscheck") && strings.Contains(query, e.Field) { // not through a short name
+			note = "The names of fields are case-sensitive."
+		}
+		for _, arg := range e.Args {
+			visit(arg, isNegated != (e.Op == alertquery.Not))
+		}
+	}
+	if parsed, err := alertquery.Parse(query); err == nil {
+		visit(parsed, false)
+	}
+	return word, note
 }

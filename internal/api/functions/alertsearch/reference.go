@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -67,14 +68,28 @@ func (s *Service) get(ctx context.Context, who alertapi.User, r *Request) (*Answ
 }
 
 func (s *Service) getByID(ctx context.Context, who alertapi.User, r *Request, raised time.Time) (*Answer, error) {
-	found, err := s.cluster.Finish(ctx, who, alertapi.Query{
+	q := alertapi.Query{
 		Text: alertquery.Term("id", r.Reference), Archives: r.Archives, Rows: maxNamesakes, JSON: true,
 		Since: time.Unix(max(raised.Add(-idMargin).Unix(), 0), 0).UTC().Format(time.RFC3339), Until: raised.Add(idMargin).Format(time.RFC3339),
-	}, nil)
+	}
+	found, err := s.cluster.Finish(ctx, who, q, nil)
 	if err != nil {
 		return nil, err
 	}
 	a := s.withUnasked(newAnswer(found.Gaps, found.Notes))
+	if q.Archives = true; !r.Archives && len(found.Rows) <= 1 { // an event without an alert can share the id of the next alert
+		events, err := s.cluster.Finish(ctx, who, q, nil)
+		if err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(events.Rows, func(e alertapi.Row) bool { return len(found.Rows) == 0 || !isSameEvent(&e, &found.Rows[0]) }); i >= 0 {
+			note := "An event in the archives has this id, and isn't shown. To see it, give its reference " + referenceOf(&events.Rows[i]) + ", or search the archives (--archives)."
+			if len(found.Rows) == 0 && a.Complete {
+				return nil, &Refusal{Status: http.StatusNotFound, Text: "No alert has this id. " + note}
+			}
+			a.Notes = append(a.Notes, note)
+		}
+	}
 	switch {
 	case len(found.Rows) == 0 && a.Complete:
 		return nil, &Refusal{Status: http.StatusNotFound, Text: "No alert has this id. " + whyNoAlert}
@@ -92,6 +107,11 @@ func (s *Service) getByID(ctx context.Context, who alertapi.User, r *Request, ra
 		references = append(references, "or one of the others that the query id:"+r.Reference+" lists")
 	}
 	return nil, invalid(fmt.Errorf("several alerts have this id; choose one by its reference: %s", strings.Join(references, ", ")))
+}
+
+// isSameEvent reports whether an archived event is the one that raised an alert.
+func isSameEvent(e, alert *alertapi.Row) bool {
+	return e.Node == alert.Node && e.Agent == alert.Agent && e.Rule == alert.Rule && e.Time.Equal(alert.Time)
 }
 
 func unavailable(text string, gaps ...alertapi.Gap) *Refusal {
