@@ -34,7 +34,7 @@ func (h *Handler) addAgent(r *request) (content, error) {
 	if !r.mayAddAgents() {
 		return content{}, denied("the commands that add an agent", agentCreate)
 	}
-	p := &addAgentPage{Query: filled(r.URL.Query(), "system", "address", "group", "name")}
+	p := &addAgentPage{Query: filled(r.URL.Query(), "system", "address", "group", "default", "name")}
 	system, group, groups := cmp.Or(p.Query.Get("system"), agentsetup.Systems[0]), p.Query.Get("group"), h.groupNames(r)
 	if !slices.Contains(agentsetup.Systems, system) {
 		return content{}, badFilter("The system must be one of " + strings.Join(agentsetup.Systems, ", ") + ".")
@@ -49,6 +49,9 @@ func (h *Handler) addAgent(r *request) (content, error) {
 		Name: strings.TrimSpace(p.Query.Get("name")),
 		// The API shows the password under the same conditions.
 		HidePassword: !r.mayReadNode(h.cfg.Node) || !r.who.Permissions.Allows("cluster:update_config", "node:id:"+h.cfg.Node),
+	}
+	if p.Query.Has("default") && group != "" && group != "default" {
+		o.Groups = slices.Insert(o.Groups, 0, "default") // first, so that the chosen group's settings win
 	}
 	setup, err := agentsetup.New(h.cfg.Settings(), o)
 	if err == nil {

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 const (
@@ -167,7 +168,7 @@ func (f *alertFilter) FieldChoice(field, value string) template.HTML {
 var token = regexp.MustCompile(`(?i)(not\s+)?("[^"]*"|\S)+`)
 
 // PartsOfWords returns the URL of a search that also finds the query's words inside longer
-// words, or "" if the query has no whole words.
+// words, or "" if that can't find more.
 func (f *alertFilter) PartsOfWords() string {
 	wider := token.ReplaceAllStringFunc(f.Text, func(text string) string {
 		if e, err := alertquery.Parse(text); err == nil && e.Op == alertquery.Words && e.Field == "" && len(e.Parts) == 1 && text[0] != '(' {
@@ -175,8 +176,14 @@ func (f *alertFilter) PartsOfWords() string {
 		}
 		return text
 	})
-	if wider == f.Text {
+	if word, _ := alertsearch.WhyEmpty(f.Text); word == "" || wider == f.Text {
 		return ""
 	}
 	return f.With("query", wider)
+}
+
+// FieldNote returns advice about the query's fields for a search without matches, or "".
+func (f *alertFilter) FieldNote() string {
+	_, note := alertsearch.WhyEmpty(f.Text)
+	return note
 }

@@ -176,6 +176,12 @@ func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) 
 		return
 	}
 	h.renew(w, r) // only after the limit check: each replay of an old cookie makes the master sign a token
+	for name, values := range r.URL.Query() {
+		if len(values) > 1 && name != "only" && name != "without" { // a view would ignore all values but the first
+			h.showProblem(w, r, v, badFilter("The address has the parameter “"+name+"” more than once."))
+			return
+		}
+	}
 	if v.sharesUpdates && r.isUpdate() {
 		h.serveSharedUpdate(w, r, v)
 		return

@@ -25,6 +25,7 @@ type trialPage struct {
 	Problem              string
 	Explained            bool // the user may read all rules and decoders, which explanations quote
 	Results              []trialResult
+	Alerts, Failures     int                  // the totals of Results
 	Late                 []explain.SigmaMatch // correlations that fire only at the end of their windows
 }
 
@@ -92,7 +93,10 @@ func (p *trialPage) run(r *request, session *logtest.Client) error {
 		if err = cmp.Or(err, r.Context().Err()); err != nil {
 			return err
 		}
-		p.Results = append(p.Results, newTrialResult(log, answer))
+		t := newTrialResult(log, answer)
+		if p.Results, p.Alerts = append(p.Results, t), p.Alerts+t.Alerts; t.Failure != "" {
+			p.Failures++
+		}
 	}
 	end, err := session.End(r.Context())
 	if err == nil {

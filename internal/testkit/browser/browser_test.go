@@ -93,6 +93,9 @@ const layoutProblems = `(dark) => {
 	const problems = [];
 	const root = document.documentElement;
 	if (root.scrollWidth > root.clientWidth) problems.push('it scrolls sideways to ' + root.scrollWidth + ' px');
+	for (const frame of document.querySelectorAll('.table:has(.wide)')) {
+		if (frame.scrollWidth > frame.clientWidth) problems.push('the table ' + frame.ariaLabel + ' is cut off');
+	}
 	const isDark = (colour) => parseInt(colour.match(/\d+/)[0]) < 128;
 	const { backgroundColor, color } = getComputedStyle(document.body);
 	if (isDark(backgroundColor) !== dark || isDark(color) === dark) problems.push(color + ' on ' + backgroundColor);

@@ -111,6 +111,7 @@ func TestOffice(t *testing.T) {
 	addUser(o.api, "author", `{"actions":["rules:read"],"resources":["rule:file:office.xml"],"effect":"allow"}`)
 	addUser(o.api, "installer", `{"actions":["agent:create","logtest:run"],"resources":["*:*:*"],"effect":"allow"}`)
 	as := func(user string) *visitor { return visit(t, o.Master(), user, password) }
+	o.api.Must(http.MethodPost, "/groups", `{"group_id":"web"}`) // early, because the page caches the groups
 	t.Run("numbers", func(t *testing.T) { testNumbers(t, o, admin) })
 	t.Run("reports", func(t *testing.T) { testReports(t, o, admin, as("reader")) })
 	t.Run("add an agent", func(t *testing.T) { testAddAgent(t, admin, as("installer"), as("reader")) })
@@ -198,6 +199,7 @@ func testAddAgent(t *testing.T, admin, installer, reader *visitor) {
 		"msiexec", "WAZUH_MANAGER=a.example.org,b.example.org", "WAZUH_AGENT_NAME=pc-1", "!apt-get")
 	expect(t, admin.get(add+"?address=a%3Breboot"), 200, "takes letters", "!apt-get")
 	expect(t, admin.get(add+"?group=nothing"), 200, "The group doesn’t exist", "!apt-get")
+	expect(t, admin.get(add+"?group=web&default=1"), 200, "default,web", "!rootcheck")
 	hidden := installer.get(add)
 	if expect(t, hidden, 200, "Replace ENROLMENT-PASSWORD", "apt-get"); strings.Contains(hidden.html, enrolPassword) {
 		t.Error("a user without cluster:update_config sees the enrolment password")
@@ -250,7 +252,8 @@ func testTry(t *testing.T, admin, installer, author *visitor) {
 	line := fmt.Sprintf(unknownUser, "bob", "203.0.113.7")
 	expect(t, try(admin, line, "5712"), 200, "would raise 1 alert", "5710 SSH: login with an unknown", "Decodersshd", "srcip203.0.113.7",
 		"5712 didn’t fire", "counted 1 of", "pre-decoding")
-	expect(t, try(admin, strings.Repeat(line+"\r\n", 12), ""), 200, "5712 SSH: brute-force attack from 203.0.113.7")
+	expect(t, try(admin, strings.Repeat(line+"\r\n", 12), ""), 200, "5712 SSH: brute-force attack from 203.0.113.7",
+		"The 12 lines would raise 12 alerts in all", "This line would raise 1 alert")
 	expect(t, try(admin, line, "5712"), 200, "counted 1 of") // the earlier tries are forgotten
 	expect(t, try(admin, `{"door":"safe","till":"till-1"}`, ""), 200, "would raise 2 alerts", "The safe was opened", "door matches")
 	expect(t, try(admin, "<Event>\n<System><EventID>1102</EventID><Channel>Security</Channel></System>\n</Event>", ""), 200, "win.system.eventID1102")

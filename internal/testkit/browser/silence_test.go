@@ -123,6 +123,9 @@ func TestSilence(t *testing.T) {
 	t.Run("the form", func(t *testing.T) { testSilenceForm(t, o, admin) })
 
 	attack := func(address string) []string { return slices.Repeat([]string{sshFailure("eve", address)}, 8) }
+	sudo := func(user string, tty int) []string {
+		return []string{fmt.Sprintf("1:/log:Oct  1 12:00:00 web sudo:   %s : user NOT in sudoers ; TTY=pts/%d ; PWD=/home/eve ; USER=root ; COMMAND=/bin/sh", user, tty)}
+	}
 	const oddFile = `/etc/a.b <c> & \$(d)`
 	kinds := []struct {
 		name               string
@@ -132,6 +135,7 @@ func TestSilence(t *testing.T) {
 	}{
 		{name: "frequency", first: attack("198.51.100.1"), same: attack("198.51.100.1"), other: attack("198.51.100.2")},
 		{name: "file", first: []string{fileChange(oddFile, 2)}, same: []string{fileChange(oddFile, 3)}, other: []string{fileChange(strings.Replace(oddFile, ".", "x", 1), 3)}},
+		{name: "both users", first: sudo("eve", 1), same: sudo("eve", 2), other: sudo("evelyn", 1)},
 		{name: "policy", first: failingCheck(7), same: failingCheck(7), other: failingCheck(77)},
 		{name: "Windows", first: []string{failedLogon(`SHOP\ann`)}, same: []string{failedLogon(`SHOP\ann`)}, other: []string{failedLogon(`SHOP\anna`)}},
 		{name: "Sigma", first: []string{`1:/log:{"door":"safe","srcip":"192.0.2.1"}`}, same: []string{`1:/log:{"door":"safe","srcip":"192.0.2.1"}`}, other: []string{`1:/log:{"door":"safe","srcip":"192.0.2.10"}`}},
@@ -178,10 +182,16 @@ func testSilenceForm(t *testing.T, o *office, admin *visitor) {
 	expect(t, draft, 200, "would have removed 2 alerts. The rule raised 4 in all.", "<if_sid>5710</if_sid>", "<srcip>203.0.113.7</srcip>", `^bob\z`, "no longer see the silenced events", "5712, level")
 	expect(t, admin.get(draft.link("<b>2 alerts")), 200, "2 alerts", "!Bob")
 
+	expect(t, admin.get("/page/alerts?view=top&query=rule:5710"), 200, "e.g. SSH")
+	expect(t, admin.get("/page/alerts?query=rule:5710"), 200, "Latest alert")
+	expect(t, admin.get("/page/alerts?query=a&query=b"), 400, "“query” more than once")
+	expect(t, admin.get("/page/alerts?only=data.Srcip=a&only=data.b=c"), 200, "case-sensitive")
+	expect(t, admin.get("/page/alerts?query=rule:1+not+(a+b+c)"), 200, "!parts of words", "!case-sensitive")
+
 	wider := saving(draft, "our scanner")
 	wider["value"] = []string{"data.srcip"}
 	draft = admin.post(draft, path, wider)
-	expect(t, draft, 200, "Nothing was saved yet, because you changed the values", "would have removed 3 alerts", "our scanner", `!^bob\z`)
+	expect(t, draft, 200, "Nothing was saved yet, because you changed the values", "would have removed 3 alerts", "our scanner", `!^bob\z`, "not only bob")
 	expect(t, admin.post(draft, path, saving(draft, " ")), 200, "Give a reason")
 	expect(t, admin.post(draft, path, url.Values{"save": {"1"}, "reason": {"all"}}), 200, "Tick at least one value")
 	expect(t, admin.post(view{}, path, saving(draft, "forged")), 403, "Nothing was changed")
@@ -190,7 +200,8 @@ func testSilenceForm(t *testing.T, o *office, admin *visitor) {
 	expect(t, watcher.post(watcher.get("/page/agents"), path, saving(draft, "mine")), 403, "rules:update")
 	expect(t, admin.get(path+"?saved=nothing.xml"), 200, "There is no such exception")
 
-	file := o.waitUntilLoaded(t, admin, path, admin.post(draft, path, saving(draft, "our scanner")))
+	file := o.waitUntilLoaded(t, admin, path, admin.post(draft, path, saving(draft, `<A> & $(srcip) \ our scanner`)))
+	expect(t, admin.get("/page/rules/900001"), 200, `5710: ‹A› & ＄(srcip) \ our scanner`, "!&amp;")
 	if text := o.Master().Read("etc/rules/" + file); file != "zz_silenced_900001.xml" || !strings.Contains(text, "our scanner (by "+apitest.Admin+")") {
 		t.Errorf("the master has %s with:\n%s", file, text)
 	}
