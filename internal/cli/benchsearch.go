@@ -12,7 +12,7 @@ import (
 // benchSearchCmd benchmarks the search in a node's alerts.
 type benchSearchCmd struct {
 	Alerts   []int         `default:"2000000,20000000" help:"Numbers of alerts to search, ascending. Each alert takes 130 bytes of disk space."`
-	Duration time.Duration `default:"3s" help:"Duration of each load on the analysis."`
+	Duration time.Duration `default:"2s" help:"Duration of each load on the analysis."`
 	Dir      string        `placeholder:"DIR" help:"Put the node's home below this directory. Keep the path short: socket paths have a length limit."`
 	JSON     bool          `name:"json" help:"Write JSON."`
 }

@@ -185,7 +185,7 @@ func (b *searchBench) disturb(ctx context.Context, r *SearchReport, messages [][
 	defer func() { _ = target.close() }() // a datagram socket has nothing to flush
 	load := eventBench{target: target, messages: messages, time: d}
 	var rates [2]Samples
-	for turn := range 10 {
+	for turn := range 22 {
 		searching, cancel := context.WithCancel(ctx)
 		var users errgroup.Group
 		for i := range 2 * (turn % 2) {

@@ -15,7 +15,7 @@ const (
 	// too late a sign: a search also slows the stages before it.
 	reserve = 5
 	// leastShare of the processors always goes to searches and indexing together.
-	leastShare = 0.03
+	leastShare = 0.02
 
 	// turn is how long a goroutine works between two pauses.
 	turn = 2 * time.Millisecond
@@ -57,7 +57,7 @@ func (p *Pacer) pay(now time.Time, work time.Duration) time.Duration {
 	switch age := now.Sub(p.watched); {
 	case age > 20*window: // nothing has asked for a while, so the last figures are stale
 		p.watched, p.worked, p.load = now, p.Analysis(), 0
-	case age >= window:
+	case age >= window, age >= window/20 && p.load == 0: // notice a busy analysis early
 		worked := p.Analysis()
 		p.load = max(p.load*0.8, float64(worked-p.worked)/float64(age)/processors) // it rises at once, and falls slowly
 		p.watched, p.worked = now, worked
