@@ -11,12 +11,22 @@ import (
 )
 
 // Build returns the table of the block whose text r has read last, and sets the times of its
-// extent. The table is valid until r is used for another block.
+// extent. The table is valid until r is used for another block. Its filter has every word, because
+// one search is quicker without one.
 func (r *Reader) Build(e *Extent) *Block {
+	b := r.build(e, nil)
+	copy(b.filter, bytes.Repeat([]byte{0xff}, minFilter))
+	return b
+}
+
+// buildWhole is like Build, but also fills in the filter.
+func (r *Reader) buildWhole(e *Extent) *Block { return r.build(e, r.builder.addWords) }
+
+func (r *Reader) build(e *Extent, visit func(path, value []byte)) *Block {
 	b := &r.builder
 	b.reset()
 	e.Oldest, e.Newest = math.MaxInt64, math.MinInt64
-	offset, visit := 0, b.addWords
+	offset := 0
 	for line := range bytes.Lines(r.text) {
 		if isRecord := b.record.Read(&b.walker, line, visit); isRecord {
 			e.Oldest, e.Newest = min(e.Oldest, b.record.Time), max(e.Newest, b.record.Time)

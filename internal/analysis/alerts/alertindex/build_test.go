@@ -12,7 +12,7 @@ func buildValues(values ...string) *Reader {
 	for _, value := range values {
 		r.text = fmt.Appendf(r.text, `{"timestamp":"2026-05-14T10:00:00Z","full_log":%q}`+"\n", value)
 	}
-	r.Build(&Extent{})
+	r.buildWhole(&Extent{})
 	return &r
 }
 

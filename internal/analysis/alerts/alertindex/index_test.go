@@ -250,7 +250,7 @@ func TestBlock_FilterIsRarelyWrong(t *testing.T) {
 	for n := range 1000 {
 		r.text = append(r.text, record(n)...)
 	}
-	b, wrong := r.Build(&Extent{}), 0
+	b, wrong := r.buildWhole(&Extent{}), 0
 	has := func(text string) bool { return b.MayHave(alertquery.AppendWords(nil, []byte(text))) }
 	for n := range 10_000 {
 		if has(fmt.Sprint("absent", n)) || has(fmt.Sprintf("10.%d.%d.7", 4+n/250, n%250)) {
@@ -307,7 +307,7 @@ func FuzzBuild(f *testing.F) {
 			b.Offset(b.Rows())
 		}
 		r, e := Reader{text: text}, Extent{}
-		b := r.Build(&e)
+		b := r.buildWhole(&e)
 		for row := range b.Rows() {
 			var rec Record
 			if b.Kind(row) == Damaged {
@@ -331,7 +331,7 @@ func BenchmarkBuild(b *testing.B) {
 		r.text = append(r.text, record(n)...)
 	}
 	for b.Loop() {
-		r.Build(&Extent{})
+		r.buildWhole(&Extent{})
 	}
 	b.ReportMetric(float64(b.Elapsed())/float64(b.N*r.block.Rows()), "ns/alert")
 	b.ReportMetric(float64(len(r.body))/float64(r.block.Rows()), "B/alert")

@@ -196,7 +196,7 @@ func (x *Indexer) write(ctx context.Context, f *File, out io.Writer, isGrowing b
 		if old := plain.Blocks[min(i, len(plain.Blocks)):]; len(old) > 0 && old[0].Size == e.Size && old[0].textSum == e.textSum && r.readBody(plain, &old[0]) {
 			e.Oldest, e.Newest = old[0].Oldest, old[0].Newest
 		} else {
-			r.Build(&e)
+			r.buildWhole(&e)
 		}
 		x.record = appendRecord(x.record[:0], &e, r.body)
 		if _, err := out.Write(x.record); err != nil {

@@ -63,8 +63,9 @@ func oldestIn(d alertindex.Dir, id alertindex.FileID) (time.Time, bool) {
 	f.ReadIndex()
 	blocks := f.Blocks
 	if len(blocks) == 0 {
-		var r alertindex.Reader
-		e, _ := f.Rest(false).Next(&r) // after an error, the block is empty
+		r := readers.Get().(*alertindex.Reader)
+		defer readers.Put(r)
+		e, _ := f.Rest(false).Next(r) // after an error, the block is empty
 		r.Build(&e)
 		blocks = append(blocks, e)
 	}

@@ -63,7 +63,7 @@ func (f *filter) overlaps(e *alertindex.Extent) bool {
 // scanner applies a filter to one block after the other. Each goroutine needs its own.
 type scanner struct {
 	*filter
-	reader  alertindex.Reader
+	reader  *alertindex.Reader
 	matcher *alertquery.Matcher
 
 	// The current block.
@@ -80,8 +80,8 @@ type scanner struct {
 	digits    []byte
 }
 
-func newScanner(f *filter) *scanner {
-	s := &scanner{filter: f, matcher: alertquery.NewMatcher(f.query), isVisible: agentSet{test: f.visible}}
+func newScanner(f *filter, r *alertindex.Reader) *scanner {
+	s := &scanner{filter: f, reader: r, matcher: alertquery.NewMatcher(f.query), isVisible: agentSet{test: f.visible}}
 	s.passes = make([]agentSet, len(s.matcher.Tests))
 	for i := range s.passes {
 		if t := &s.matcher.Tests[i]; t.Op == alertquery.InGroup {

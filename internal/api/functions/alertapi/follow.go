@@ -128,7 +128,9 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 		return nil, err
 	}
 	selected.since, selected.level = r.From.Since, r.Level
-	f := &follower{request: r, scan: s.newScan(selected, nil), scanner: newScanner(selected), room: maxReplyText, deadline: time.Now().Add(pollTime)}
+	reader := readers.Get().(*alertindex.Reader)
+	defer readers.Put(reader)
+	f := &follower{request: r, scan: s.newScan(selected, nil), scanner: newScanner(selected, reader), room: maxReplyText, deadline: time.Now().Add(pollTime)}
 	f.Next = r.From.At
 	s.checkOutput(&f.scan.problems, selected.dir)
 	files := f.scan.listing.Files
@@ -206,7 +208,7 @@ func (f *follower) readFile(ctx context.Context, id alertindex.FileID) error {
 	}
 	for rest := file.From(f.Next.Offset, isGrowing(f.scan.listing, file)); !f.More && !file.IsIndexed() && err == nil; err = cmp.Or(err, ctx.Err()) {
 		var e alertindex.Extent
-		if e, err = rest.Next(&f.scanner.reader); err == nil && e.End() > f.Next.Offset {
+		if e, err = rest.Next(f.scanner.reader); err == nil && e.End() > f.Next.Offset {
 			f.readBlock(ctx, file, e, true, &since)
 		}
 	}

@@ -89,11 +89,15 @@ func (s *scan) size(ctx context.Context) (all, unindexed int64) {
 	return all + unindexed, unindexed
 }
 
+// readers spares small searches the allocation of their buffers (BenchmarkOpenPages in testkit/browser).
+var readers = sync.Pool{New: func() any { return new(alertindex.Reader) }}
+
 // run passes every block with matches to s.visit, until ctx ends.
 func (s *scan) run(ctx context.Context) {
 	scanners := make([]*scanner, min(runtime.GOMAXPROCS(0), maxScanners))
 	for i := range scanners {
-		scanners[i] = newScanner(s.filter)
+		scanners[i] = newScanner(s.filter, readers.Get().(*alertindex.Reader))
+		defer readers.Put(scanners[i].reader)
 	}
 	s.eachFile(ctx, func(f *alertindex.File, rest *alertindex.Stream) {
 		blocks := &fileBlocks{scan: s, file: f, rest: rest, left: f.Blocks}
@@ -120,7 +124,7 @@ func (b *fileBlocks) work(ctx context.Context, sc *scanner) {
 		if b.wait != nil {
 			b.wait(ctx)
 		}
-		e, hasText, ok := b.next(&sc.reader)
+		e, hasText, ok := b.next(sc.reader)
 		if !ok {
 			return
 		}
