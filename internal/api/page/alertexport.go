@@ -163,15 +163,20 @@ func csvCells(a *alertapi.Row) []string {
 	for _, field := range csvFields {
 		cells = append(cells, keepText(strings.Join(valuesOf(values, field), ", ")))
 	}
-	return append(cells, keepText(a.JSON))
+	return append(cells, keepText(strings.ReplaceAll(a.JSON, ";", `\u003b`))) // the same JSON, which needs no apostrophe
 }
 
 // notText matches the cells that a spreadsheet would take for a formula, a number or a date. It
 // includes those that begin with an apostrophe, so that a program can always remove the first one.
 var notText = regexp.MustCompile(`^(?:['\t\r\n]|[\s\pZ\pC]*(?:[-=+@＝＋－＠]|[\d,:/ -]*\.?\d+(?:[eE][-+]?\d+)?%?\s*$))`)
 
-// keepText puts an apostrophe before a cell that a spreadsheet wouldn't keep as text.
+// innerFormula matches what would begin a formula in a spreadsheet that splits lines at
+// semicolons or tabs, as Excel does in much of Europe. It doesn't see the quotes around a cell.
+var innerFormula = regexp.MustCompile(`([;\t\r\n]"*)([-=+@])`)
+
+// keepText puts an apostrophe before whatever a spreadsheet wouldn't keep as text.
 func keepText(cell string) string {
+	cell = innerFormula.ReplaceAllString(cell, "$1'$2")
 	if notText.MatchString(cell) {
 		return "'" + cell
 	}

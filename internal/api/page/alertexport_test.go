@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"testing"
 
 	"testudo/internal/api/call/rbac"
@@ -20,6 +21,10 @@ func TestKeepText(t *testing.T) {
 		if got := keepText(text); got != text {
 			t.Errorf("%q becomes %q", text, got)
 		}
+	}
+	cells := csvCells(&alertapi.Row{JSON: `{"full_log":"a;=1\n@b;\"+c; -d"}`})
+	if got, want := cells[len(cells)-2:], []string{"a;'=1\n'@b;\"'+c; -d", `{"full_log":"a\u003b=1\n@b\u003b\"+c\u003b -d"}`}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
