@@ -147,6 +147,7 @@ func (c *Cluster) search(ctx context.Context, who User, q Query) *Result {
 func (r *round) askFirst(ctx context.Context) bool {
 	var nodes []Node
 	nodes, r.unknown = r.cluster.listNodes(ctx, r.who)
+	r.IsShared = len(nodes) > 1 || r.Handover
 	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
 	if first, last := since, r.Now; r.Bars > 0 || r.Groups > 0 {
 		if !until.IsZero() {

@@ -130,3 +130,18 @@ func TestGroups_RuleThatFiresEverywhereHidesNoOther(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestGroups_RuleThatIsRareOnlyOverAllNodes(t *testing.T) {
+	w := newWorld(t, "a", "b")
+	w.nodes[0].raise(daysAgo(0), slices.Repeat([]testAlert{{name: "noise", level: 10, rule: 1}}, 1000)...)
+	for id := range agent.ID(60) { // on this node, the rare rule has more than 1 %
+		w.nodes[1].raise(daysAgo(0), testAlert{name: "high", level: 12, rule: 2, agent: id})
+	}
+	for rule := range 30 {
+		w.nodes[1].raise(daysAgo(0), testAlert{name: "rare", level: 3 + rule/29, rule: 10 + rule})
+	}
+	r := w.ask(admin, Query{Groups: 2})
+	if got := describeGroups(r); !strings.HasSuffix(got, "×1, rare/0×1 rare") || r.Groups[1].Rule != 39 {
+		t.Errorf("got %s", got)
+	}
+}

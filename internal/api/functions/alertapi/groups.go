@@ -23,6 +23,9 @@ const (
 	// groupsOfNotableRule is how many high, rare or new groups of a rule come before the first
 	// group of a rule that is none of these.
 	groupsOfNotableRule = 5
+
+	// spareGroups is how many more groups than asked for a node offers to be merged.
+	spareGroups = 25
 )
 
 type groupKey struct {
@@ -73,7 +76,7 @@ func (c *groupCounter) add(s *scanner, a axis) {
 		}
 	}
 	if len(c.groups) > maxCountedGroups {
-		for _, g := range c.ranked(time.Time{}, nil)[maxCountedGroups/2:] {
+		for _, g := range c.ranked(rareRules(c.rules), time.Time{}, nil)[maxCountedGroups/2:] {
 			delete(c.groups, g.key)
 		}
 		c.hasForgotten = true
@@ -89,8 +92,7 @@ type rank struct {
 	score         int // higher comes first
 }
 
-func (c *groupCounter) ranked(weekStart time.Time, past *history) []rank {
-	isRare := rareRules(c.rules)
+func (c *groupCounter) ranked(isRare func(rule int) bool, weekStart time.Time, past *history) []rank {
 	list := make([]rank, 0, len(c.groups))
 	for key, g := range c.groups {
 		isNew := past != nil && g.first >= weekStart.UnixMilli() && !past.has(key)
@@ -175,14 +177,19 @@ func (c *groupCounter) report(r *request, wanted []groupKey, past *history) node
 			listed[key], out.List = true, append(out.List, g)
 		}
 	}
-	pasts := []*history{past}
-	if out.KnowsPast && !out.HasPast { // its groups are new only if another node has a past
-		pasts = append(pasts, nil)
-	}
-	for _, past := range pasts {
-		for _, g := range c.ranked(r.weekStart(), past)[:min(len(c.groups), r.Groups)] {
+	offer := func(limit int, isRare func(int) bool, past *history) {
+		for _, g := range c.ranked(isRare, r.weekStart(), past)[:min(len(c.groups), limit)] {
 			list(g.key)
 		}
+	}
+	if r.IsShared { // only the sums over all nodes say what is rare or new, so offer the first groups for each outcome
+		offer(r.Groups+spareGroups, rareRules(c.rules), past)
+		offer(r.Groups+spareGroups, func(rule int) bool { return c.rules[rule] <= rareCount }, nil)
+		offer(r.Groups+spareGroups, func(int) bool { return false }, nil)
+	} else if out.HasPast {
+		offer(r.Groups, rareRules(c.rules), past)
+	} else {
+		offer(r.Groups, rareRules(c.rules), nil)
 	}
 	for _, key := range wanted {
 		list(key)

@@ -1,6 +1,7 @@
 package alertapi
 
 import (
+	"cmp"
 	"bytes"
 	"compress/gzip"
 	"errors"
@@ -107,7 +108,8 @@ func describe(r *Result) string {
 		}
 		fmt.Fprintln(&b, top.Missing, top.More, top.Uncertain)
 	}
-	for _, g := range r.Groups {
+	byKey := func(a, b Group) int { return cmp.Or(a.Rule-b.Rule, int(a.Agent-b.Agent)) } // the indexer doesn't know which are new, and so first
+	for _, g := range slices.SortedFunc(slices.Values(r.Groups), byKey) {
 		fmt.Fprintln(&b, g.Rule, g.Agent, g.Level, g.Count, g.First, g.Last, g.Bars, g.Rare, g.Latest.Time, g.Latest.AgentName)
 	}
 	return b.String()
@@ -175,7 +177,7 @@ func TestOpenSearch_DeadNodeGivesTheSameAnswer(t *testing.T) {
 	} {
 		who := admin
 		q := Query{
-			Text: text, Now: time.Now().Add(time.Second).Truncate(time.Second), Rows: 1000, Bars: 50, Groups: 5, Values: 3,
+			Text: text, Now: time.Now().Add(time.Second).Truncate(time.Second), Rows: 1000, Bars: 50, Groups: 50, Values: 3,
 			Top: []string{"rule", "agent.id", "agent", "level", "node", "srcip", "data.tags", "rule.description"},
 		}
 		if i > 4 {

@@ -18,6 +18,8 @@ type request struct {
 	// Handover says that the indexer supplies the alerts before reply.Oldest; see Store.find.
 	Handover bool `json:"handover,omitempty"`
 
+	IsShared bool `json:"is_shared,omitempty"` // the reply may be merged with others
+
 	// Wanted doesn't change the search. It only adds to the reply.
 	Wanted wanted `json:"wanted,omitzero"`
 
