@@ -1,8 +1,8 @@
 package alertapi
 
 import (
-	"cmp"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"errors"
 	"fmt"
