@@ -182,13 +182,14 @@ func (c *groupCounter) report(r *request, wanted []groupKey, past *history) node
 			list(g.key)
 		}
 	}
-	if r.IsShared { // only the sums over all nodes say what is rare or new, so offer the first groups for each outcome
+	switch {
+	case r.IsShared: // only the sums over all nodes say what is rare or new, so offer the first groups for each outcome
 		offer(r.Groups+spareGroups, rareRules(c.rules), past)
 		offer(r.Groups+spareGroups, func(rule int) bool { return c.rules[rule] <= rareCount }, nil)
 		offer(r.Groups+spareGroups, func(int) bool { return false }, nil)
-	} else if out.HasPast {
+	case out.HasPast:
 		offer(r.Groups, rareRules(c.rules), past)
-	} else {
+	default:
 		offer(r.Groups, rareRules(c.rules), nil)
 	}
 	for _, key := range wanted {
