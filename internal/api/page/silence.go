@@ -60,7 +60,8 @@ func (c silenceChoice) Label() string {
 	}[c.Key], strings.TrimPrefix(c.Key, "data."))
 }
 
-// silenceOutcome says why an alert needs no exception, or what has become of one.
+// silenceOutcome replaces the draft: it says why no exception can be drafted, or whether a saved
+// exception is in use.
 type silenceOutcome struct {
 	Title, Text string
 	File        string // of the saved exception

@@ -14,7 +14,7 @@ import (
 
 const (
 	silencePeriod = "7d"
-	// countTime bounds the wait for a draft's numbers. The draft then shows what was found so far.
+	// countTime is the timeout for counting a draft's alerts. After it, the draft shows partial counts.
 	countTime = 8 * time.Second
 )
 

@@ -21,7 +21,7 @@ func Known(holds bool) Truth {
 }
 
 // Matcher tests the rows of a table of alerts in two steps: first all rows, with what an index
-// knows, and then the lines of those that remain in doubt. It isn't safe for concurrent use.
+// knows, and then the text of each undecided row. It isn't safe for concurrent use.
 type Matcher struct {
 	Tests []Test // the query's conditions
 

@@ -35,7 +35,8 @@ type converter struct {
 	json           cjson.Document
 }
 
-// convert returns the message of a record. If there is none, it remarks why.
+// convert returns the message of a record. For a record without a message, it adds a remark with
+// the reason and returns false.
 func (c *converter) convert(r *record) (m message, ok bool) {
 	m = message{kind: logKind, location: cmp.Or(c.location, r.source.Location), text: r.text, host: c.host}
 	switch r.form {

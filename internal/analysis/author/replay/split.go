@@ -46,7 +46,7 @@ const maxRecord = 8 << 20
 type splitter struct {
 	emit    func(record) error
 	lines   int
-	pending record // it may go on in the next line; its line is 0 if there is none
+	pending record // the record that the next line may continue; pending.line is 0 if none
 	joined  []byte // the pending record's text, if it has several lines
 
 	hasOthers bool // some record isn't from archives.log

@@ -71,7 +71,7 @@ type scanner struct {
 	extent    alertindex.Extent
 	block     *alertindex.Block
 	hasText   bool
-	rows      []int // those that match, the last one first
+	rows      []int // the matching rows, in descending order
 	isDamaged bool
 
 	isVisible agentSet

@@ -89,7 +89,7 @@ func (all *flights) wait(ctx context.Context, key string) *Result {
 	return found
 }
 
-// drop cancels and forgets a flight, unless somebody waits for it.
+// drop cancels and forgets a flight, unless a request is waiting for its result.
 func (all *flights) drop(key string, f *flight) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
