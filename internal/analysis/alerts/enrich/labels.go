@@ -56,6 +56,7 @@ type cachedLabels struct {
 	labels *alert.Labels
 	read   time.Time
 	epoch  uint64 // from before the labels were read
+	isNew  bool   // the agent had no labels, because its first keep-alive wasn't stored yet
 }
 
 // NewLabelCache returns an empty cache. Without a database only agent 000 has labels.
@@ -68,7 +69,7 @@ func NewLabelCache(db Database, o LabelOptions) *LabelCache {
 
 // Labels returns the labels of an agent, or nil if it has none. now is the event's
 // arrival time. Labels older than LabelOptions.MaxAge are read again if they may have changed;
-// if that fails, the old ones are returned.
+// if that fails, the old ones are returned. A new agent's labels are read as soon as they change.
 func (c *LabelCache) Labels(agent string, now time.Time) *alert.Labels {
 	if agent == "000" {
 		return c.own
@@ -83,7 +84,12 @@ func (c *LabelCache) Labels(agent string, now time.Time) *alert.Labels {
 	found, known := c.agents.Load(agent)
 	var old *cachedLabels
 	if known {
-		if old = found.(*cachedLabels); c.o.Epoch != nil && epoch == old.epoch || now.Sub(old.read).Abs() <= c.o.MaxAge {
+		old = found.(*cachedLabels)
+		isFresh := now.Sub(old.read).Abs() <= c.o.MaxAge
+		if c.o.Epoch != nil {
+			isFresh = epoch == old.epoch || isFresh && !old.isNew
+		}
+		if isFresh {
 			return old.labels
 		}
 	} else {
@@ -100,7 +106,7 @@ func (c *LabelCache) Labels(agent string, now time.Time) *alert.Labels {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), queryTime)
 	defer cancel()
-	labels, err := c.read(ctx, id)
+	labels, isNew, err := c.read(ctx, id)
 	if err != nil {
 		pause := retryTime
 		if ctx.Err() != nil {
@@ -119,14 +125,14 @@ func (c *LabelCache) Labels(agent string, now time.Time) *alert.Labels {
 		c.count.Store(1)
 	}
 	// Clone the id so that the cache doesn't retain the whole event.
-	c.agents.Store(strings.Clone(agent), &cachedLabels{labels: labels, read: now, epoch: epoch})
+	c.agents.Store(strings.Clone(agent), &cachedLabels{labels: labels, read: now, epoch: epoch, isNew: isNew})
 	return labels
 }
 
-func (c *LabelCache) read(ctx context.Context, id uint64) (*alert.Labels, error) {
+func (c *LabelCache) read(ctx context.Context, id uint64) (_ *alert.Labels, isNew bool, _ error) {
 	rows, _, err := Rows[struct{ Key, Value string }](ctx, c.db, "global get-labels "+strconv.FormatUint(id, 10))
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	var labels []alert.Label
 	for _, row := range rows {
@@ -139,11 +145,11 @@ func (c *LabelCache) read(ctx context.Context, id uint64) (*alert.Labels, error)
 	if c.o.Groups {
 		groups, _, err := Rows[string](ctx, c.db, "global select-group-belong "+strconv.FormatUint(id, 10))
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		rendered.AddGroups(groups)
 	}
-	return rendered, nil
+	return rendered, len(rows) == 0, nil
 }
 
 // parseLabelKey parses a label key as agents send it: in double quotes, preceded by ! for a

@@ -57,7 +57,7 @@ func TestLabels_Own(t *testing.T) {
 }
 
 func TestLabels_ReadsAgainOnlyAfterAChange(t *testing.T) {
-	db, epoch := &fakeDatabase{answer: `[]`}, uint64(0)
+	db, epoch := &fakeDatabase{answer: `[{"key":"\"a\"","value":"1"}]`}, uint64(0)
 	c := NewLabelCache(db, LabelOptions{MaxAge: 10 * time.Second, Epoch: func() uint64 { return epoch }})
 	for _, step := range []struct {
 		second   int64
@@ -68,6 +68,18 @@ func TestLabels_ReadsAgainOnlyAfterAChange(t *testing.T) {
 		if c.Labels("001", time.Unix(step.second, 0)); len(db.requests) != step.requests {
 			t.Errorf("second %d: %d requests, want %d", step.second, len(db.requests), step.requests)
 		}
+	}
+}
+
+// An agent's first alert can precede its first keep-alive, which has its address and labels.
+func TestLabels_NewAgent(t *testing.T) {
+	db, epoch, now := &fakeDatabase{answer: `[]`}, uint64(0), time.Unix(100, 0)
+	c := NewLabelCache(db, LabelOptions{MaxAge: 10 * time.Second, Epoch: func() uint64 { return epoch }})
+	c.Labels("001", now)
+	c.Labels("001", now)
+	db.answer, epoch = `[{"key":"\"a\"","value":"1"}]`, 1
+	if got := show(c.Labels("001", now)); got != "a: 1\n" || len(db.requests) != 2 {
+		t.Errorf("labels %q after %d requests", got, len(db.requests))
 	}
 }
 
