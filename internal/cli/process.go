@@ -36,7 +36,6 @@ func findNodeProcess(ctx context.Context, dir string) (*nodeProcess, error) {
 		return nil, withRemedy(err, dir)
 	}
 	p, proc := &nodeProcess{dir: dir, pid: pid}, "/proc/"+strconv.Itoa(pid)
-	// Only the kernel may say that the node runs as root: its account can write any pid into the lock file.
 	var owner syscall.Stat_t
 	if syscall.Stat(proc, &owner) != nil {
 		p.uid, p.gid, _ = home.NodeIdentity(dir)

@@ -122,7 +122,7 @@ func Identity() (uid, gid int, ok bool) {
 // else the home's owner unless that is root, else Identity.
 func NodeIdentity(dir string) (uid, gid int, ok bool) {
 	var stat syscall.Stat_t
-	if pid, isHeld := LockHolder(dir); isHeld && syscall.Stat("/proc/"+strconv.Itoa(pid), &stat) == nil {
+	if pid, _ := LockOwner(dir); pid > 0 && !WasReserved(dir) && syscall.Stat("/proc/"+strconv.Itoa(pid), &stat) == nil {
 		return int(stat.Uid), int(stat.Gid), true
 	}
 	uid, gid, ok = Identity()

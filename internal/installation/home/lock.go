@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -111,6 +112,52 @@ func LockHolder(dir string) (pid int, isHeld bool) {
 	}
 	pid, _ = holder(file)
 	return pid, true
+}
+
+// LockOwner returns the pid of the process that has locked an installation directory, or 0. It
+// reads /proc/locks: the node's account can write any pid into the lock file, and trying to take
+// the lock could make a starting node fail.
+func LockOwner(dir string) (int, error) {
+	path := filepath.Join(dir, LockPath)
+	var file unix.Stat_t
+	var locks []byte
+	err := unix.Stat(path, &file)
+	if err == nil {
+		locks, err = os.ReadFile("/proc/locks")
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, nil
+	} else if err != nil {
+		return 0, fmt.Errorf("find the holder of %s: %w", path, err)
+	}
+	for line := range strings.Lines(string(locks)) {
+		var number, pid int
+		var major, minor uint32
+		var inode uint64
+		_, err := fmt.Sscanf(line, "%d: FLOCK ADVISORY WRITE %d %x:%x:%d", &number, &pid, &major, &minor, &inode)
+		if err != nil || inode != file.Ino {
+			continue
+		}
+		// On btrfs and overlayfs, stat and /proc/locks report different device numbers,
+		// so also accept a process that has the file open.
+		if unix.Mkdev(major, minor) == uint64(file.Dev) || hasOpen(pid, &file) { //nolint:unconvert // the type differs between systems
+			return pid, nil
+		}
+	}
+	return 0, nil
+}
+
+// hasOpen reports whether a process has a file open. It returns false if this user may
+// not inspect the process.
+func hasOpen(pid int, file *unix.Stat_t) bool {
+	descriptors, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // ignore the error: the pattern is always valid
+	for _, name := range descriptors {
+		var open unix.Stat_t
+		if unix.Stat(name, &open) == nil && open.Dev == file.Dev && open.Ino == file.Ino {
+			return true
+		}
+	}
+	return false
 }
 
 // ReadConfig loads the configuration in the same way as a node that was started under

@@ -8,11 +8,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
@@ -24,7 +21,7 @@ import (
 // the kernel, because a pid file may be stale or may have been copied along with the
 // directory. pid is 0 for a process outside our pid namespace.
 func FindProcess(ctx context.Context, dir string) (pid int, running bool, err error) {
-	if pid, err = lockHolder(filepath.Join(dir, home.LockPath)); err != nil || pid > 0 && !home.WasReserved(dir) {
+	if pid, err = home.LockOwner(dir); err != nil || pid > 0 && !home.WasReserved(dir) {
 		return pid, pid > 0, err
 	}
 	peer, err := unixsock.PeerAt(ctx, filepath.Join(dir, socket))
@@ -35,50 +32,6 @@ func FindProcess(ctx context.Context, dir string) (pid int, running bool, err er
 		return 0, false, ctx.Err()
 	}
 	return int(peer.PID), true, err
-}
-
-// lockHolder returns the pid of the process that has locked a file, or 0. It reads
-// /proc/locks, because trying to take the lock could make a starting node fail.
-func lockHolder(path string) (int, error) {
-	var file unix.Stat_t
-	var locks []byte
-	err := unix.Stat(path, &file)
-	if err == nil {
-		locks, err = os.ReadFile("/proc/locks")
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		return 0, nil
-	} else if err != nil {
-		return 0, fmt.Errorf("find the holder of %s: %w", path, err)
-	}
-	for line := range strings.Lines(string(locks)) {
-		var number, pid int
-		var major, minor uint32
-		var inode uint64
-		_, err := fmt.Sscanf(line, "%d: FLOCK ADVISORY WRITE %d %x:%x:%d", &number, &pid, &major, &minor, &inode)
-		if err != nil || inode != file.Ino {
-			continue
-		}
-		// On btrfs and overlayfs, stat and /proc/locks report different device numbers,
-		// so also accept a process that has the file open.
-		if unix.Mkdev(major, minor) == uint64(file.Dev) || hasOpen(pid, &file) { //nolint:unconvert // the type differs between systems
-			return pid, nil
-		}
-	}
-	return 0, nil
-}
-
-// hasOpen reports whether a process has a file open. It returns false if this user may
-// not inspect the process.
-func hasOpen(pid int, file *unix.Stat_t) bool {
-	descriptors, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // ignore the error: the pattern is always valid
-	for _, name := range descriptors {
-		var open unix.Stat_t
-		if unix.Stat(name, &open) == nil && open.Dev == file.Dev && open.Ino == file.Ino {
-			return true
-		}
-	}
-	return false
 }
 
 // Stop sends a signal to the node in dir and waits until its process exits or ctx ends.
