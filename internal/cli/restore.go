@@ -270,7 +270,7 @@ func nextSteps(e *env, before *config.Config, archive *archiveReport, staysRoot 
 	if self, ok := holder.Self(); ok && !self.Role.Votes() && self.Expires.Before(time.Now()) {
 		steps = append(steps, "The node's certificate has expired. If the master refuses it, "+identity.ComeBack+".")
 	}
-	if !holder.Has() && before.Cluster.NodeName == archive.Node && before.Cluster.Key != "" && before.Cluster.Key != cfg.Cluster.Key {
+	if (!holder.Has() || archive.Kind == backup.Master) && before.Cluster.NodeName == archive.Node && before.Cluster.Key != "" && before.Cluster.Key != cfg.Cluster.Key {
 		steps = append(steps, "The cluster's key in etc/ossec.conf has gone back. If it was rotated since, set the present one again.")
 	}
 	if !archive.Alerts {

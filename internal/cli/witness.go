@@ -21,6 +21,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/node"
 	"testudo/internal/node/failover"
+	"testudo/internal/ops/backup"
 	"testudo/internal/platform/garbage"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sdnotify"
@@ -89,7 +90,12 @@ func (c *witnessCmd) settings() (cfg failover.WitnessConfig, err error) {
 }
 
 // Run runs the witness until a signal ends it.
-func (c *witnessCmd) Run(e *env) error { return c.run(e, logging.Options{Stderr: true}) }
+func (c *witnessCmd) Run(e *env) error {
+	if err := backup.CheckFinished(c.Dir); err != nil {
+		return err
+	}
+	return c.run(e, logging.Options{Stderr: true})
+}
 
 // runWitness implements "testudo node" in the directory of a witness that has joined.
 func (c *nodeCmd) runWitness(e *env, dir string) error {
