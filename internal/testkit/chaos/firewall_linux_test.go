@@ -212,9 +212,9 @@ func TestFirewall_FromLogLineToBlock(t *testing.T) {
 		t.Errorf("two addresses should be blocked:\n%s", list)
 	}
 
-	// The table and the socket return after their deletion, and an operator can end a block.
+	// The blocks and the socket return after their deletion, and an operator can end a block.
 	check.Must(t, os.Remove(filepath.Join(l.dir, "m/queue/alerts/testudo-firewall")))
-	l.sh("nft flush ruleset")
+	l.sh("nft flush set inet testudo blocked4")
 	l.awaitAccess("198.51.100.8", false)
 	l.awaitAccess("2001:db8::8", false)
 	l.awaitAccess("198.51.100.70", true)

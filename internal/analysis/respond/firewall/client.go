@@ -28,7 +28,7 @@ const (
 )
 
 // ErrNotRunning is returned by Ask if no process serves Socket.
-var ErrNotRunning = errors.New("the firewall service isn't running; start it with 'systemctl enable --now testudo-firewall'")
+var ErrNotRunning = errors.New("the firewall service isn't running; start it with 'systemctl enable --now testudo-firewall', or as root with 'testudo firewall serve'")
 
 // limits leave room for a list of maxBlocks.
 var limits = unixsock.Limits{Message: 8 << 20, Reply: 8 << 20, Connections: 16}

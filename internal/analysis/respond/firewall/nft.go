@@ -52,10 +52,17 @@ func deleteElement(address netip.Addr) string {
 	return element("add", address, "") + element("delete", address, "")
 }
 
-// hasRules reports whether the kernel still has the table's rules.
-func hasRules(ctx context.Context) bool {
-	text, err := nft(ctx, "list chain inet testudo block\n")
-	return err == nil && bytes.Count(text, []byte("saddr @blocked")) == 2
+// isInForce reports whether the kernel still has the table's rules, and an element for each block
+// that hasn't ended.
+func isInForce(ctx context.Context, blocks map[netip.Addr]time.Time) bool {
+	text, err := nft(ctx, "list table inet testudo\n")
+	missing, now := -bytes.Count(text, []byte(" timeout ")), time.Now()
+	for _, until := range blocks {
+		if until.After(now) {
+			missing++
+		}
+	}
+	return err == nil && missing <= 0 && bytes.Count(text, []byte("saddr @blocked")) == 2
 }
 
 // nft runs a script as one transaction, and returns its output. A run isn't interrupted when

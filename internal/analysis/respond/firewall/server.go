@@ -172,7 +172,7 @@ func (s *server) whyProtected(ctx context.Context, address netip.Addr) string {
 }
 
 // check forgets blocks that have ended, lifts those of addresses that have become protected,
-// and restores the table if another program has deleted it.
+// and restores the table if another program has deleted or emptied it.
 func (s *server) check(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -187,7 +187,7 @@ func (s *server) check(ctx context.Context) {
 			}
 		}
 	}
-	if len(s.blocks) > 0 && !hasRules(ctx) {
+	if len(s.blocks) > 0 && !isInForce(ctx, s.blocks) {
 		if err := s.restore(ctx); err != nil {
 			s.failures.Fail(s.c.Log, slog.LevelError, "Can't restore the table, so nothing is blocked; retrying.", slog.Any("err", err))
 		}
