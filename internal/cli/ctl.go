@@ -124,12 +124,14 @@ func (c *ctlNodesCmd) Run(e *env) error {
 	var nodes []ctl.Node
 	var states rollout.Report
 	var loads balance.Report
+	var eligible []string
 	err := c.read(e, c.Names, func(client *ctl.Client) error {
 		connected, err := client.Nodes(e.ctx, c.Names)
 		var reports []why.Report
 		if err == nil {
 			reports, _ = client.Why(e.ctx, "")                  // ignore the error: the reports are optional
 			loads, _ = client.Balance(e.ctx, balance.Request{}) // ignore the error: the next request reports the same
+			eligible = client.Eligible(e.ctx)
 			var unknown error
 			if states, unknown = client.Restart(e.ctx, rollout.Request{}); unknown != nil && !errors.Is(unknown, ctl.ErrTooOld) && !fault.Has(unknown, fault.PermissionDenied) {
 				fmt.Fprintf(e.err, "testudo: can't tell which nodes need a restart: %s\n", printable(unknown.Error()))
@@ -145,6 +147,9 @@ func (c *ctlNodesCmd) Run(e *env) error {
 		return err
 	case c.JSON:
 		return writeJSON(e.out, map[string]any{"nodes": ctl.WithStates(nodes, states)})
+	}
+	for i, n := range nodes {
+		nodes[i].Type = ctl.RoleWord(n.Name, n.Type, eligible)
 	}
 	return e.print(ctl.NodesTable(ctl.WithStates(nodes, states), screen.New(e.out).Width()))
 }

@@ -22,7 +22,7 @@ type filesCmd struct {
 	Prefix       string `placeholder:"PATH" help:"Only files whose path begins with this, such as etc/shared/."`
 	Limit        int    `default:"100" help:"Maximum number of files; 0 for all."`
 	Summary      bool   `help:"Only a summary for each node."`
-	AcceptShrink bool   `help:"Let the master propagate deleted or damaged files that it is holding back. Valid for ten minutes."`
+	AcceptShrink bool   `name:"accept" aliases:"accept-shrink" help:"Let the master propagate deleted or damaged files that it is holding back. Valid for ten minutes."`
 }
 
 // Validate checks --state and --limit.
@@ -39,7 +39,7 @@ func (c *filesCmd) Validate() error {
 	return nil
 }
 
-// Run prints the file states, or applies --accept-shrink.
+// Run prints the file states, or applies --accept.
 func (c *filesCmd) Run(e *env) error {
 	node, dir, err := c.connect(e)
 	if err != nil {
@@ -75,10 +75,11 @@ func (c *filesCmd) Run(e *env) error {
 	if c.JSON {
 		return view.writeJSON(e.ctx, e.out)
 	}
+	view.standbys = node.Eligible(e.ctx)
 	return view.writeText(e.ctx, e.out)
 }
 
-// printAccepted reports the outcome of --accept-shrink. The master doesn't propagate a suspicious
+// printAccepted reports the outcome of --accept. The master doesn't propagate a suspicious
 // loss of files to its workers until the operator approves it this way.
 func (c *filesCmd) printAccepted(e *env, until time.Time, v *fileView) error {
 	if c.JSON {

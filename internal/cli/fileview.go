@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
 )
 
@@ -20,6 +21,8 @@ type fileView struct {
 	stream  func(ctx context.Context, each func(filestate.Row) error) error // yields up to limit+1 rows
 	limit   int                                                             // 0 for none
 	summary bool                                                            // omit the file rows
+
+	standbys []string // the workers that the table calls standbys
 
 	Held  *heldBack
 	Nodes []nodeSummary
@@ -60,7 +63,8 @@ type fileRow struct {
 func summarise(n filestate.NodeState, counts map[filestate.State]int) nodeSummary {
 	s := nodeSummary{
 		Node: n.Node, Role: n.Role, Version: n.Version, Address: n.Address,
-		Connected: n.Connected, ConnectedSince: optionalTime(n.ConnectedSince), InStep: !n.InStepSince.IsZero(),
+		Connected: n.Connected, ConnectedSince: optionalTime(n.ConnectedSince), 
+		InStep: !n.InStepSince.IsZero() && counts[filestate.Failed] == 0,
 		Files: n.Files, States: map[filestate.State]int{}, LastCheck: optionalTime(n.LastCheck), LastSync: optionalTime(n.LastSync),
 		LagMS: n.Lag.Milliseconds(),
 	}
@@ -151,7 +155,7 @@ func (v *fileView) writeText(ctx context.Context, w io.Writer) error {
 	out := bufio.NewWriter(w)
 	width := screen.New(w).Width()
 	if v.Held != nil {
-		fmt.Fprintf(out, "HELD BACK since %s: %s. The workers keep their copies.\nRepair or restore the files, or run 'testudo files --accept-shrink' if the change is intended.\n\n",
+		fmt.Fprintf(out, "HELD BACK since %s: %s. The workers keep their copies.\nRepair or restore the files, or run 'testudo files --accept' if the change is intended.\n\n",
 			formatTime(&v.Held.Since), v.Held.Detail)
 	}
 	fmt.Fprint(out, screen.Table(summaryColumns(), v.summaryRows(), width))
@@ -209,7 +213,7 @@ func (v *fileView) summaryRows() [][]string {
 		}
 		count := func(state filestate.State) string { return strconv.Itoa(n.States[state]) }
 		rows = append(rows, []string{
-			n.Node, n.Role, connected, inStep, strconv.Itoa(n.Files),
+			n.Node, ctl.RoleWord(n.Node, n.Role, v.standbys), connected, inStep, strconv.Itoa(n.Files),
 			count(filestate.Synchronized), count(filestate.Pending), count(filestate.Failed), count(filestate.ToBeDeleted),
 			formatTime(n.LastSync), fmt.Sprintf("%d ms", n.LagMS),
 		})

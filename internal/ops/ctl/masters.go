@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,6 +40,25 @@ func (c *Client) Masters(ctx context.Context, request failover.Request) (report 
 		err = ErrNoElections
 	}
 	return report, err
+}
+
+// Eligible returns the names of the nodes that elect the master, or nil if the node doesn't tell.
+func (c *Client) Eligible(ctx context.Context) (names []string) {
+	election, _ := c.Masters(ctx, failover.Request{Op: failover.OpStatus})
+	var o Overview
+	o.addMembers(election)
+	for _, n := range o.Nodes {
+		names = append(names, n.Node)
+	}
+	return names
+}
+
+// RoleWord returns the users' word for a node's role: a worker that is eligible is a standby.
+func RoleWord(name, role string, eligible []string) string {
+	if role == "worker" && slices.Contains(eligible, name) {
+		return "standby"
+	}
+	return role
 }
 
 // command sends an operator's request as JSON, and decodes the answer into report. A timeout

@@ -119,7 +119,7 @@ func NodesTable(nodes []Node, width int) string {
 		addColumn("auth", func(n Node) string { return string(n.Auth) })
 	}
 	if slices.ContainsFunc(nodes, func(n Node) bool { return n.Agents != nil && *n.Agents > 0 }) {
-		addColumn("agents", func(n Node) string {
+		addColumn("active agents", func(n Node) string {
 			if n.Agents == nil {
 				return ""
 			}

@@ -300,7 +300,7 @@ func (s *States) NodeState(node string) filestate.NodeState {
 }
 
 // AcceptShrink approves the deletion that awaits approval, like "testudo files
-// --accept-shrink".
+// --accept".
 func (s *States) AcceptShrink() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

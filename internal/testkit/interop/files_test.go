@@ -170,7 +170,7 @@ func (n *node) acceptShrink() {
 		return
 	}
 	n.waitFor(0, "Changes are held back")
-	cmd := exec.Command(n.cluster.program, "files", "--home", n.home, "--accept-shrink")
+	cmd := exec.Command(n.cluster.program, "files", "--home", n.home, "--accept")
 	cmd.Args[0] = program
 	if output, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("accept the shrink: %v: %s", err, output)

@@ -199,7 +199,7 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 	if g.cfg.HoldShrink {
 		lost = g.guard.losses(state)
 	}
-	// The operator can release held-back changes with "testudo files --accept-shrink".
+	// The operator can release held-back changes with "testudo files --accept".
 	// If deletions are held back, that releases only the deletions, so that a broken
 	// file isn't sent along with them by accident. Otherwise it releases the broken
 	// files.

@@ -18,8 +18,8 @@ const (
 	condShrink     = "shrink-held"
 	condUnreadable = "files-unreadable"
 
-	remedyShrink = "restore the files, or run 'testudo files --accept-shrink' if this is intended"
-	remedyBroken = "repair the file, or run 'testudo files --accept-shrink' to send it as it is"
+	remedyShrink = "restore the files, or run 'testudo files --accept' if this is intended"
+	remedyBroken = "repair the file, or run 'testudo files --accept' to send it as it is"
 )
 
 var condBrokenHeld = brokenCondition{"broken-file-held", "a broken file is held back: ", remedyBroken, status.Critical}
@@ -50,7 +50,7 @@ func summary(lost losses, broken map[string]string) string {
 }
 
 // isOverruled reports whether changes are held back and the operator has accepted them
-// with 'testudo files --accept-shrink'. Each such acceptance counts only once.
+// with 'testudo files --accept'. Each such acceptance counts only once.
 func (r *holdReport) isOverruled(ctx context.Context, lost losses, broken map[string]string) bool {
 	if len(lost)+len(broken) == 0 {
 		return false

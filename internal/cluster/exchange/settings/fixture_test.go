@@ -53,7 +53,7 @@ type testNode struct {
 	health    *status.Board
 	keeper    *Keeper
 	level     atomic.Int64
-	accept    atomic.Bool // the operator has run "files --accept-shrink"
+	accept    atomic.Bool // the operator has run "files --accept"
 	role      identity.Role
 
 	roleHealth *status.Board

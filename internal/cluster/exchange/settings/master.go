@@ -282,7 +282,7 @@ func (m *Master) reportHeld(ctx context.Context, err error) {
 		reason = logging.Quote(err.Error())
 		remedy, severity := "Correct this; 'testudo node -t' checks the files.", status.Critical
 		if isSoft(err) {
-			remedy = "Correct this, or run 'testudo files --accept-shrink' if it is intended."
+			remedy = "Correct this, or run 'testudo files --accept' if it is intended."
 		} else if _, isUnread := errors.AsType[readError](err); isUnread {
 			remedy = "Correct this; the node retries by itself."
 		} else if !m.adopted {
