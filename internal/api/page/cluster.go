@@ -30,7 +30,7 @@ type cluster struct {
 }
 
 // errNoNodes is the problem shown to a user who lacks cluster:read. It is the first page
-// that this user sees after signing in.
+// that this user sees after logging in.
 var errNoNodes = &problem{http.StatusForbidden, "You may not see the state of the cluster.",
 	"Choose another page above, or ask an administrator for a role with the permission cluster:read."}
 

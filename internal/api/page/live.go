@@ -61,7 +61,7 @@ func (h *Handler) serveSharedUpdate(w http.ResponseWriter, r *request, v view) {
 	writeHTML(w, http.StatusOK, page)
 }
 
-// requestLimit bounds the requests of signed-in users, which don't count against the API's
+// requestLimit bounds the requests of logged-in users, which don't count against the API's
 // requests per minute. The zero value is ready to use.
 type requestLimit struct {
 	mu      sync.Mutex

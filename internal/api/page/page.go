@@ -101,9 +101,9 @@ func New(cfg Config) *Handler {
 	h.agentChoices.keep = time.Minute // cache for long, because listing the choices reads every agent
 	h.mux.HandleFunc("GET "+prefix+"static/{file}", serveStatic)
 	h.mux.Handle("GET "+prefix+"{$}", http.RedirectHandler("/", http.StatusSeeOther))
-	h.mux.HandleFunc("GET "+signInPath, h.showSignIn)
-	h.mux.HandleFunc("POST "+signInPath, h.signIn)
-	h.mux.HandleFunc("POST "+prefix+"signout", h.signOut)
+	h.mux.HandleFunc("GET "+loginPath, h.showLogin)
+	h.mux.HandleFunc("POST "+loginPath, h.logIn)
+	h.mux.HandleFunc("POST "+prefix+"signout", h.logOut)
 	for _, v := range h.views() {
 		h.mux.HandleFunc(v.pattern, func(w http.ResponseWriter, r *http.Request) { h.serveView(w, r, v) })
 	}
@@ -130,7 +130,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.mux.ServeHTTP(w, r)
 }
 
-// view is one route of the page that needs a signed-in user.
+// view is one route of the page that needs a logged-in user.
 type view struct {
 	pattern string // for http.ServeMux; a POST gets its form parsed and its CSRF token checked
 	section string // the navigation entry to highlight, such as "Nodes"
@@ -145,7 +145,7 @@ type view struct {
 	serve func(*request) (content, error)
 }
 
-// request is a request of a signed-in user.
+// request is a request of a logged-in user.
 type request struct {
 	*http.Request
 	who     auth.Identity
@@ -160,7 +160,7 @@ type content struct {
 	still    bool // the page doesn't refresh automatically
 
 	redirect string // path to redirect to; if set, the other fields are ignored
-	signOut  bool   // delete the session cookie and show the sign-in form
+	logOut  bool   // delete the session cookie and show the login form
 
 	// download, if set, writes a file in place of a page. It may return an error only before it writes.
 	download func(http.ResponseWriter) error
@@ -194,7 +194,7 @@ func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) 
 		if err := c.download(w); err != nil {
 			h.showProblem(w, r, v, err)
 		}
-	case c.signOut:
+	case c.logOut:
 		endSession(w, plain)
 	case c.redirect != "":
 		http.Redirect(w, plain, c.redirect, http.StatusSeeOther)

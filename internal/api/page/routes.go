@@ -1,6 +1,6 @@
 package page
 
-// views returns all routes of the page that need a signed-in user.
+// views returns all routes of the page that need a logged-in user.
 func (h *Handler) views() []view {
 	return []view{
 		{pattern: "GET /{$}", section: "Overview", withoutMaster: true, sharesUpdates: true, serve: h.overview},
@@ -12,7 +12,7 @@ func (h *Handler) views() []view {
 		{pattern: "GET /page/rules/try", section: "Rules", serve: h.tryLogs},
 		{pattern: "POST /page/rules/try", section: "Rules", maxForm: maxTrialForm, serve: h.tryLogs},
 		{pattern: "GET /page/rules/{id}", section: "Rules", serve: h.rule},
-		{pattern: "POST /page/signout/everywhere", serve: h.signOutEverywhere},
+		{pattern: "POST /page/signout/everywhere", serve: h.logOutEverywhere},
 
 		{pattern: "GET /page/alerts", section: "Alerts", sharesUpdates: true, serve: h.alerts},
 		{pattern: "GET /page/alerts/export", section: "Alerts", serve: h.exportAlerts},

@@ -16,7 +16,7 @@ import (
 // Names of the cookies.
 const (
 	sessionCookie = "testudo-session"
-	signInCookie  = "testudo-signin" // the CSRF token of the sign-in form
+	loginCookie  = "testudo-signin" // the CSRF token of the login form
 )
 
 const (
@@ -37,7 +37,7 @@ type session struct {
 	Token   string `json:"token"`
 	Receipt string `json:"receipt"` // see [auth.Identity]
 	CSRF    string `json:"csrf"`
-	Started int64  `json:"started"` // the time of the sign-in, in Unix seconds
+	Started int64  `json:"started"` // the time of the login, in Unix seconds
 	Issued  int64  `json:"issued"`  // the time at which Token was issued
 }
 
@@ -105,7 +105,7 @@ func (h *Handler) readSession(r *http.Request) (s session, ok bool) {
 func (h *Handler) authenticate(w http.ResponseWriter, plain *http.Request, v view) (*request, bool) {
 	s, ok := h.readSession(plain)
 	if !ok {
-		redirectToSignIn(w, plain, false)
+		redirectToLogin(w, plain, false)
 		return nil, false
 	}
 	r := &request{Request: plain.WithContext(dapi.WithToken(plain.Context(), s.Token)), session: s}
@@ -124,7 +124,7 @@ func (h *Handler) authenticate(w http.ResponseWriter, plain *http.Request, v vie
 		return r, true
 	}
 	if errors.Is(err, auth.ErrToken) {
-		redirectToSignIn(w, plain, true)
+		redirectToLogin(w, plain, true)
 		return nil, false
 	}
 	if r.who, ok = h.cfg.Auth.LastKnown(s.Token, clientAddress(plain)); ok && v.withoutMaster {
@@ -135,7 +135,7 @@ func (h *Handler) authenticate(w http.ResponseWriter, plain *http.Request, v vie
 }
 
 // renew replaces a token that has used up a third of its lifetime, so that an open page
-// stays signed in. After a failure the next request tries again.
+// stays logged in. After a failure the next request tries again.
 func (h *Handler) renew(w http.ResponseWriter, r *request) {
 	s, now := r.session, time.Now()
 	issued := time.Unix(s.Issued, 0)

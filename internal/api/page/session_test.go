@@ -23,9 +23,9 @@ func TestAPostedFormReachesItsHandler(t *testing.T) {
 	h := New(Config{Auth: anyToken{}})
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/page/agents/001/move", strings.NewReader("csrf=expected&group=web"))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	signedIn := httptest.NewRecorder()
-	h.writeSession(signedIn, r, session{Token: "token", CSRF: "expected", Issued: time.Now().Unix()})
-	cookie, _, _ := strings.Cut(signedIn.Header().Get("Set-Cookie"), ";")
+	loggedIn := httptest.NewRecorder()
+	h.writeSession(loggedIn, r, session{Token: "token", CSRF: "expected", Issued: time.Now().Unix()})
+	cookie, _, _ := strings.Cut(loggedIn.Header().Get("Set-Cookie"), ";")
 	r.Header.Set("Cookie", cookie)
 	var group string
 	h.serveView(httptest.NewRecorder(), r, view{serve: func(r *request) (content, error) {

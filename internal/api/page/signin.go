@@ -14,24 +14,24 @@ import (
 )
 
 const (
-	signInPath    = prefix + "signin"
-	signedOutPath = signInPath + "?out=1"
+	loginPath    = prefix + "signin"
+	signedOutPath = loginPath + "?out=1"
 )
 
-// signInForm is the data of the template "signin".
-type signInForm struct {
+// loginForm is the data of the template "signin".
+type loginForm struct {
 	Node, Cluster string
 	CSRF          string
 	Next          string // the URL to go to afterwards
 	Name          string // the name that was entered
 	Ended         bool   // the user had a session, which has ended
-	SignedOut     bool
+	LoggedOut     bool
 	Failure       string // why the last attempt failed
 }
 
-// redirectToSignIn redirects the browser to the sign-in form. After signing in, the user
+// redirectToLogin redirects the browser to the login form. After logging in, the user
 // returns to the view that r requested.
-func redirectToSignIn(w http.ResponseWriter, r *http.Request, ended bool) {
+func redirectToLogin(w http.ResponseWriter, r *http.Request, ended bool) {
 	query := url.Values{}
 	next := r.URL.RequestURI()
 	if r.Method == http.MethodPost { // return to the view with the form; the action isn't repeated
@@ -46,7 +46,7 @@ func redirectToSignIn(w http.ResponseWriter, r *http.Request, ended bool) {
 	if ended {
 		query.Set("ended", "1")
 	}
-	target := url.URL{Path: signInPath, RawQuery: query.Encode()}
+	target := url.URL{Path: loginPath, RawQuery: query.Encode()}
 	http.Redirect(w, r, target.String(), http.StatusSeeOther)
 }
 
@@ -55,35 +55,35 @@ func redirectToSignIn(w http.ResponseWriter, r *http.Request, ended bool) {
 func returnAddress(next string) string {
 	u, err := url.ParseRequestURI(next)
 	if err != nil || !strings.HasPrefix(next, prefix) || u.Path != path.Clean(u.Path) ||
-		strings.Contains(u.Path, `\`) || u.Path == signInPath {
+		strings.Contains(u.Path, `\`) || u.Path == loginPath {
 		return "/"
 	}
 	return u.RequestURI()
 }
 
-func (h *Handler) showSignIn(w http.ResponseWriter, r *http.Request) {
+func (h *Handler) showLogin(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
-	_, hasSession := h.readSession(r) // show "signed out" only if the cookie is gone, because any link can set the parameter
-	form := signInForm{Next: query.Get("next"), Ended: query.Has("ended"), SignedOut: query.Has("out") && !hasSession}
-	h.renderSignIn(w, r, http.StatusOK, form)
+	_, hasSession := h.readSession(r) // show "logged out" only if the cookie is gone, because any link can set the parameter
+	form := loginForm{Next: query.Get("next"), Ended: query.Has("ended"), LoggedOut: query.Has("out") && !hasSession}
+	h.renderLogin(w, r, http.StatusOK, form)
 }
 
-func (h *Handler) renderSignIn(w http.ResponseWriter, r *http.Request, status int, form signInForm) {
+func (h *Handler) renderLogin(w http.ResponseWriter, r *http.Request, status int, form loginForm) {
 	form.Node, form.Cluster, form.Next = h.cfg.Node, h.cfg.Cluster, returnAddress(form.Next)
 	// Reuse an existing CSRF token, because the form may also be open in another tab.
-	if form.CSRF = cookieValue(r, signInCookie); form.CSRF == "" {
+	if form.CSRF = cookieValue(r, loginCookie); form.CSRF == "" {
 		form.CSRF = rand.Text()
-		setCookie(w, r, signInCookie, form.CSRF)
+		setCookie(w, r, loginCookie, form.CSRF)
 	}
 	h.execute(w, status, "signin", "main", form)
 }
 
-func (h *Handler) signIn(w http.ResponseWriter, r *http.Request) {
-	genuine := checkForm(w, r, cookieValue(r, signInCookie), maxForm)
-	form := signInForm{Next: r.PostForm.Get("next")}
+func (h *Handler) logIn(w http.ResponseWriter, r *http.Request) {
+	genuine := checkForm(w, r, cookieValue(r, loginCookie), maxForm)
+	form := loginForm{Next: r.PostForm.Get("next")}
 	if !genuine {
 		form.Failure = "The form was out of date, or your browser refuses cookies. Try again."
-		h.renderSignIn(w, r, http.StatusForbidden, form)
+		h.renderLogin(w, r, http.StatusForbidden, form)
 		return
 	}
 	form.Name = r.PostForm.Get("name")
@@ -94,8 +94,8 @@ func (h *Handler) signIn(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		var status int
-		status, form.Failure = h.explainSignIn(err)
-		h.renderSignIn(w, r, status, form)
+		status, form.Failure = h.explainLogin(err)
+		h.renderLogin(w, r, status, form)
 		return
 	}
 	now := time.Now().Unix()
@@ -103,24 +103,24 @@ func (h *Handler) signIn(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, returnAddress(form.Next), http.StatusSeeOther)
 }
 
-// explainSignIn returns the HTTP status and the message for a failed sign-in.
-func (h *Handler) explainSignIn(err error) (status int, message string) {
+// explainLogin returns the HTTP status and the message for a failed login.
+func (h *Handler) explainLogin(err error) (status int, message string) {
 	switch {
 	case errors.Is(err, auth.ErrCredentials):
 		return http.StatusUnauthorized, "That name and password don’t match. Check both and try again."
 	case fault.Has(err, fault.LoginsBlocked):
-		return http.StatusForbidden, "There were too many wrong passwords, so signing in is blocked for now. Wait a few minutes and try again."
+		return http.StatusForbidden, "There were too many wrong passwords, so logging in is blocked for now. Wait a few minutes and try again."
 	case fault.Has(err, fault.NotConnected):
 		return http.StatusServiceUnavailable, h.cfg.Node + " can’t reach the master, which checks passwords. " +
-			"Nobody can sign in here until it is back. To see why, run “testudo doctor” on " + h.cfg.Node + "."
+			"Nobody can log in here until it is back. To see why, run “testudo doctor” on " + h.cfg.Node + "."
 	}
 	h.logFailure(err)
 	return http.StatusServiceUnavailable, "Your password can’t be checked at present. Try again; the log of " + h.cfg.Node + " has the reason."
 }
 
-// signOut ends the session in this browser. It needs no master, and leaves the user's
+// logOut ends the session in this browser. It needs no master, and leaves the user's
 // other sessions and API tokens alone.
-func (h *Handler) signOut(w http.ResponseWriter, r *http.Request) {
+func (h *Handler) logOut(w http.ResponseWriter, r *http.Request) {
 	switch s, ok := h.readSession(r); {
 	case !ok: // a cross-site POST arrives without the cookie, and must not delete it
 		http.Redirect(w, r, signedOutPath, http.StatusSeeOther)
@@ -131,16 +131,16 @@ func (h *Handler) signOut(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// endSession deletes the session cookie and sends the browser to the sign-in form.
+// endSession deletes the session cookie and sends the browser to the login form.
 func endSession(w http.ResponseWriter, r *http.Request) {
 	setCookie(w, r, sessionCookie, "")
 	http.Redirect(w, r, signedOutPath, http.StatusSeeOther)
 }
 
-// signOutEverywhere revokes all of the user's tokens: those of other browsers, of a copy
+// logOutEverywhere revokes all of the user's tokens: those of other browsers, of a copy
 // of this session's cookie, and of programs that use the API.
-func (h *Handler) signOutEverywhere(r *request) (content, error) {
+func (h *Handler) logOutEverywhere(r *request) (content, error) {
 	var answer struct{}
 	err := h.cfg.API.Do(r.Context(), r.who, http.MethodDelete, "/security/user/authenticate", nil, &answer)
-	return content{signOut: true}, err
+	return content{logOut: true}, err
 }

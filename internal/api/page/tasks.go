@@ -71,7 +71,7 @@ func (c *cluster) noMasterTasks() []task {
 	}
 	return []task{repair, {Tone: bad, Title: "Until the master is back", Text: []string{
 		why.StillWorks, why.DoesNotWork,
-		"Of the other pages, only Nodes works. You stay signed in until your token expires, which can’t be renewed without the master.",
+		"Of the other pages, only Nodes works. You stay logged in until your token expires, which can’t be renewed without the master.",
 	}}}
 }
 

@@ -131,7 +131,7 @@ func measure(b *testing.B, n nodeProcess, pages int, path func(page int) string)
 		b.Cleanup(t.CloseIdleConnections)
 		return t
 	}
-	session := signIn(b, n.URL, newTransport(), apitest.Admin, apitest.AdminPassword).client.Jar
+	session := logIn(b, n.URL, newTransport(), apitest.Admin, apitest.AdminPassword).client.Jar
 	_, err := io.WriteString(n.input, "\n") // make the node free the password check's memory, which would distort the result
 	check.Must(b, err)
 	var updates, failures atomic.Int64

@@ -28,7 +28,7 @@ const (
 	breakInRule = `<group name="planted,">
   <rule id="100300" level="10">
     <match>Accepted password for root</match>
-    <description>Root signed in with a password</description>
+    <description>Root logged in with a password</description>
     <mitre><id>T1078</id></mitre>
   </rule>
 </group>
@@ -59,15 +59,15 @@ func (a pastAlert) line(at time.Time) string {
 func noisyDay(count int) []pastAlert {
 	const breakIn = 14 * time.Hour
 	all := []pastAlert{
-		{breakIn + 20*time.Minute, 1, 100301, 5, "Unknown user tried to sign in", "203.0.113.7", "=cmd|calc", "web-01 sshd[90]: Invalid user =cmd|calc from 203.0.113.7"},
+		{breakIn + 20*time.Minute, 1, 100301, 5, "Unknown user tried to log in", "203.0.113.7", "=cmd|calc", "web-01 sshd[90]: Invalid user =cmd|calc from 203.0.113.7"},
 		{breakIn + 3*time.Minute, 2, 100302, 5, "Wrong password", "203.0.113.7", "admin", "db-01 sshd[4700]: Failed password for admin from 203.0.113.7"},
-		{breakIn, 2, 100300, 10, "Root signed in with a password", "203.0.113.7", "root", breakInLog},
+		{breakIn, 2, 100300, 10, "Root logged in with a password", "203.0.113.7", "root", breakInLog},
 		{breakIn - 2*time.Minute, 2, 100303, 6, "New user added", "127.0.0.1", "backdoor", "db-01 useradd[4720]: new user: name=backdoor"},
 	}
 	noise := []pastAlert{
 		{rule: 100310, level: 13, what: "Scanner probed a forbidden path"},
 		{rule: 100311, level: 12, what: "Backup job ran as root"},
-		{rule: 100312, level: 12, what: "Monitoring probe failed to sign in"},
+		{rule: 100312, level: 12, what: "Monitoring probe failed to log in"},
 		{rule: 100313, level: 12, what: "Certificate check failed"},
 		{rule: 100314, level: 10, what: "Many failed sign-ins"},
 	}
@@ -157,7 +157,7 @@ func findBreakIn(b *tab, noise int) {
 	b.sees(".source.rule", "<match>Accepted password for root</match>")
 	b.sees(".chain", "Met")
 	b.sees("#related section", "New user added")
-	b.sees("#related section + section", "Unknown user tried to sign in on web-01")
+	b.sees("#related section + section", "Unknown user tried to log in on web-01")
 	b.until("!document.querySelector('progress')")
 	b.illustrate("page-alert")
 	photographBoth(b, "break-in-alert")
@@ -176,7 +176,7 @@ func searchForBreakIn(b *tab) {
 	photographBoth(b, "break-in-mistake")
 	b.press(kb.Delete + kb.Delete + kb.Enter) // leaves "203.0.113.7 root"
 	b.searched("1 alert in the last 24 hours")
-	b.sees("#alerts", "Root signed in")
+	b.sees("#alerts", "Root logged in")
 }
 
 // dragOverChart drags over the first 45 % of the day, which end before the noise begins.
@@ -264,9 +264,9 @@ func testExport(t *testing.T, v *visitor, want int) {
 	}
 	for i, want := range []string{
 		"level|rule|agent_id|node|agent.name|rule.description|mitre|srcip|user",
-		"10|100300|002|worker2|db-01|Root signed in with a password|T1078|203.0.113.7|root",
+		"10|100300|002|worker2|db-01|Root logged in with a password|T1078|203.0.113.7|root",
 		"5|100302|002|worker2|db-01|Wrong password||203.0.113.7|admin",
-		"5|100301|001|worker1|web-01|Unknown user tried to sign in||203.0.113.7|'=cmd|calc",
+		"5|100301|001|worker1|web-01|Unknown user tried to log in||203.0.113.7|'=cmd|calc",
 	} {
 		if got := strings.Join(rows[i][1:10], "|"); got != want {
 			t.Errorf("row %d is %s, want %s", i, got, want)

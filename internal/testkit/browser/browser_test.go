@@ -32,7 +32,7 @@ func TestBrowser(t *testing.T) {
 	b.url = n.URL
 	command(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: hurry})
 
-	b.step("sign in", func() { signInByKeyboard(b) }, "status of 401", "status of 403")
+	b.step("log in", func() { logInByKeyboard(b) }, "status of 401", "status of 403")
 	if t.Failed() {
 		return
 	}
@@ -46,7 +46,7 @@ func TestBrowser(t *testing.T) {
 	b.step("slow, offline and expired", func() { connectionStates(b, s, n) }, "net::ERR_", "status of 401")
 }
 
-func signInByKeyboard(b *tab) {
+func logInByKeyboard(b *tab) {
 	b.open("/page/alerts?level=12")
 	b.until("document.activeElement.name === 'name'")
 	b.press(apitest.Admin + kb.Tab + "wrong" + kb.Enter)
@@ -142,7 +142,7 @@ func filters(b *tab) {
 	b.sees("#summary", "2 alerts in the last 24 hours")
 	b.click(`a[title="Only rule 100100"]`)
 	b.sees("#summary", "1 alert in")
-	b.sees("#alerts", "Customer signed in")
+	b.sees("#alerts", "Customer logged in")
 }
 
 // tabTo presses the tab key until an element that matches selector has the focus.

@@ -20,7 +20,7 @@ func TestBrowser_Office(t *testing.T) {
 	b.url = o.Nodes[1].URL
 	o.raised(sshFailure("bob", "203.0.113.7"))
 	silence := o.silencePath(visit(t, o.Nodes[1], apitest.Admin, apitest.AdminPassword), "5710")
-	b.step("sign in", func() {
+	b.step("log in", func() {
 		b.open("/page/rules/try")
 		b.until("document.activeElement.name === 'name'")
 		b.press(apitest.Admin + kb.Tab + apitest.AdminPassword + kb.Enter)

@@ -130,13 +130,13 @@ func startSite(t *testing.T) *site {
 		s.web.raise("medium", fmt.Sprintf("Request %d for a blocked page", i), fmt.Sprintf("198.51.100.%d", i%5))
 	}
 	s.waitForAlerts(s.Nodes[1], 60)
-	s.web.raise("low", "Customer signed in", "198.51.100.1")
-	s.web.raise("medium", "Failed sign-in as root", "203.0.113.77")
+	s.web.raise("low", "Customer logged in", "198.51.100.1")
+	s.web.raise("medium", "Failed login as root", "203.0.113.77")
 	s.web.raise("medium", hostile+strings.Repeat("W", 200), "203.0.113.77")
 	s.waitForAlerts(s.Nodes[1], 63)
 	s.db.raise("medium", "20 failed sign-ins from one address", "203.0.113.77")
 	s.waitForAlerts(s.Master(), 1)
-	s.db.raise("high", "Successful sign-in after many failed ones", "203.0.113.77")
+	s.db.raise("high", "Successful login after many failed ones", "203.0.113.77")
 	s.waitForAlerts(s.Master(), 2)
 	s.Wait("both agents are connected", func() bool {
 		return len(apitest.Items[struct{}](api.Get("/agents?status=active&agents_list=001,002"))) == 2
@@ -195,20 +195,20 @@ func (v view) link(text string) string {
 	return ""
 }
 
-func signIn(t testing.TB, address string, transport http.RoundTripper, user, password string) *visitor {
+func logIn(t testing.TB, address string, transport http.RoundTripper, user, password string) *visitor {
 	t.Helper()
 	jar, err := cookiejar.New(nil)
 	check.Must(t, err)
 	v := &visitor{t, address, &http.Client{Jar: jar, Transport: transport}}
-	if page := v.post(v.get("/page/signin"), "/page/signin", url.Values{"name": {user}, "password": {password}, "next": {"/page/agents/000"}}); !strings.Contains(page.html, "Sign out") {
-		t.Fatalf("%s can't sign in: %s", user, page.text())
+	if page := v.post(v.get("/page/signin"), "/page/signin", url.Values{"name": {user}, "password": {password}, "next": {"/page/agents/000"}}); !strings.Contains(page.html, "Log out") {
+		t.Fatalf("%s can't log in: %s", user, page.text())
 	}
 	return v
 }
 
 func visit(t testing.TB, n *apitest.Node, user, password string) *visitor {
 	t.Helper()
-	return signIn(t, n.URL, n.Client().HTTP.Transport, user, password)
+	return logIn(t, n.URL, n.Client().HTTP.Transport, user, password)
 }
 
 func (v *visitor) send(ctx context.Context, method, path, body string, header http.Header) (view, error) {

@@ -252,7 +252,7 @@ func (s *soak) operate() {
 		}
 		for _, path := range []string{"alerts", "agents", "agents/" + id, "groups", "rules"} {
 			if page := read(browser.Get(n.APIURL() + "/page/" + path)); err == nil && !bytes.Contains(page, []byte("/page/signout")) {
-				return fmt.Errorf("%s at %s: not signed in", path, n.Name)
+				return fmt.Errorf("%s at %s: not logged in", path, n.Name)
 			}
 		}
 		return err

@@ -42,9 +42,9 @@ func checkRealCluster(t *testing.T, o apitest.Options) {
 	admin := master.Admin()
 	c.Wait("the master misses worker2", func() bool { return !strings.Contains(string(admin.Get("/cluster/nodes").Body), "worker2") })
 
-	v.signIn(apitest.Admin, "wrong", "").expect(401, "don’t match")
-	signedIn := v.signIn(apitest.Admin, apitest.AdminPassword, "").expect(303)
-	cookie, err := http.ParseSetCookie(signedIn.header.Get("Set-Cookie"))
+	v.logIn(apitest.Admin, "wrong", "").expect(401, "don’t match")
+	loggedIn := v.logIn(apitest.Admin, apitest.AdminPassword, "").expect(303)
+	cookie, err := http.ParseSetCookie(loggedIn.header.Get("Set-Cookie"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,5 +72,5 @@ func checkRealCluster(t *testing.T, o apitest.Options) {
 	await(v, "/", "worker1 can’t reach the master.").expect(200, "master-node Master Unreachable")
 	await(v, "/page/rules", "This page needs the master").expect(503)
 	intruder.header.Del("Cookie")
-	intruder.signIn(apitest.Admin, apitest.AdminPassword, "").expect(503, "worker1 can’t reach the master")
+	intruder.logIn(apitest.Admin, apitest.AdminPassword, "").expect(503, "worker1 can’t reach the master")
 }

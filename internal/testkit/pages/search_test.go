@@ -42,7 +42,7 @@ func (n *slowNode) Call(_ context.Context, r *dapi.Request) dapi.Answer {
 func withSlowNode(t *testing.T) *visitor {
 	w := newWorld()
 	w.alerts = alertapi.NewCluster(alertapi.ClusterConfig{Node: "mgr-02", Calls: &slowNode{t: t, requests: map[time.Time]int{}}})
-	return w.signedIn(t)
+	return w.loggedIn(t)
 }
 
 // find returns the text that the first group of a pattern matches in the page's HTML.

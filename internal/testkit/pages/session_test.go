@@ -38,20 +38,20 @@ func TestWants(t *testing.T) {
 	}
 }
 
-func TestSignIn_ReturnsOnlyToAViewOfThisHost(t *testing.T) {
+func TestLogIn_ReturnsOnlyToAViewOfThisHost(t *testing.T) {
 	v := newWorld().visit(t)
 	v.get("/").expectRedirect("/page/signin")
 	v.get("/page/groups?q=web").expectRedirect("/page/signin?next=%2Fpage%2Fgroups%3Fq%3Dweb")
-	v.signIn("ada", worldPassword, "/page/groups?q=web").expectRedirect("/page/groups?q=web")
+	v.logIn("ada", worldPassword, "/page/groups?q=web").expectRedirect("/page/groups?q=web")
 	for _, next := range []string{
 		"", "https://example.test/page/", "//example.test/page/", `/\example.test`, "/page/..//example.test",
 		`/page/../\example.test`, "/page/%2e%2e/agents", "/page/x\r\nSet-Cookie: a=b", "javascript:alert(1)", "/agents", "/page/signin",
 	} {
-		v.signIn("ada", worldPassword, next).expectRedirect("/")
+		v.logIn("ada", worldPassword, next).expectRedirect("/")
 	}
 }
 
-func TestSignIn_ExplainsFailures(t *testing.T) {
+func TestLogIn_ExplainsFailures(t *testing.T) {
 	for _, tt := range []struct {
 		err    error
 		status int
@@ -65,7 +65,7 @@ func TestSignIn_ExplainsFailures(t *testing.T) {
 		w := newWorld()
 		w.authErr = tt.err
 		v := w.visit(t)
-		answer := v.signIn("ada", "a wrong password", "/page/rules").expect(tt.status, tt.text, "!on fire")
+		answer := v.logIn("ada", "a wrong password", "/page/rules").expect(tt.status, tt.text, "!on fire")
 		if strings.Contains(answer.html, "a wrong password") || !strings.Contains(answer.html, `value="/page/rules"`) {
 			t.Errorf("the form must keep the wanted view and not the password:\n%s", answer.html)
 		}
@@ -90,7 +90,7 @@ func TestSession_Cookie(t *testing.T) {
 			v := newVisitor(t, server.URL, server.Client())
 			v.header.Set("X-Forwarded-Proto", tt.proto)
 			v.header.Set("Cookie", "__Host-testudo-signin=x; testudo-signin=x")
-			c, err := http.ParseSetCookie(v.signIn("ada", worldPassword, "").header.Get("Set-Cookie"))
+			c, err := http.ParseSetCookie(v.logIn("ada", worldPassword, "").header.Get("Set-Cookie"))
 			if err != nil || c.Name != tt.cookie || !c.HttpOnly || c.SameSite != http.SameSiteLaxMode || c.Secure != (tt.name != "http") {
 				t.Errorf("cookie %+v, %v", c, err)
 			}
@@ -107,11 +107,11 @@ func (p *inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer.Result(), nil
 }
 
-// visitInProcess returns a signed-in visitor who uses no network, and so works with
+// visitInProcess returns a logged-in visitor who uses no network, and so works with
 // synctest.
 func visitInProcess(t *testing.T, p *inProcess) *visitor {
 	v := newVisitor(t, "http://localhost", &http.Client{Transport: p})
-	v.signIn("ada", worldPassword, "").expectRedirect("/")
+	v.logIn("ada", worldPassword, "").expectRedirect("/")
 	return v
 }
 
@@ -123,7 +123,7 @@ func TestSession_IsGoodOnNodesWithTheSameKey(t *testing.T) {
 	node.Handler = w.handler("another key")
 	v.get("/").expectRedirect("/page/signin")
 	node.Handler = w.handler("key")
-	v.get("/").expect(200, "Signed in as ada")
+	v.get("/").expect(200, "Logged in as ada")
 	v.send("POST", "/page/signout", url.Values{"csrf": {csrf}}).expectRedirect("/page/signin?out=1")
 }
 
@@ -152,7 +152,7 @@ func TestSession_ReplayedCookieIsRenewedOnlyWithinTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
 		v := newVisitor(t, "http://localhost", &http.Client{Transport: &inProcess{w.handler("key")}})
-		cookie, _, _ := strings.Cut(v.signIn("ada", worldPassword, "").header.Get("Set-Cookie"), ";")
+		cookie, _, _ := strings.Cut(v.logIn("ada", worldPassword, "").header.Get("Set-Cookie"), ";")
 		v.client.Jar = nil
 		v.header.Set("Cookie", cookie)
 		time.Sleep(w.lifetime / 2)
@@ -168,7 +168,7 @@ func TestSession_ReplayedCookieIsRenewedOnlyWithinTheLimit(t *testing.T) {
 func TestSession_WithoutTheMaster(t *testing.T) {
 	w := newWorld()
 	loseMaster(w)
-	v := w.signedIn(t)
+	v := w.loggedIn(t)
 	csrf := v.get("/").csrf()
 	w.change(func() { w.authErr = fault.New(fault.NotConnected, nil) })
 	for _, view := range []string{"/", "/page/nodes", "/page/nodes/mgr-02"} {
@@ -182,23 +182,23 @@ func TestSession_WithoutTheMaster(t *testing.T) {
 	v.send("POST", "/page/signout", url.Values{"csrf": {csrf}}).expectRedirect("/page/signin?out=1")
 }
 
-func TestSignOut(t *testing.T) {
+func TestLogOut(t *testing.T) {
 	w := newWorld()
-	desk, phone, wall := w.signedIn(t), w.signedIn(t), w.signedIn(t)
+	desk, phone, wall := w.loggedIn(t), w.loggedIn(t), w.loggedIn(t)
 	desk.send("POST", "/page/signout", url.Values{"csrf": {desk.get("/").csrf()}}).expectRedirect("/page/signin?out=1")
 	desk.get("/").expectRedirect("/page/signin")
-	desk.get("/page/signin?out=1").expect(200, "You are signed out.")
+	desk.get("/page/signin?out=1").expect(200, "You are logged out.")
 	wall.get("/").expect(200)
-	wall.get("/page/signin?out=1").expect(200, "!signed out")
+	wall.get("/page/signin?out=1").expect(200, "!logged out")
 
 	phone.send("POST", "/page/signout/everywhere", url.Values{"csrf": {phone.get("/").csrf()}}).expectRedirect("/page/signin?out=1")
-	phone.get("/page/signin?out=1").expect(200, "You are signed out.")
+	phone.get("/page/signin?out=1").expect(200, "You are logged out.")
 	wall.get("/").expectRedirect("/page/signin?ended=1")
 }
 
 func TestForms_NeedTheirCSRFToken(t *testing.T) {
 	w := newWorld()
-	v, other := w.signedIn(t), w.signedIn(t)
+	v, other := w.loggedIn(t), w.loggedIn(t)
 	for _, tt := range []struct{ action, form string }{
 		{"/page/signin", "/page/signin"}, {"/page/signout", "/"}, {"/page/signout/everywhere", "/"},
 	} {
@@ -218,12 +218,12 @@ func TestForms_NeedTheirCSRFToken(t *testing.T) {
 	}
 	w.visit(t).send("POST", "/page/signin", url.Values{"name": {"eve"}, "password": {worldPassword}}).expect(403)
 	v.get("/page/signout").expect(404)
-	v.get("/").expect(200, "Signed in as ada")
+	v.get("/").expect(200, "Logged in as ada")
 }
 
 func TestStaticFiles(t *testing.T) {
 	w := newWorld()
-	overview := w.signedIn(t).get("/")
+	overview := w.loggedIn(t).get("/")
 	if policy := overview.header.Get("Content-Security-Policy"); !strings.HasPrefix(policy, "default-src 'none';") ||
 		overview.header.Get("Cache-Control") != "no-store" {
 		t.Errorf("headers: %v", overview.header)

@@ -215,7 +215,7 @@ func TestViews_InEachState(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newWorld()
 			tt.set(w)
-			v := w.signedIn(t)
+			v := w.loggedIn(t)
 			for view, texts := range tt.views {
 				for _, m := range suggestedCommand.FindAllStringSubmatch(v.get(view).expect(200, texts...).html, -1) {
 					commands[m[1]] = true
@@ -249,8 +249,8 @@ func TestViews_EscapeHostileTexts(t *testing.T) {
 	w.cluster.Nodes[2].Vitals.Destinations = forward.Statuses{{Name: hostile, LastError: hostile, Fallbacks: map[string]uint64{hostile: 1}}}
 	w.cluster.Nodes[2].Vitals.Conditions = status.Conditions{{Detail: hostile, Remedy: "run 'testudo <img src=x>'"}}
 	v := w.visit(t)
-	pages := []shown{v.signIn(hostile, "wrong", "/page/"+hostile)}
-	v.signIn(hostile, worldPassword, "")
+	pages := []shown{v.logIn(hostile, "wrong", "/page/"+hostile)}
+	v.logIn(hostile, worldPassword, "")
 	for _, view := range []string{"/", "/page/nodes", "/page/nodes/mgr-03", "/page/groups", "/page/groups?q=%22%3E%3Cimg", "/page/rules"} {
 		pages = append(pages, v.get(view).expect(200))
 	}
@@ -269,7 +269,7 @@ func TestViews_ObeyPermissions(t *testing.T) {
 		lagBehind(w, hourAgo())
 		breakFile(w, 1, "secret line", "secret reason")
 		breakFile(w, 2, "secret line", "secret reason")
-		return w.signedIn(t)
+		return w.loggedIn(t)
 	}
 
 	v := troubled(`{"rbac_mode":"white"}`)
@@ -297,13 +297,13 @@ func TestViews_ObeyPermissions(t *testing.T) {
 	w.permissions = `{"rbac_mode":"white","decoders:read":{"decoder:file:*":"allow"},"group:read":{"group:id:default":"allow"}}`
 	breakFile(w, 1, "", "")
 	breakFile(w, 2, "", "")
-	v = w.signedIn(t)
+	v = w.loggedIn(t)
 	v.get("/page/rules").expect(200, "The files that you may see are the same", "none that you may see", "!none yet")
 	v.get("/page/groups").expect(200, "The files of these groups are the same")
 }
 
 func TestViews_UpdatesNameNoUser(t *testing.T) {
-	v := newWorld().signedIn(t)
+	v := newWorld().loggedIn(t)
 	csrf := v.get("/").csrf()
 	v.header.Set("Testudo-Update", "1")
 	for _, view := range []string{"/", "/page/nodes", "/page/nodes/mgr-03", "/page/groups", "/page/rules"} {
@@ -319,7 +319,7 @@ func TestGroups_ArePaged(t *testing.T) {
 	for i := range 120 {
 		w.groups = append(w.groups, fmt.Sprintf("g%03d", i))
 	}
-	v := w.signedIn(t)
+	v := w.loggedIn(t)
 	v.get("/page/groups").expect(200, "1 to 50 of 120 groups Next", "!Previous", "!g050")
 	v.get("/page/groups?offset=100").expect(200, "Previous 101 to 120 of 120 groups", "!Next", "g119")
 	v.get("/page/groups?offset=-1").expect(200, "1 to 50 of 120 groups")

@@ -197,18 +197,18 @@ func (w *world) handler(secret string) *page.Handler {
 	})
 }
 
-// visit serves the page over HTTP, and returns a visitor who hasn't signed in.
+// visit serves the page over HTTP, and returns a visitor who hasn't logged in.
 func (w *world) visit(t *testing.T) *visitor {
 	server := httptest.NewServer(w.handler("key"))
 	t.Cleanup(server.Close)
 	return newVisitor(t, server.URL, server.Client())
 }
 
-// signedIn is like visit, but the visitor has signed in. It hasn't loaded any other page
+// loggedIn is like visit, but the visitor has logged in. It hasn't loaded any other page
 // yet.
-func (w *world) signedIn(t *testing.T) *visitor {
+func (w *world) loggedIn(t *testing.T) *visitor {
 	v := w.visit(t)
-	v.signIn("ada", worldPassword, "").expect(http.StatusSeeOther)
+	v.logIn("ada", worldPassword, "").expect(http.StatusSeeOther)
 	return v
 }
 
@@ -265,7 +265,7 @@ func (v *visitor) get(target string) shown {
 	return v.send(http.MethodGet, target, nil)
 }
 
-func (v *visitor) signIn(name, password, next string) shown {
+func (v *visitor) logIn(name, password, next string) shown {
 	v.t.Helper()
 	form := url.Values{"csrf": {v.get("/page/signin").csrf()}, "name": {name}, "password": {password}, "next": {next}}
 	return v.send(http.MethodPost, "/page/signin", form)

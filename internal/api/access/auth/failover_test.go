@@ -103,7 +103,7 @@ func TestSetUsers_FormerMasterWithoutAMaster(t *testing.T) {
 		_, err := w.master.CheckToken(w.t.Context(), token, office)
 		wantCode(t, "a token with a recent verdict", err, fault.NotConnected)
 		if who, ok := w.master.LastKnown(token, office); !ok || who.User != "alice" {
-			t.Error("the page can't show the node's state to a user who was signed in")
+			t.Error("the page can't show the node's state to a user who was logged in")
 		}
 	})
 }

@@ -110,7 +110,7 @@ async function update() {
 function sessionEnded() {
   const link = document.createElement('a');
   link.href = '/page/signin?ended=1&next=' + encodeURIComponent(location.pathname + location.search);
-  link.textContent = 'Sign in again to return here';
+  link.textContent = 'Log in again to return here';
   tell('Your session has ended, and this page no longer updates.', link);
 }
 

@@ -14,7 +14,7 @@ import (
 // because it needs a new key, and logins because they need the master's users.
 const (
 	StillWorks  = "Still works: agents that have a key connect, and their events become alerts."
-	DoesNotWork = "Doesn't work: enrolling agents; changing keys, groups, rules or users; signing in to the API."
+	DoesNotWork = "Doesn't work: enrolling agents; changing keys, groups, rules or users; logging in to the API."
 )
 
 // Election says who the master is, since when and why, as one master-eligible node sees it.
