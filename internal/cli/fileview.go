@@ -63,9 +63,9 @@ type fileRow struct {
 func summarise(n filestate.NodeState, counts map[filestate.State]int) nodeSummary {
 	s := nodeSummary{
 		Node: n.Node, Role: n.Role, Version: n.Version, Address: n.Address,
-		Connected: n.Connected, ConnectedSince: optionalTime(n.ConnectedSince), 
+		Connected: n.Connected, ConnectedSince: optionalTime(n.ConnectedSince),
 		InStep: !n.InStepSince.IsZero() && counts[filestate.Failed] == 0,
-		Files: n.Files, States: map[filestate.State]int{}, LastCheck: optionalTime(n.LastCheck), LastSync: optionalTime(n.LastSync),
+		Files:  n.Files, States: map[filestate.State]int{}, LastCheck: optionalTime(n.LastCheck), LastSync: optionalTime(n.LastSync),
 		LagMS: n.Lag.Milliseconds(),
 	}
 	for _, state := range filestate.States() {

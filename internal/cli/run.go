@@ -19,6 +19,7 @@ import (
 	"testudo/internal/node"
 	"testudo/internal/node/mounted"
 	"testudo/internal/node/preflight"
+	"testudo/internal/node/remotectl"
 	"testudo/internal/node/restart"
 	"testudo/internal/ops/doctor"
 	"testudo/internal/platform/garbage"
@@ -159,7 +160,12 @@ func (r *runner) serve(lock *home.DirLock) error {
 	defer signal.Stop(hangup)
 	o := node.Options{Log: r.log.Logger(), UID: r.owner.uid, GID: r.owner.gid, Lock: lock, SetLogLevel: r.setLogLevel, Mounted: r.mounted, Standing: r.standing}
 	dir := r.cfg.Home
-	o.Doctor = func(ctx context.Context) any { return doctor.Examine(ctx, dir) }
+	o.Doctor = func(ctx context.Context, q remotectl.DoctorQuery) any {
+		if q.Glance {
+			return doctor.Glance(ctx, dir)
+		}
+		return doctor.Examine(ctx, dir)
+	}
 	for {
 		ctx, stop := context.WithCancel(r.ctx)
 		o.Config, o.Metrics, o.StartFailure = r.cfg, r.metrics, r.failure

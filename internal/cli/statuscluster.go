@@ -8,6 +8,8 @@ import (
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
+	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/doctor"
 )
@@ -31,15 +33,34 @@ func (r *statusReport) addCluster(ctx context.Context) {
 	}
 	if r.remote != nil {
 		r.Agents, _ = r.remote.CountAgents(asking) // the user may lack the permission
+	} else if r.Role == string(config.Master) {
+		r.Agents = countAgents(asking, r.Home)
+	}
+	r.addGlance(ctx)
+	r.Well = len(r.Problems) == 0 && (r.Ready == nil || *r.Ready)
+}
+
+// addGlance adds the doctor's quick checks. An open enrolment may be intended, so it is only a note.
+func (r *statusReport) addGlance(ctx context.Context) {
+	var report doctor.Report
+	if r.remote == nil {
+		report = doctor.Glance(ctx, r.Home)
 	} else {
-		for _, f := range doctor.Glance(ctx, r.Home) {
-			r.addProblem(why.Warning, f.Text, f.Remedy)
-		}
-		if r.Role == string(config.Master) {
-			r.Agents = countAgents(asking, r.Home)
+		asking, cancel := context.WithTimeout(ctx, statusTimeout)
+		defer cancel()
+		if err := r.client().Ask(asking, remotectl.Doctor, remotectl.DoctorQuery{Glance: true}, &report); fault.Has(err, fault.PermissionDenied) {
+			r.Notes = append(r.Notes, "The node's files of settings and its free space are checked only for administrators.")
+		} else if err != nil {
+			r.Notes = append(r.Notes, "The node's files of settings and its free space weren't checked: "+oneLine(err.Error()))
 		}
 	}
-	r.Well = len(r.Problems) == 0 && (r.Ready == nil || *r.Ready)
+	for _, f := range report.Findings {
+		if f.Check == doctor.EnrolmentCheck {
+			r.Notes = append(r.Notes, f.Text)
+		} else {
+			r.addProblem(why.Warning, f.Text, f.Remedy)
+		}
+	}
 }
 
 func (r *statusReport) client() *ctl.Client {
@@ -84,6 +105,9 @@ func (r *statusReport) text(width int) string {
 	}
 	if counts != nil {
 		text += "Agents: " + strings.Join(counts, ", ") + ".\n"
+	}
+	for _, note := range r.Notes {
+		text += printable(note) + "\n"
 	}
 	text += "\n" + ctl.ProblemsText(r.Problems)
 	switch {

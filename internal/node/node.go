@@ -31,6 +31,7 @@ import (
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/node/mounted"
+	"testudo/internal/node/remotectl"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/sdnotify"
 	"testudo/internal/platform/status"
@@ -59,7 +60,7 @@ type Options struct {
 	// restart.LastGood.
 	StartFailure error
 	// Doctor returns the report of "testudo doctor" on this node, for users of the API. It may be nil.
-	Doctor func(context.Context) any
+	Doctor func(context.Context, remotectl.DoctorQuery) any
 	// Mounted names the directories whose files a master takes over, and Standing the invitations
 	// that it accepts besides those in its register.
 	Mounted  mounted.Dirs

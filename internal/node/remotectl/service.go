@@ -39,10 +39,15 @@ type Test struct {
 	Message []byte `json:"message"`
 }
 
+// DoctorQuery asks a node to examine itself.
+type DoctorQuery struct {
+	Glance bool `json:"glance,omitempty"` // only the quick checks of "testudo status"
+}
+
 // Service offers the commands as functions of the distributed API.
 type Service struct {
 	settings func() *config.Config
-	doctor   func(context.Context) any // nil if the node can't examine itself
+	doctor   func(context.Context, DoctorQuery) any // nil if the node can't examine itself
 
 	examining   chan struct{} // holds a token while doctor runs
 	jobs        chan func(context.Context)
@@ -58,7 +63,7 @@ type job struct {
 }
 
 // New returns a Service. The caller must call Run.
-func New(settings func() *config.Config, doctor func(context.Context) any) *Service {
+func New(settings func() *config.Config, doctor func(context.Context, DoctorQuery) any) *Service {
 	return &Service{settings: settings, doctor: doctor, examining: make(chan struct{}, 1), jobs: make(chan func(context.Context))}
 }
 
@@ -173,15 +178,14 @@ func (s *Service) run(ctx context.Context, c *dapi.Call, command string, request
 		return encode(r.add(ctx, c, dir))
 	case Keys:
 		return encode(r.importInto(ctx, c, dir))
+	case DoctorQuery:
+		return s.examine(ctx, r)
 	case Test:
 		reply, err := logtest.Ask(ctx, filepath.Join(dir, layout.LogtestSocket), r.Message)
 		return encode(Test{reply}, err)
 	}
-	switch {
-	case command == Export:
+	if command == Export {
 		return encode(export(c, dir))
-	case command == Doctor && s.doctor != nil:
-		return s.examine(ctx)
 	}
 	payload, isRaw := request.([]byte)
 	if !isRaw {
@@ -193,14 +197,17 @@ func (s *Service) run(ctx context.Context, c *dapi.Call, command string, request
 
 // examine runs one doctor at a time, because each loads the ruleset and reads whole databases in
 // the node's process. It fails if ctx ends, because the doctor then skips checks.
-func (s *Service) examine(ctx context.Context) ([]byte, error) {
+func (s *Service) examine(ctx context.Context, q DoctorQuery) ([]byte, error) {
+	if s.doctor == nil {
+		return nil, Unknown(Doctor)
+	}
 	select {
 	case s.examining <- struct{}{}:
 		defer func() { <-s.examining }()
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	report := s.doctor(ctx)
+	report := s.doctor(ctx, q)
 	return encode(report, context.Cause(ctx))
 }
 

@@ -24,7 +24,7 @@ import (
 
 // The commands that the local socket lacks.
 const (
-	Doctor  = "t_doctor"  // returns the report of "testudo doctor"
+	Doctor  = "t_doctor"  // takes a DoctorQuery, and returns the report of "testudo doctor"
 	Files   = "t_files"   // takes a FileQuery, and returns FileStates
 	Setup   = "t_setup"   // takes agentsetup.Options, and returns an agentsetup.Setup
 	Add     = "t_add"     // takes a NewAgent, and returns it without its key
@@ -110,9 +110,9 @@ var table = map[string]row{
 	"t_status":        fixed(local(nodes)),
 	why.Command:       fixed(local(nodes)),
 	why.ForgetCommand: fixed(change(admin)),
-	Doctor:            fixed(local(admin)), // it names weak passwords and unprotected files
 	Export:            fixed(change(admin)),
 
+	Doctor:            typed("", func(DoctorQuery) rule { return local(admin) }), // it names weak passwords and unprotected files
 	Setup:             typed("", func(agentsetup.Options) rule { return local(nodes) }),
 	Import:            typed("keys", func(Keys) rule { return change(admin) }),
 	sharedkey.Command: typed("key", func(sharedkey.Request) rule { return change(admin) }),

@@ -51,7 +51,7 @@ var requests = func() [][3]string {
 	const readers, everyReader = "readonly operator cluster tester", "nodes readonly operator cluster tester"
 	return [][3]string{
 		{"get_nodes", "", everyReader}, {"get_health", "null", everyReader}, {"t_status", "", everyReader}, {"t_why", "w", everyReader},
-		{"t_forget", "w"}, {Doctor, ""}, {Export, ""}, {Import, `{}`}, {"t_key", `{}`}, {"t_key", `{"rotate": true}`},
+		{"t_forget", "w"}, {Doctor, "null"}, {Export, ""}, {Import, `{}`}, {"t_key", `{}`}, {"t_key", `{"rotate": true}`},
 		{Setup, `{}`, everyReader}, {Logtest, `{}`, "tester"},
 		{Add, `{"name": "a", "groups": ["web"]}`, "agents"}, {Add, `{"groups": ["web", "db"]}`}, {Add, `{"replace": true}`},
 		{Files, `{"summary": true}`, everyReader}, {Files, `{}`, readers}, {Files, `{"summary": true, "accept_shrink": true}`},

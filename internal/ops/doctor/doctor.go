@@ -82,7 +82,7 @@ var checks = []struct {
 	{"masters", (*exam).masters, false},
 	{"sockets", (*exam).sockets, true},
 	{"ports", (*exam).ports, true},
-	{"enrolment", (*exam).enrolment, true},
+	{EnrolmentCheck, (*exam).enrolment, true},
 	{"api", (*exam).api, true},
 	{"agents", (*exam).agents, true},
 	{"content", (*exam).content, false},
@@ -117,14 +117,18 @@ const requestTimeout = 10 * time.Second
 func Examine(ctx context.Context, dir string) Report { return examine(ctx, dir, requestTimeout) }
 
 // Glance returns the problems that a running node may not know of, and that are quick to find:
-// errors in the configuration on disk, and a lack of space.
-func Glance(ctx context.Context, dir string) []Finding {
+// errors in the configuration on disk, a lack of space, and an open enrolment.
+func Glance(ctx context.Context, dir string) Report {
 	x := &exam{Report: Report{Home: dir}}
 	x.cfg, x.problems = home.ReadConfig(dir, home.StartedAs(dir))
 	x.cfg, x.problems = preflight.ReadAgain(ctx, x.cfg, x.problems)
 	x.configuration(ctx)
 	x.disk(ctx)
-	return slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Severity == Fine })
+	if !config.HasErrors(x.problems) && !x.cfg.Cluster.Disabled {
+		x.openEnrolment()
+	}
+	x.Findings = slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Severity == Fine })
+	return x.done()
 }
 
 func examine(ctx context.Context, dir string, patience time.Duration) Report {

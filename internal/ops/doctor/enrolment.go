@@ -17,6 +17,8 @@ import (
 )
 
 const (
+	// EnrolmentCheck is the Check of the findings about enrolment.
+	EnrolmentCheck = "enrolment"
 
 	// expiresSoon is how long before a certificate's expiry the doctor starts to warn
 	// about it.
@@ -51,15 +53,21 @@ func (x *exam) enrolment(ctx context.Context) {
 	x.port(ctx, "enrolment", x.cfg.EnrolmentAddress(), Error,
 		"Stop the other program, set another <port> in the section <auth>, or leave enrolment to it: services.enrolment: external in etc/testudo.yaml.")
 	x.certificate(time.Now())
-	switch {
-	case auth.UsePassword:
+	if auth.UsePassword {
 		x.password()
+	}
+	x.openEnrolment()
+}
+
+// openEnrolment warns if other machines can enrol without a password or certificate.
+func (x *exam) openEnrolment() {
+	switch {
 	case !x.cfg.IsEnrolmentOpen():
 	case net.ParseIP(x.cfg.Testudo.Enrolment.Address).IsLoopback():
 		x.fine("Anyone on this machine can enrol without a password; other machines can't reach %s.", x.cfg.EnrolmentAddress())
 	default:
-		x.warn("Set <use_password> to yes in etc/ossec.conf and run 'testudo reload'; it then writes a password to "+layout.EnrolPassword+" (docs/enrolment.md).",
-			"Enrolment is open to everyone who reaches %s: it needs no password and no certificate.", x.cfg.EnrolmentAddress())
+		x.add(EnrolmentCheck, Warning, "Enrolment is open to everyone who reaches "+x.cfg.EnrolmentAddress()+": it needs no password and no certificate.",
+			"Set <use_password> to yes in etc/ossec.conf and run 'testudo reload'; it then writes a password to "+layout.EnrolPassword+" (docs/enrolment.md).")
 	}
 }
 
