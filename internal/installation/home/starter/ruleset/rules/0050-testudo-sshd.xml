@@ -82,6 +82,7 @@
 
   <rule id="5719" level="10" frequency="8" timeframe="120">
     <if_matched_sid>5718</if_matched_sid>
+    <same_location/>
     <description>SSH: many logins of users who aren't allowed.</description>
     <mitre><id>T1110</id></mitre>
     <group>invalid_login,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
@@ -193,6 +194,7 @@
 
   <rule id="5705" level="10" frequency="6" timeframe="360">
     <if_matched_sid>5704</if_matched_sid>
+    <same_location/>
     <description>SSH: many connections wait out LoginGraceTime.</description>
     <group>pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>

@@ -102,6 +102,7 @@
 
   <rule id="50183" level="10" frequency="8" timeframe="120">
     <if_matched_sid>50181</if_matched_sid>
+    <same_location/>
     <description>MySQL: many errors.</description>
     <group>service_availability,</group>
   </rule>

@@ -111,12 +111,14 @@
 
   <rule id="50580" level="10" frequency="8" timeframe="120">
     <if_matched_sid>50504</if_matched_sid>
+    <same_location/>
     <description>PostgreSQL: errors ended many sessions.</description>
     <group>service_availability,</group>
   </rule>
 
   <rule id="50581" level="10" frequency="8" timeframe="120">
     <if_matched_sid>50503</if_matched_sid>
+    <same_location/>
     <description>PostgreSQL: many statements failed.</description>
     <group>service_availability,</group>
   </rule>
