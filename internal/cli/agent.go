@@ -67,7 +67,7 @@ func openElectedKeys(e *env, dir string, role config.Role) (*keyadmin.Keys, erro
 	}
 	keys, err := keyadmin.OpenSocket(e.ctx, dir)
 	if errors.Is(err, keyadmin.ErrNoService) {
-		return nil, fmt.Errorf("%w; an elected master changes keys only through it, so enable <auth> in %s", err, config.ConfPath)
+		return nil, fmt.Errorf("%w; an elected master changes keys only through it, so set <disabled> to no in <auth> of %s; <remote_enrollment> can keep the port closed", err, config.ConfPath)
 	}
 	return keys, err
 }

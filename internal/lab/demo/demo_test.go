@@ -138,15 +138,15 @@ func TestDemo_Once(t *testing.T) {
 		t.Errorf("a time is missing in %+v", r)
 	}
 	shown.wait(t, `(?s)ALERT at node1, level 10, rule 5763.*is the new master.*100 events sent, 100 alerts found.*level 12, rule 40112`)
-	checkSize(t, shown, 5) // without --once, there are five more lines of things to try
+	checkSize(t, shown, 6) // without --once, there are six more lines of things to try
 }
 
-// checkSize checks that the story fits into 40 lines of 100 columns, and ends with the login.
+// checkSize checks that the story fits into 40 lines of 100 columns. A whole story ends with the login.
 func checkSize(t *testing.T, shown *transcript, missing int) {
 	t.Helper()
 	lines := strings.Split(strings.TrimSuffix(shown.String(), "\n"), "\n")
 	isLast := regexp.MustCompile(`https://\S+ +user wazuh +password \S+$`).MatchString
-	if len(lines)+missing > 40 || slices.ContainsFunc(lines, func(line string) bool { return len(line) > 100 }) || !isLast(lines[len(lines)-1]) {
+	if len(lines)+missing > 40 || slices.ContainsFunc(lines, func(line string) bool { return len(line) > 100 }) || missing == 0 && !isLast(lines[len(lines)-1]) {
 		t.Errorf("the story is too long or too wide, or doesn't end with the login:\n%s", shown)
 	}
 }

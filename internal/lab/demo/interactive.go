@@ -17,23 +17,23 @@ const restartAfter = 3 * time.Second
 
 // invite ends the story with things to try, and the page's address and password.
 func (s *show) invite() {
-	master, command := s.fleet.Master(), s.shortCommand()
 	if s.o.Once {
-		s.out.Linef("\nWithout --once, the cluster keeps running and has a page:")
-	} else {
-		s.out.Linef("\nThe cluster runs until Ctrl-C. Try in another terminal:")
-		s.say("export TESTUDO_HOME=%s", master.Home)
-		s.say("%s status", command)
-		s.say("%s alerts list %s", command, attacker)
-		s.say("kill -9 %d    # the master again; the demo restarts it", master.PID())
-		s.detail("%s agents list", command)
-		s.detail("%s enrol --server %s --name my-agent", command, master.EnrolAddress())
-		s.detail("curl http://%s/metrics", master.Metrics)
-		if s.result.Web != nil {
-			s.detail("%s", s.result.Web.Curl)
-		}
-		s.out.Linef("\nOr open the page, and accept its self-signed certificate:")
+		s.out.Linef("\nWithout --once, the cluster keeps running and has a page.")
+		return
 	}
+	master, command := s.fleet.Master(), s.shortCommand()
+	s.out.Linef("\nThe cluster runs until Ctrl-C. Try in another terminal:")
+	s.say("export TESTUDO_HOME=%s", master.Home)
+	s.say("%s status", command)
+	s.say("%s alerts list %s", command, attacker)
+	s.say("kill -9 %d    # the master again; the demo restarts it", master.PID())
+	s.detail("%s agents list", command)
+	s.detail("%s enrol --server %s --name my-agent", command, master.EnrolAddress())
+	s.detail("curl http://%s/metrics", master.Metrics)
+	if s.result.Web != nil {
+		s.detail("%s", s.result.Web.Curl)
+	}
+	s.out.Linef("\nOr open the page, and accept its self-signed certificate:")
 	s.say("%s/   user %s   password %s", master.APIURL(), fleet.APIUser, s.fleet.APIPassword())
 }
 

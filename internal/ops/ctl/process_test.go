@@ -1,9 +1,12 @@
 package ctl
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"testudo/internal/installation/home"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -27,5 +30,20 @@ func TestFindProcess_IgnoresLockOfCommand(t *testing.T) {
 		if err := hold.Release(); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// The node's account can write the lock file, and mustn't make root's commands take it for root.
+func TestNodeIdentity_IgnoresRecordedPID(t *testing.T) {
+	dir := t.TempDir()
+	hold, err := home.Lock(dir)
+	check.Must(t, err)
+	defer hold.Release()
+	check.Must(t, os.WriteFile(filepath.Join(dir, home.LockPath), []byte("1\n"), 0o640))
+	if pid, err := home.LockOwner(dir); pid != os.Getpid() {
+		t.Errorf("the lock belongs to process %d, %v", pid, err)
+	}
+	if uid, _, _ := home.NodeIdentity(dir); uid != os.Geteuid() {
+		t.Errorf("the node runs as %d", uid)
 	}
 }

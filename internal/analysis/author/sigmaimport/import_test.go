@@ -182,8 +182,8 @@ func TestImport_Choice(t *testing.T) {
 		t.Errorf("installed %q", slices.Sorted(maps.Keys(got)))
 	}
 	for _, line := range []string{
-		"9 added, 0 changed, 0 removed", " 4 rules are active", " 1 aren't installed because of --level", " 1 aren't installed because of --status",
-		" 1 {product: toaster, category: process_creation}", " 1 are replaced", "etc/rules/sigma/public/mistake.yml:3: ", " broken.yml:1: it isn't valid YAML",
+		"9 added, 0 changed, 0 removed", " 4 rules are active", " 1 isn't installed because of --level", " 1 isn't installed because of --status",
+		" 1 {product: toaster, category: process_creation}", " 1 is replaced", "etc/rules/sigma/public/mistake.yml:3: ", " broken.yml:1: it isn't valid YAML",
 	} {
 		if !strings.Contains(r.String(), line) {
 			t.Errorf("the report lacks %q:\n%s", line, r)

@@ -90,6 +90,10 @@ var causes = []struct {
 	{sigma.BrokenFile, "files can't be used and aren't installed; earlier versions of them stay"},
 }
 
+// singular adapts the report's lines to a count of one.
+var singular = strings.NewReplacer("rules are", "rule is", "files are", "file is", "files can", "file can", "they are", "it is", "them stay", "it stay",
+	"aren't", "isn't", "are ", "is ", "have ", "has ", "share ", "shares ")
+
 // String returns the report for a terminal.
 func (r *Report) String() string {
 	var b strings.Builder
@@ -103,11 +107,16 @@ func (r *Report) String() string {
 		fmt.Fprintf(&b, "Files in %s: %s.\n", r.Dir, counts)
 	}
 	line := func(n int, text string) {
+		if n == 1 {
+			text = singular.Replace(text)
+		}
 		if n > 0 {
 			fmt.Fprintf(&b, "%6d %s\n", n, text)
 		}
 	}
-	fmt.Fprintf(&b, "%6d rules are active\n", r.Active)
+	if line(r.Active, "rules are active"); r.Active == 0 {
+		b.WriteString("     0 rules are active\n")
+	}
 	line(r.NotChosen.Level, "aren't installed because of --level")
 	line(r.NotChosen.Status, "aren't installed because of --status")
 	line(r.NotChosen.Retired, "aren't installed because they are deprecated or unsupported")
