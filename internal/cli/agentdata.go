@@ -74,7 +74,7 @@ var policyChecks = dataKind{"wazuh.sca", "get_sca_checks", "", "id result title"
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*agentDataCmd) Help() string {
-	return "The node must be running. It asks the node that the agent reports to, so the command works anywhere in the cluster."
+	return "The node must be running. It asks the node that the agent reports to, so the command works on any node; a worker that has joined needs --url."
 }
 
 // Validate rejects invalid flag values.

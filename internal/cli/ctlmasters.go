@@ -88,7 +88,7 @@ type mastersAddCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*mastersAddCmd) Help() string {
-	return "Run this on the master, or with --url. The first add begins the election and creates etc/masters.key, which each new member needs a copy of. " +
+	return "Run this on the master, or with --url. The first add begins the election and creates etc/masters.key, which each new member with the shared key needs a copy of. " +
 		"The command returns when the node has caught up. A standby takes over by itself only if there are at least three members."
 }
 
