@@ -216,7 +216,7 @@ func (c *groupsCreateCmd) Run(e *env) error {
 	if c.JSON {
 		return writeJSON(e.out, map[string]any{"created": c.Name, "directory": at})
 	}
-	_, err = fmt.Fprintf(e.out, "Created group %s; its files are in %s.\n", c.Name, at)
+	_, err = fmt.Fprintf(e.out, "Added group %s; its files are in %s.\n", c.Name, at)
 	return err
 }
 

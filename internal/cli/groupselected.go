@@ -23,7 +23,7 @@ func (c *groupsCreateCmd) printOnMaster(e *env) error {
 	if c.JSON {
 		return writeJSON(e.out, map[string]any{"created": c.Name})
 	}
-	return e.print(fmt.Sprintf("Created group %s; its files are in %s/%[1]s on the master.\n", c.Name, layout.SharedDir))
+	return e.print(fmt.Sprintf("Added group %s; its files are in %s/%[1]s on the master.\n", c.Name, layout.SharedDir))
 }
 
 // removeElected asks the elected master to remove the group. The master answers after the

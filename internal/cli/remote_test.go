@@ -28,7 +28,7 @@ func TestRemote(t *testing.T) {
 	expect := func(got, pattern string) { t.Helper(); wantPattern(t, got, pattern) }
 	file := func(text string) string { return fileWith(t, text) }
 
-	expect(remote("groups add web"), `^Created group web; its files are in etc/shared/web on the master`)
+	expect(remote("groups add web"), `^Added group web; its files are in etc/shared/web on the master`)
 	expect(remote("groups add web"), `error 1711`)
 	expect(remote("api call post agents --body", file(`{"name": "h1"}`)), `"id": "001"`)
 	cluster.Wait("the agent and the group are in the database", func() bool {

@@ -122,13 +122,13 @@ func TestExamine_OneAtATimeAndNeverInPart(t *testing.T) {
 		runs := 0
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		s = New(nil, func(ctx context.Context) any {
+		s = New(nil, func(ctx context.Context, q DoctorQuery) any {
 			if runs++; runs == 1 {
-				_, _ = s.examine(ctx) // waits for this run, until ctx ends
+				_, _ = s.examine(ctx, q) // waits for this run, until ctx ends
 			}
 			return "the first checks"
 		})
-		if report, err := s.examine(ctx); runs != 1 || !errors.Is(err, context.DeadlineExceeded) {
+		if report, err := s.examine(ctx, DoctorQuery{}); runs != 1 || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("%d runs returned %s, %v", runs, report, err)
 		}
 	})

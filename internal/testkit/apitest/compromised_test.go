@@ -108,7 +108,7 @@ func checkPermissions(t *testing.T, v victim) {
 		{"wazuh.agent.upgrade_agents", `{"agent_list": ["001"]}`, "distributed_master"},
 		{"wazuh.active_response.run_command", `{"agent_list": ["001"], "command": "!sh"}`, "distributed_master"},
 		{"wazuh.security.get_users", `{"user_ids": ["1"]}`, "local_master"},
-		{"testudo.commands.get_report", `{"command": "t_doctor"}`, "local_master"},
+		{"testudo.commands.get_report", `{"command": "t_doctor", "request": "{}"}`, "local_master"},
 		{"testudo.commands.make_change", `{"command": "t_identity", "request": "{\"op\": \"invite\", \"role\": \"eligible\"}"}`, "local_master"},
 		{"wazuh.core.security.revoke_tokens", `{"node_list": "*"}`, "distributed_master"},
 	} {
