@@ -14,9 +14,11 @@ import (
 	"github.com/alecthomas/kong"
 
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
 
 func TestRemote(t *testing.T) {
+	long.Only(t)
 	cluster := apitest.Start(t, apitest.Options{FewRules: true})
 	master, worker := cluster.Master(), cluster.Nodes[1]
 	t.Setenv(passwordVariable, apitest.AdminPassword)

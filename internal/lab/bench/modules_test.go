@@ -49,6 +49,7 @@ func TestModules_MeasuresARealNode(t *testing.T) {
 }
 
 func TestInventory_MeasuresARealNode(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	r, err := bench.Inventory(t.Context(), bench.InventoryOptions{Agents: 5, Rows: 200, Dir: shortdir.New(t)})
 	if err != nil {

@@ -152,6 +152,7 @@ func checkSize(t *testing.T, shown *transcript, missing int) {
 }
 
 func TestDemo_InterruptedLeavesNothing(t *testing.T) {
+	long.Only(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	shown, wait := start(ctx, t, demo.Options{Once: true, Verbose: true})

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/api/contract"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
 
 // canary is a marker text in files that no request may read, change or delete. The files
@@ -120,6 +121,7 @@ func traversalsOf(valid request, values []string) (all []request) {
 // No request may reach a canary file. The requests go to a worker, which covers both the
 // functions that it runs itself and those that it forwards.
 func TestPathTraversal(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	w := start(t, apitest.Users{})
 	w.addOperator()

@@ -106,6 +106,7 @@ func startWithPast(t *testing.T, alerts []pastAlert) *apitest.Cluster {
 }
 
 func TestBreakInAmongNoise(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	b := openTab(t)
 	noise := long.Pick(6_000, 200_000)

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
 
 // alertsOf returns the ids of the rules of a node's alerts, in order.
@@ -116,6 +117,7 @@ func failedLogon(user string) string {
 }
 
 func TestSilence(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	o := startOffice(t)
 	admin := visit(t, o.Nodes[1], apitest.Admin, apitest.AdminPassword)

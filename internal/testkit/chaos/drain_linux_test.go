@@ -84,6 +84,7 @@ func runCtl(t *testing.T, n *fleet.Node, args ...string) string {
 
 // Agents that list all nodes are spread, leave a drained node, and return to it.
 func TestDrain_AgentsWithSeveralServers(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	f := startCluster(t, fleet.Options{Workers: 2, Prepare: enableArchives})
 	master, a, b := f.Master(), f.Workers()[0], f.Workers()[1]

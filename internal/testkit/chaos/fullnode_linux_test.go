@@ -124,6 +124,7 @@ func fullLog(n *fleet.Node) string {
 // readable and intact. The node keeps running, logs the problem and recovers when space
 // is available again.
 func TestFull_DiskOfTheNode(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	for _, tc := range []struct{ name, node, sub string }{
 		{"a worker's databases", "worker1", "queue/db"},
@@ -132,9 +133,6 @@ func TestFull_DiskOfTheNode(t *testing.T) {
 		{"all of a master", "master", "."},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			if tc.name != "all of a master" {
-				long.Only(t)
-			}
 			t.Parallel() // most of the time is spent waiting
 			f, n, dir := clusterWithSmallDisk(t, tc.node, tc.sub, diskKiB)
 			full := &fullNode{Fleet: f, node: n, dir: dir, all: tc.sub == "."}

@@ -32,6 +32,7 @@ func monitoringFile(t *testing.T, name string) string {
 }
 
 func TestMonitoring_UnitTestsOfRules(t *testing.T) {
+	long.Only(t)
 	need.Prometheus.Require(t)
 	t.Parallel()
 	cmd := exec.CommandContext(t.Context(), "promtool", "test", "rules", "alerts_test.yml")

@@ -8,10 +8,21 @@ import (
 	"os"
 	"runtime"
 	"strconv"
+	"testing"
 )
 
 // Enabled reports whether long tests run in full.
 func Enabled() bool { return os.Getenv("TESTUDO_LONG") == "1" }
+
+// Only skips the test unless TESTUDO_LONG is 1 or "sample". The latter runs every test, but in
+// its small form, which suits the race detector. Use Only for a scenario that can't be made
+// small, provided that a similar one runs by default.
+func Only(t testing.TB) {
+	t.Helper()
+	if !Enabled() && os.Getenv("TESTUDO_LONG") != "sample" {
+		t.Skip("runs only with TESTUDO_LONG=1")
+	}
+}
 
 // Pick returns its argument whole with TESTUDO_LONG=1, and otherwise its argument sample.
 // Use it for a number of rounds, a duration or a list of cases.

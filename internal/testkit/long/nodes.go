@@ -11,15 +11,6 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// Only skips the test unless TESTUDO_LONG=1 is set. Use it for a scenario that can't be
-// made smaller, provided that a similar scenario runs by default.
-func Only(t testing.TB) {
-	t.Helper()
-	if !Enabled() {
-		t.Skip("runs only with TESTUDO_LONG=1")
-	}
-}
-
 // SampleRuleset deletes all but the base rules and decoders from a new home, because
 // compiling them takes most of a node's start-up time. It does nothing with TESTUDO_LONG=1.
 func SampleRuleset(t testing.TB, home string) {
