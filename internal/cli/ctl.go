@@ -124,14 +124,14 @@ func (c *ctlNodesCmd) Run(e *env) error {
 	var nodes []ctl.Node
 	var states rollout.Report
 	var loads balance.Report
-	var eligible []string
+	var roles ctl.Roles
 	err := c.read(e, c.Names, func(client *ctl.Client) error {
 		connected, err := client.Nodes(e.ctx, c.Names)
 		var reports []why.Report
 		if err == nil {
 			reports, _ = client.Why(e.ctx, "")                  // ignore the error: the reports are optional
 			loads, _ = client.Balance(e.ctx, balance.Request{}) // ignore the error: the next request reports the same
-			eligible = client.Eligible(e.ctx)
+			roles = client.Roles(e.ctx)
 			var unknown error
 			if states, unknown = client.Restart(e.ctx, rollout.Request{}); unknown != nil && !errors.Is(unknown, ctl.ErrTooOld) && !fault.Has(unknown, fault.PermissionDenied) {
 				fmt.Fprintf(e.err, "testudo: can't tell which nodes need a restart: %s\n", printable(unknown.Error()))
@@ -149,7 +149,7 @@ func (c *ctlNodesCmd) Run(e *env) error {
 		return writeJSON(e.out, map[string]any{"nodes": ctl.WithStates(nodes, states)})
 	}
 	for i, n := range nodes {
-		nodes[i].Type = ctl.RoleWord(n.Name, n.Type, eligible)
+		nodes[i].Type = roles.Word(n.Name, n.Type)
 	}
 	return e.print(ctl.NodesTable(ctl.WithStates(nodes, states), screen.New(e.out).Width()))
 }

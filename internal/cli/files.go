@@ -72,10 +72,13 @@ func (c *filesCmd) Run(e *env) error {
 			fmt.Fprintf(e.err, "testudo: no node is running in %s; showing the last recorded state\n", dir)
 		}
 	}
+	if view.roles = node.Roles(e.ctx); view.roles.IsVacant() {
+		view.markDisconnected()
+		fmt.Fprintln(e.err, "testudo: there is no master; showing the last recorded state")
+	}
 	if c.JSON {
 		return view.writeJSON(e.ctx, e.out)
 	}
-	view.standbys = node.Eligible(e.ctx)
 	return view.writeText(e.ctx, e.out)
 }
 

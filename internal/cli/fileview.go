@@ -22,7 +22,7 @@ type fileView struct {
 	limit   int                                                             // 0 for none
 	summary bool                                                            // omit the file rows
 
-	standbys []string // the workers that the table calls standbys
+	roles ctl.Roles
 
 	Held  *heldBack
 	Nodes []nodeSummary
@@ -213,7 +213,7 @@ func (v *fileView) summaryRows() [][]string {
 		}
 		count := func(state filestate.State) string { return strconv.Itoa(n.States[state]) }
 		rows = append(rows, []string{
-			n.Node, ctl.RoleWord(n.Node, n.Role, v.standbys), connected, inStep, strconv.Itoa(n.Files),
+			n.Node, v.roles.Word(n.Node, n.Role), connected, inStep, strconv.Itoa(n.Files),
 			count(filestate.Synchronized), count(filestate.Pending), count(filestate.Failed), count(filestate.ToBeDeleted),
 			formatTime(n.LastSync), fmt.Sprintf("%d ms", n.LagMS),
 		})

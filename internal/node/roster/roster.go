@@ -9,11 +9,13 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"net"
 	"path"
 	"path/filepath"
 	"slices"
 	"time"
 
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/why"
@@ -33,12 +35,18 @@ type Roster struct {
 	Log    *slog.Logger
 }
 
-// ExpectWorkers tells master which workers were known before this node started. The
-// master reports them as absent until they connect.
-func (r Roster) ExpectWorkers(ctx context.Context, master *member.Master) {
+// ExpectWorkers tells master which workers were known before this node started, and which nodes
+// have elected it. The master reports them as absent until they connect.
+func (r Roster) ExpectWorkers(ctx context.Context, master *member.Master, members []replica.Member) {
 	stored, err := r.Nodes(ctx)
 	if err != nil {
 		r.Log.Warn("Can't read the list of known workers; workers that don't reconnect won't be reported.", "error", err)
+	}
+	for _, m := range members { // among them is the previous master
+		if !m.Witness && !slices.ContainsFunc(stored, func(s filestate.NodeState) bool { return s.Node == m.Name && s.Role == string(config.Worker) }) {
+			host, _, _ := net.SplitHostPort(m.Address) // a member's address has a port
+			stored = append(stored, filestate.NodeState{Node: m.Name, Role: string(config.Worker), Address: host})
+		}
 	}
 	var workers []member.Departure
 	for _, s := range stored {

@@ -42,20 +42,23 @@ func (c *Client) Masters(ctx context.Context, request failover.Request) (report 
 	return report, err
 }
 
-// Eligible returns the names of the nodes that elect the master, or nil if the node doesn't tell.
-func (c *Client) Eligible(ctx context.Context) (names []string) {
+// Roles knows which nodes are standbys. Its zero value knows of none.
+type Roles struct{ election failover.Report }
+
+// Roles asks the node about the election. A node that doesn't tell has no standbys.
+func (c *Client) Roles(ctx context.Context) Roles {
 	election, _ := c.Masters(ctx, failover.Request{Op: failover.OpStatus})
-	var o Overview
-	o.addMembers(election)
-	for _, n := range o.Nodes {
-		names = append(names, n.Node)
-	}
-	return names
+	return Roles{election}
 }
 
-// RoleWord returns the users' word for a node's role: a worker that is eligible is a standby.
-func RoleWord(name, role string, eligible []string) string {
-	if role == "worker" && slices.Contains(eligible, name) {
+// IsVacant reports whether the asked node takes part in an election, and knows of no master.
+func (r Roles) IsVacant() bool { return r.election.Election().IsVacant() }
+
+// Word returns the users' word for a node that calls itself a master or a worker.
+func (r Roles) Word(name, role string) string {
+	var o Overview
+	o.addMembers(r.election)
+	if (role == "worker" || r.IsVacant()) && slices.ContainsFunc(o.Nodes, func(n NodeState) bool { return n.Node == name }) {
 		return "standby"
 	}
 	return role

@@ -90,9 +90,12 @@ func LostNodes(r Registry) LostSnapshot {
 }
 
 func absentWorker(d member.Departure) Finding {
+	text := fmt.Sprintf("Worker %s (%s) is absent; last seen %s.", d.Name, d.Address, formatTime(d.Ended))
+	if d.Ended.IsZero() {
+		text = fmt.Sprintf("%s (%s) is absent; it hasn't connected to this master.", d.Name, d.Address)
+	}
 	return Finding{
-		Node: d.Name, Address: d.Address, Since: optionalTime(d.Ended),
-		Text:   fmt.Sprintf("Worker %s (%s) is absent; last seen %s.", d.Name, d.Address, formatTime(d.Ended)),
+		Node: d.Name, Address: d.Address, Since: optionalTime(d.Ended), Text: text,
 		Remedy: fmt.Sprintf("'testudo doctor %s' shows details. %s", d.Name, forgetHint(d.Name)),
 	}
 }

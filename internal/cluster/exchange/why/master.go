@@ -172,7 +172,9 @@ func (m *Master) reportDeparted(registry Registry, d member.Departure) Report {
 		Text:  fmt.Sprintf("Its session from %s, started at %s, ended: %s.", d.Address, formatTime(d.Connected), d.Reason),
 		Waits: "the worker, which retries automatically while it is running",
 	}
-	if d.BeforeStart {
+	if d.Ended.IsZero() {
+		f.Text = "It is master-eligible, and hasn't connected to this master."
+	} else if d.BeforeStart {
 		f.Text = fmt.Sprintf("It hasn't connected since this master started. Its last recorded contact, from %s, was at %s.", d.Address, formatTime(d.Ended))
 	}
 	if f.Remedy == "" {

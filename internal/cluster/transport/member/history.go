@@ -33,7 +33,7 @@ type Departure struct {
 	Connected, Ended       time.Time
 	Reason                 string       // short text for operators
 	Fault                  *fault.Error // nil if the cause has no error number
-	BeforeStart            bool         // the worker left before this master started; Ended is its last contact, Reason is empty
+	BeforeStart            bool         // the worker left before this master started; Ended is zero, or its last contact, Reason is empty
 }
 
 // Refusal describes a hello that the master refused.
