@@ -80,6 +80,10 @@ var ErrNotNeeded = errors.New("the node needs no new identity")
 // errRetry marks a failure that a change of the master can cause.
 var errRetry = errors.New("the cluster may have no master at the moment")
 
+// errPortClosed marks a refused connection. A master closes its port for a moment when the first
+// standby begins the election.
+var errPortClosed = errors.New("check that it runs and that its port is open, or make a token with 'testudo ctl invite --address HOST' on the master")
+
 // Join asks the token's cluster for an identity, and passes it to save. The caller sets only
 // q.Name, q.Again and q.Holds. The private key never leaves this process. If save fails, or the process
 // ends first, the same token and name can join again. Errors name their cause and the remedy.
@@ -95,7 +99,7 @@ func Join(ctx context.Context, t Token, q JoinRequest, save func(Joined) error) 
 	settings.ServerName, settings.VerifyConnection = t.ServerName, Trust{Authority: t.Authority}.checkConnection
 	for try := 1; ; try++ {
 		err = joinOnce(ctx, t, q, own, settings, save)
-		if !errors.Is(err, errRetry) || try == joinTries || !lifecycle.Sleep(ctx, time.Duration(try)*500*time.Millisecond) {
+		if !errors.Is(err, errRetry) && !errors.Is(err, errPortClosed) || try == joinTries || !lifecycle.Sleep(ctx, time.Duration(try)*500*time.Millisecond) {
 			return err
 		}
 	}
@@ -198,5 +202,8 @@ func unreachable(addresses []string, failures []error, standing bool) error {
 	if closed {
 		return fmt.Errorf("%s; %w, or it isn't the token's cluster; see 'testudo ctl masters' there", text, errRetry)
 	}
-	return errors.New(text + "; check that it runs and that its port is open, or make a token with 'testudo ctl invite --address HOST' on the master")
+	if errors.Is(errors.Join(failures...), syscall.ECONNREFUSED) {
+		return fmt.Errorf("%s; %w", text, errPortClosed)
+	}
+	return errors.New(text + "; " + errPortClosed.Error())
 }
