@@ -5,7 +5,7 @@ imagePullSecrets: []
 
 # The master-eligible nodes, which also serve agents. 3 survive the loss of one, and 5 of two.
 masters:
-  replicas: 3
+  replicas: 3 # 1, 3, 5 or 7
   storage: 10Gi # alerts stay on the node that raised them
   storageClass: "" # empty for the default
   resources:

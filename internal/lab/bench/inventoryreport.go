@@ -73,7 +73,7 @@ func (r *InventoryReport) Table(width int) string {
 		{"CPU a row", fmt.Sprintf("%.1fus", r.CPU)},
 		{"peak memory", screen.Size(r.PeakRSS)},
 		{"most events waiting for the analysis", fmt.Sprint(r.MaxWaiting)},
-		{"most commands waiting for their commit", screen.Size(r.MaxQueuedBytes)},
+		{"most memory for uncommitted commands", screen.Size(r.MaxQueuedBytes)},
 		{"messages sent", fmt.Sprint(r.Sent)},
 		{"messages lost", fmt.Sprint(r.Lost)},
 		{"dropped, as the node counts", fmt.Sprint(r.Dropped)},

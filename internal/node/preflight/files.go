@@ -109,7 +109,7 @@ func (c *check) synchronisedDirectories() {
 		top := item.Dir()
 		_ = fs.WalkDir(os.DirFS(c.cfg.Home), top, func(name string, entry fs.DirEntry, err error) error { // the callback never returns an error
 			if errors.Is(err, fs.ErrPermission) && !c.isUnwritable(name) {
-				c.add(config.SeverityError, "files", name, fmt.Sprintf("user %d can't read the directory; %s", os.Geteuid(), ownerAdvice))
+				c.add(config.SeverityError, "files", name, fmt.Sprintf("user %s can't read the directory; %s", home.UserName(os.Geteuid()), ownerAdvice))
 				c.unwritable = append(c.unwritable, name+"/")
 			}
 			if err == nil && entry.IsDir() && name != top && !item.Recursive {
@@ -153,7 +153,7 @@ func (c *check) mayWrite(path string, isDir bool) error {
 		mode |= unix.X_OK
 	}
 	if err := unix.Faccessat(unix.AT_FDCWD, path, mode, unix.AT_EACCESS); err != nil {
-		return fmt.Errorf("user %d can't write %s: %w; %s", os.Geteuid(), filepath.Base(path), err, ownerAdvice)
+		return fmt.Errorf("user %s can't write %s: %w; %s", home.UserName(os.Geteuid()), filepath.Base(path), err, ownerAdvice)
 	}
 	return nil
 }

@@ -12,6 +12,9 @@ data:
   testudo.yaml: {{ with .Values.settings }}{{ printf "%s\n" (toYaml .) | toJson }}{{ else }}""{{ end }}
   {{- range $path, $content := .Values.files }}
   {{- if not (kindIs "invalid" $content) }}
+  {{- if not (kindIs "string" $content) }}
+  {{- fail (printf "files.%s must be text; with --set, write a dot in the name as \\." $path) }}
+  {{- end }}
   {{ replace "/" "__" $path | quote }}: {{ toJson $content }}
   {{- end }}
   {{- end }}
