@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/analysis/notify/indexer"
 	"testudo/internal/installation/layout"
@@ -19,7 +21,7 @@ import (
 // alertsResendCmd implements "testudo alerts resend".
 type alertsResendCmd struct {
 	senderFlags
-	Since    string `required:"" placeholder:"TIME" help:"The first day in UTC, such as 2026-05-01, or a time such as 2026-05-01T08:00:00+02:00."`
+	Since    string `required:"" placeholder:"TIME" help:"How far back, such as 7d; the first day in UTC, such as 2026-05-01; or a time such as 2026-05-01T08:00:00+02:00."`
 	Until    string `placeholder:"TIME" help:"The last day, or the time before which to stop. Default: now."`
 	Archives bool   `help:"Send the archives in place of the alerts."`
 	Force    bool   `help:"Don't look for indices of another period or for Filebeat's alerts. Alerts may then be added twice."`
@@ -40,24 +42,10 @@ type resendReport struct {
 
 // Validate reads the two times.
 func (c *alertsResendCmd) Validate() (err error) {
-	parse := func(flag, text string, days int) (time.Time, error) {
-		if day, err := time.Parse(time.DateOnly, text); err == nil {
-			return day.AddDate(0, 0, days), nil
-		}
-		if t, err := time.Parse(time.RFC3339, text); err == nil || text == "" {
-			return t, nil
-		}
-		return time.Time{}, fmt.Errorf("%s: %.64q is neither a day such as 2026-05-01 nor a time such as 2026-05-01T08:00:00Z", flag, text)
-	}
-	if c.since, err = parse("--since", c.Since, 0); err != nil {
+	if c.since, c.until, err = alertquery.Period(c.Since, c.Until, time.Now()); err != nil {
 		return err
 	}
-	if c.until, err = parse("--until", c.Until, 1); err != nil {
-		return err
-	}
-	if c.Until == "" {
-		c.until = time.Now()
-	}
+	c.since, c.until = cmp.Or(c.since, time.Unix(0, 0)), cmp.Or(c.until, time.Now())
 	if !c.since.Before(c.until) {
 		return errors.New("--since must be before --until, which is now by default")
 	}

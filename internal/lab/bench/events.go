@@ -68,6 +68,15 @@ func Events(ctx context.Context, o EventOptions) (report *EventReport, err error
 		defer func() { err = errors.Join(err, f.Close()) }()
 		o.Homes = []string{f.Master().Home}
 	}
+	for _, home := range o.Homes[1:] { // fail before the first home has been measured
+		t, err := newEventTarget(ctx, home)
+		if err == nil {
+			err = t.close()
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
 	report = &EventReport{Machine: thisMachine(), Mix: o.Mix, Agents: o.Agents}
 	for round := range o.Rounds {
 		for _, home := range o.Homes {
