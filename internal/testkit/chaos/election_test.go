@@ -8,9 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
+	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/long"
 )
@@ -119,6 +121,9 @@ func TestElection_MasterFails(t *testing.T) {
 				master := electedMaster(t, f, old)
 				load.waitNext(t)
 				t.Logf("%s took over from %s in %v", master.Name, old.Name, time.Since(began).Round(time.Millisecond))
+				if reports, err := ctl.New(master.Home).Why(t.Context(), old.Name); err != nil || reports[0].State != why.Gone {
+					t.Errorf("the new master reports the old one as %+v, %v", reports, err)
+				}
 				check.Must(t, fault.end(old))
 				check.Must(t, f.WaitMembers(within(t, time.Minute)))
 			}
