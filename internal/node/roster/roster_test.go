@@ -6,13 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/layout"
 )
 
 // When a killed master restarts, it lists its former workers as absent and not
-// synchronised.
+// synchronised. The other members of the election are absent too.
 func TestExpectWorkers(t *testing.T) {
 	r := Roster{Self: "promoted", Dir: t.TempDir()}
 	path := filepath.Join(r.Dir, layout.ClusterDB)
@@ -32,8 +33,8 @@ func TestExpectWorkers(t *testing.T) {
 		t.Fatal(err)
 	}
 	master := member.NewMaster(member.MasterConfig{})
-	r.ExpectWorkers(t.Context(), master)
-	if absent := master.Absent(); len(absent) != 1 || absent[0].Name != "w1" || !absent[0].Ended.Equal(checked) {
+	r.ExpectWorkers(t.Context(), master, []replica.Member{{Name: "promoted"}, {Name: "w1"}, {Name: "w2", Address: "192.0.2.2:1516"}, {Name: "x", Witness: true}})
+	if absent := master.Absent(); len(absent) != 2 || absent[0].Name != "w1" || !absent[0].Ended.Equal(checked) || absent[1].Address != "192.0.2.2" {
 		t.Errorf("absent: %+v", absent)
 	}
 	if err := r.States.Flush(t.Context()); err != nil {
