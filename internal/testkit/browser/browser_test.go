@@ -142,7 +142,7 @@ func filters(b *tab) {
 	b.sees("#summary", "2 alerts in the last 24 hours")
 	b.click(`a[title="Only rule 100100"]`)
 	b.sees("#summary", "1 alert in")
-	b.sees("#alerts", "Customer logged in")
+	b.sees("#alerts", "Customer signed in")
 }
 
 // tabTo presses the tab key until an element that matches selector has the focus.

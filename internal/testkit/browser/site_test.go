@@ -130,13 +130,13 @@ func startSite(t *testing.T) *site {
 		s.web.raise("medium", fmt.Sprintf("Request %d for a blocked page", i), fmt.Sprintf("198.51.100.%d", i%5))
 	}
 	s.waitForAlerts(s.Nodes[1], 60)
-	s.web.raise("low", "Customer logged in", "198.51.100.1")
-	s.web.raise("medium", "Failed login as root", "203.0.113.77")
+	s.web.raise("low", "Customer signed in", "198.51.100.1")
+	s.web.raise("medium", "Failed sign-in as root", "203.0.113.77")
 	s.web.raise("medium", hostile+strings.Repeat("W", 200), "203.0.113.77")
 	s.waitForAlerts(s.Nodes[1], 63)
 	s.db.raise("medium", "20 failed sign-ins from one address", "203.0.113.77")
 	s.waitForAlerts(s.Master(), 1)
-	s.db.raise("high", "Successful login after many failed ones", "203.0.113.77")
+	s.db.raise("high", "Successful sign-in after many failed ones", "203.0.113.77")
 	s.waitForAlerts(s.Master(), 2)
 	s.Wait("both agents are connected", func() bool {
 		return len(apitest.Items[struct{}](api.Get("/agents?status=active&agents_list=001,002"))) == 2

@@ -51,15 +51,15 @@ func TestViews(t *testing.T) {
 		first := admin.get("/page/alerts?view=list")
 		expect(t, first, 200, "Request 59 ", "!Request 0 ")
 		expect(t, admin.get(first.link("Older alerts")), 200, "14 older alerts", "Request 0 ", "!Request 59 ", "!Older alerts")
-		alert := admin.get(first.link("Failed login as root"))
-		expect(t, alert, 200, "web-01 (group web) reported it to worker1", `"what":"Failed login as root"`, "From /var/log/shop.json",
-			"etc/rules/local_rules.xml", "^medium$", "Why it fired", "On web-01, an hour before and after", "Customer logged in", "4 alerts in these two hours")
-		expect(t, admin.get(alert.link("Silence this")), 200, "Failed login as root")
+		alert := admin.get(first.link("Failed sign-in as root"))
+		expect(t, alert, 200, "web-01 (group web) reported it to worker1", `"what":"Failed sign-in as root"`, "From /var/log/shop.json",
+			"etc/rules/local_rules.xml", "^medium$", "Why it fired", "On web-01, an hour before and after", "Customer signed in", "4 alerts in these two hours")
+		expect(t, admin.get(alert.link("Silence this")), 200, "Failed sign-in as root")
 	})
 	t.Run("permissions", func(t *testing.T) { testPermissions(t, s, admin) })
 	t.Run("actions", func(t *testing.T) { testActions(t, s, admin) })
 	t.Run("node is away", func(t *testing.T) {
-		link := admin.get("/page/alerts?view=list").link("Failed login as root")
+		link := admin.get("/page/alerts?view=list").link("Failed sign-in as root")
 		s.Nodes[1].Stop()
 		var page view
 		s.Wait("the page names worker1", func() bool {
@@ -81,15 +81,15 @@ func testLists(t *testing.T, admin *visitor) {
 		status int
 		texts  []string
 	}{
-		{"/", 200, []string{"1 high alert in the last 24 hours", "Successful login", "63 medium"}},
+		{"/", 200, []string{"1 high alert in the last 24 hours", "Successful sign-in", "63 medium"}},
 		{"/page/alerts", 200, []string{"64 alerts of level 7 and up in the last 24 hours", "!missing", "!Customer"}},
 		{"/page/alerts?level=12&time=7d", 200, []string{"1 alert of level 12 and up in the last 7 days"}},
 		{"/page/alerts?group=database", 200, []string{"2 alerts", "!blocked"}},
 		{"/page/alerts?agent=WEB-01&level=0&rule=100100", 200, []string{"1 alert in", "Customer"}},
-		{"/page/alerts?without=data.srcip%3D203.0.113.77", 200, []string{"60 alerts", "!Failed login"}},
+		{"/page/alerts?without=data.srcip%3D203.0.113.77", 200, []string{"60 alerts", "!Failed sign-in"}},
 		{"/page/alerts?q=custom", 200, []string{"1 alert in", "Customer"}},
 		{"/page/alerts?query=customer&level=7", 200, []string{"No alert matches", "hides 1 of the matches"}},
-		{"/page/alerts?limit=2", 200, []string{"Successful login", "Show more groups", "of lower levels"}},
+		{"/page/alerts?limit=2", 200, []string{"Successful sign-in", "Show more groups", "of lower levels"}},
 		{"/page/alerts?field=srcip&limit=2", 200, []string{"198.51.100.0 12", "Show more values"}},
 		{"/page/alerts?rule=x", 200, []string{"rule.id is a whole number", "!No alert"}},
 		{"/page/alerts?before=x", 200, []string{"starts again", "64 alerts"}},
@@ -111,7 +111,7 @@ func testLists(t *testing.T, admin *visitor) {
 		{"/page/agents?node=worker1", 200, []string{"1 agent,", "web-01"}},
 		{"/page/agents?config=behind&state=never_connected", 200, []string{"No agent matches"}},
 		{"/page/agents?state=x", 400, nil},
-		{"/page/agents/001", 200, []string{"web-01 is active", "worker1", "Failed login as root", "!20 failed"}},
+		{"/page/agents/001", 200, []string{"web-01 is active", "worker1", "Failed sign-in as root", "!20 failed"}},
 		{"/page/agents/003", 200, []string{"desk-003 has never connected", "!Restart agent"}},
 		{"/page/agents/000", 200, []string{"the nodes themselves", "!Move to"}},
 		{"/page/agents/999", 404, []string{"no such agent"}},
@@ -128,8 +128,8 @@ func testPermissions(t *testing.T, s *site, admin *visitor) {
 	v := visit(t, s.Master(), "webmaster", password)
 	expect(t, v.get("/page/alerts"), 200, "62 alerts", "!db-01", "!missing")
 	expect(t, v.get("/page/alerts?level=0&agent=002"), 200, "0 alerts", "!hides")
-	expect(t, v.get(admin.get("/page/alerts?view=list").link("Successful login")), 404, "!Successful")
-	expect(t, v.get(admin.get("/page/alerts?view=list").link("Failed login")), 200, "2 alerts in these two hours", "!db-01", "!local_rules", "!Silence this")
+	expect(t, v.get(admin.get("/page/alerts?view=list").link("Successful sign-in")), 404, "!Successful")
+	expect(t, v.get(admin.get("/page/alerts?view=list").link("Failed sign-in")), 200, "2 alerts in these two hours", "!db-01", "!local_rules", "!Silence this")
 	if file := v.get("/page/alerts/export?format=jsonl").html; strings.Count(file, "\n") != 62 || strings.Contains(file, "db-01") {
 		t.Errorf("the export is %.300s", file)
 	}
