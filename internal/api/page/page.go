@@ -160,7 +160,7 @@ type content struct {
 	still    bool // the page doesn't refresh automatically
 
 	redirect string // path to redirect to; if set, the other fields are ignored
-	logOut  bool   // delete the session cookie and show the login form
+	logOut   bool   // delete the session cookie and show the login form
 
 	// download, if set, writes a file in place of a page. It may return an error only before it writes.
 	download func(http.ResponseWriter) error

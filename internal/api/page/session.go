@@ -16,7 +16,7 @@ import (
 // Names of the cookies.
 const (
 	sessionCookie = "testudo-session"
-	loginCookie  = "testudo-signin" // the CSRF token of the login form
+	loginCookie   = "testudo-signin" // the CSRF token of the login form
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	loginPath    = prefix + "signin"
+	loginPath     = prefix + "signin"
 	signedOutPath = loginPath + "?out=1"
 )
 
