@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"github.com/alecthomas/kong"
+
+	"testudo/internal/testkit/long"
 )
 
 func model() *kong.Node { return kong.Must(new(root)).Model.Node }
@@ -59,6 +61,7 @@ func TestHints_SurviveJSONAndShell(t *testing.T) {
 // Every testudo command that a message suggests must be valid. It must also be in
 // single quotes, so that hint.go can add the program path and --home.
 func TestMessagesNameRealCommands(t *testing.T) {
+	long.Only(t)
 	mention := regexp.MustCompile(`('|[^ ] |  |[("])testudo ([a-z](?: ?[^ '"\n])*)`)
 	formatVerb := regexp.MustCompile(`%(\[\d\])?[sdv]`)
 	verbs, count := model(), 0

@@ -46,7 +46,7 @@ func TestMain(m *testing.M) {
 var longScripts = strings.Fields(`backup backupelected backupworkers restart users
 	account agent agentdata agents agentsetup agentsnoun alerts alertsfollow alertsresend alertstest apipassword apipasswordelected check clusterd ctl db
 	demo doctor enrol examples execd files fleet groups init initapi initmasters initports initunattended join lost masters migrate moved config operating pidfiles
-	released remote ruleset rulesetinstall rulesetmitre simulate unused replay sigmatools alertsearch rulesetimport`)
+	released remote ruleset rulesetinstall rulesetmitre simulate unused replay sigmatools alertsearch rulesetimport status usage version`)
 
 // TestCommandLine runs the scripts in testdata. They can use the commands from
 // scriptCommands and the condition [account], which is true if the test runs as root

@@ -363,6 +363,7 @@ func collectSyslog(t *testing.T, to io.Writer) (port int, connections *atomic.In
 // Events from an agent, a device and a file each become one alert, which each destination
 // gets once, while the settings of all these parts keep changing.
 func TestReload_UnderLoad(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	h, port, spare, received := newHook(t), freeport.New(t), freeport.New(t), check.NewLog()
 	collector, connections := collectSyslog(t, received)

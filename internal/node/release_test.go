@@ -69,6 +69,7 @@ func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 
 // A new worker follows a new master, and an older worker joins without lowering the version.
 func TestRelease_OfANewCluster(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	s := site{t, freeport.New(t), check.NewLog()}
 	master, _ := s.start(s.home("m", config.Master))

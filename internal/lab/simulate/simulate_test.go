@@ -146,6 +146,7 @@ func runSimulation(t *testing.T, o simulate.Options) simulate.Report {
 }
 
 func TestSimulation_Converges(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	master, w1, w2 := serve(t, "m", true), serve(t, "w1", false), serve(t, "w2", false)
 	exchange(t, master, w1, w2)
@@ -237,6 +238,7 @@ func TestCleanup(t *testing.T) {
 
 // Cancelling the context stops the writes, but the nodes can still be compared.
 func TestSimulation_Interrupted(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	master, w1 := serve(t, "m", true), serve(t, "w1", false)
 	exchange(t, master, w1)

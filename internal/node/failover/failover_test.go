@@ -96,6 +96,7 @@ func TestFailover_EditsCountOnlyOnTheMaster(t *testing.T) {
 }
 
 func TestFailover_ReplicatesKeysWithoutEnrolment(t *testing.T) {
+	long.Only(t)
 	disable := func(_ *apitest.Node, c *config.Config) { c.Auth.Disabled = true }
 	c := startWith(t, apitest.Options{Eligible: 3, Configure: disable})
 	c.waitMembers(c.Nodes[0], 3)
@@ -111,6 +112,7 @@ func TestFailover_ReplicatesKeysWithoutEnrolment(t *testing.T) {
 }
 
 func TestAdd_MigratesARunningClusterAndBack(t *testing.T) {
+	long.Only(t)
 	c := start(t, 0)
 	master, workers := c.Nodes[0], c.Nodes[1:]
 	c.enrol(master, "before")
@@ -179,6 +181,7 @@ func TestPromote_OvercomesALostMajority(t *testing.T) {
 }
 
 func TestRestore_TakesAllNodesBack(t *testing.T) {
+	long.Only(t)
 	c := start(t, 3)
 	c.enrol(c.Nodes[0], "saved")
 	file := filepath.Join(t.TempDir(), "ledger")
@@ -197,6 +200,7 @@ func TestRestore_TakesAllNodesBack(t *testing.T) {
 }
 
 func TestRunWitness_LetsTwoNodesFailOver(t *testing.T) {
+	long.Only(t)
 	c := start(t, 2)
 	master, standby, worker := c.Nodes[0], c.Nodes[1], c.Nodes[2]
 	address := fmt.Sprintf("127.0.0.1:%d", freeport.New(t))
@@ -228,6 +232,7 @@ func TestRunWitness_LetsTwoNodesFailOver(t *testing.T) {
 }
 
 func TestNew_AMasterThatLostItsStateDoesNotLead(t *testing.T) {
+	long.Only(t)
 	c := start(t, 3)
 	founder := c.Master()
 	founder.Stop()

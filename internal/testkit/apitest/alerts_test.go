@@ -221,6 +221,7 @@ func checkMissingAlerts(t *testing.T, c *Cluster, api *client.Client, ofWorker2 
 
 // The alerts are so large that they need several pages, also on the local socket.
 func TestAlerts_WithoutCluster(t *testing.T) {
+	long.Only(t)
 	n := Start(t, Options{
 		Alone: true, FewRules: true, Prepare: func(n *Node) { storeAlerts(n, 3<<20) },
 		Configure: func(_ *Node, c *config.Config) { c.Cluster.Disabled, c.DistributedAPI = true, false },

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/lab/fakeagent"
+	"testudo/internal/testkit/long"
 )
 
 // moduleEvents holds events for the modules and tables that agentmodel doesn't simulate.
@@ -74,6 +75,7 @@ func reportModules(t *testing.T, c *Cluster) {
 // The API's answers about an agent's modules match the contract, and each query filter
 // selects by the JSON member with the same name.
 func TestModuleData(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	c := Start(t, Options{Alone: true, FewRules: true, Prepare: func(n *Node) { n.Write(layout.Keys, agentKey(1).Line()) }})
 	reportModules(t, c)

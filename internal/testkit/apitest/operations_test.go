@@ -47,6 +47,7 @@ func send(c *apitest.Client, op *contract.Operation, target, body string) (a api
 }
 
 func TestOperations_OnRealNodes(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	checkOperations(t, false)
 }

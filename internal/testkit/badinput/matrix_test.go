@@ -34,6 +34,7 @@ func (s *session) checkValid(r request) {
 
 // Each operation gets a valid request, and then requests with one flaw each.
 func TestEveryFlaw(t *testing.T) {
+	long.Only(t)
 	onMasterAndWorker(t, func(s *session) {
 		for _, op := range operations() {
 			valid := s.valid(op)

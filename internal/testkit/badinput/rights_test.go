@@ -18,6 +18,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
 
 // state returns a snapshot of everything that a refused request must not change: all nodes'
@@ -166,6 +167,7 @@ func (s *session) checkDenied(r request) {
 }
 
 func TestUserWithoutRights(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	for _, users := range []apitest.Users{
 		{Mode: rbac.White, Policies: []json.RawMessage{}},

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 const (
@@ -104,6 +105,7 @@ func (o *office) total(target string) int {
 }
 
 func TestOffice(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	o := startOffice(t)
 	admin := visit(t, o.Nodes[2], apitest.Admin, apitest.AdminPassword)

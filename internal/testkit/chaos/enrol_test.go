@@ -233,6 +233,7 @@ func (e *enrolTest) kill(n *fleet.Node) {
 // agent is locked out. In the end all nodes have the same keys and the same agents in
 // their databases.
 func TestEnrolment_History(t *testing.T) {
+	long.Only(t)
 	t.Parallel() // much of the time is spent waiting for nodes
 	span, clients := long.Pick(1500*time.Millisecond, 25*time.Second), long.Pick(4, 24)
 	if testing.Short() {

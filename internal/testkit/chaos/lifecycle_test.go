@@ -97,6 +97,7 @@ func TestLife_SecondInstanceIsRefused(t *testing.T) {
 
 // A master or worker exits within seconds of a SIGTERM during a synchronisation.
 func TestLife_TerminatedDuringASync(t *testing.T) {
+	long.Only(t)
 	f := startCluster(t, fleet.Options{Workers: 1})
 	master, worker := f.Master(), f.Workers()[0]
 	w := newWriter(master.Home, seedOf(t))

@@ -33,6 +33,7 @@ func holdLock(t *testing.T, s *Store, statements ...string) (release func()) {
 
 // Another program's lock makes a write fail instead of hang, and loses nothing.
 func TestCommit_AnotherProgramsLock(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	reading := []string{"BEGIN", "SELECT * FROM metadata"}
 	tests := []struct {

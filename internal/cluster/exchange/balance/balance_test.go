@@ -16,6 +16,7 @@ import (
 	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/installation/identity"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -164,6 +165,7 @@ func (m *model) outcome() (agents []int, _ Progress) {
 }
 
 func TestRebalance(t *testing.T) {
+	long.Only(t)
 	for _, c := range []struct {
 		name       string
 		route      func(*model, int, bool) (int, time.Duration)
