@@ -76,7 +76,7 @@ func Techniques(rules *ruleset.Ruleset, home string) (names mitre.Names, problem
 			_, tactics, known := names.Technique(t.ID)
 			switch {
 			case seen[t], strings.HasPrefix(t.ID, "$("): // one of Wazuh's own rules has a field's name there
-			case strings.HasPrefix(t.ID, "TA") && strings.HasPrefix(ruleset.InHome(home, r.File), layout.ShippedRulesDir): // and some have a tactic
+			case strings.HasPrefix(t.ID, "TA") && strings.HasPrefix(ruleset.InHome(home, r.File), ruleset.InHome(home, layout.ShippedRulesDir)): // and some have a tactic
 			case !known:
 				warn(ruleset.InHome(home, r.File), r.Line, "alerts of rule %d have the id %.64q without a name, because no such technique is known; "+
 					"correct the id, or get newer techniques with 'testudo ruleset mitre FILE' on the master", r.ID, t.ID)
