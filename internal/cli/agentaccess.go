@@ -130,7 +130,8 @@ func (f byFlag) findAmong(all []agent.Key, word string) (agent.Key, error) {
 	var matches []string
 	var found agent.Key
 	for _, a := range all {
-		if names = append(names, a.Name); f.By != keyadmin.ByName && notID == nil && a.ID == id || f.By != keyadmin.ByID && a.Name == word {
+		names = append(names, a.Name)
+		if f.By != keyadmin.ByName && notID == nil && a.ID == id || f.By != keyadmin.ByID && a.Name == word {
 			found, matches = a, append(matches, fmt.Sprintf("%s (%s)", a.Text, a.Name))
 		}
 	}

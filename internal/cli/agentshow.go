@@ -132,7 +132,8 @@ func (d *agentDetails) addReports(access agentAccess) error {
 		if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Code == int(fault.PermissionDenied) {
 			reason = "you lack " + strings.TrimPrefix(dataKinds[kind].module, "wazuh.") + ":read for it"
 		}
-		if unread = append(unread, strings.Replace(kind, "sca", "policies", 1)); !slices.Contains(reasons, reason) {
+		unread = append(unread, strings.Replace(kind, "sca", "policies", 1))
+		if !slices.Contains(reasons, reason) {
 			reasons = append(reasons, reason)
 		}
 		return false

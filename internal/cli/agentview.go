@@ -47,7 +47,8 @@ func (v *agentView) writeJSON(ctx context.Context, w io.Writer, r *agentreader.R
 		if err != nil {
 			return fmt.Errorf("write JSON: %w", err)
 		}
-		if count++; count > 1 {
+		count++
+		if count > 1 {
 			fmt.Fprint(out, ",")
 		}
 		last = a.ID

@@ -38,7 +38,8 @@ func (s *alertSearch) finish() (*alertsearch.Answer, error) {
 		if err != nil || a.Search == nil {
 			return a, cmp.Or(s.ctx.Err(), err)
 		}
-		if s.request.Now = a.Now; a.Done {
+		s.request.Now = a.Now
+		if a.Done {
 			return a, nil
 		}
 		s.status.Live(fmt.Sprintf("Searching: %.0f %%. Ctrl-C cancels.", 100*a.Progress))
@@ -84,7 +85,8 @@ func (s *alertSearch) summarise(a *alertsearch.Answer, found int, more string) {
 	if !a.Until.IsZero() {
 		text += " before " + alertTime(a.Until) + " UTC"
 	}
-	if text = strings.TrimSuffix(text, ",") + "."; found == 0 {
+	text = strings.TrimSuffix(text, ",") + "."
+	if found == 0 {
 		word, note := alertsearch.WhyEmpty(r.Query)
 		if word != "" {
 			note += " Only whole words match. To find a part of a word, write '*" + alertquery.Quote(word) + "*'."

@@ -41,7 +41,8 @@ func (c *alertsListCmd) Run(e *env) error {
 	return c.withSearch(e, alertsearch.Request{Operation: alertsearch.List}, c.Query, func(s *alertSearch) error {
 		lines := alertLines{env: e, asJSON: c.JSON}
 		for shown := 0; ; {
-			if s.request.Limit = alertapi.MaxRows; limit > 0 { // large pages, because each counts against the API's rate limit
+			s.request.Limit = alertapi.MaxRows
+			if limit > 0 { // large pages, because each counts against the API's rate limit
 				s.request.Limit = min(limit-shown, alertapi.MaxRows)
 			}
 			a, err := s.finish()

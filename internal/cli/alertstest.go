@@ -79,7 +79,8 @@ func (c *alertsTestCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	if report.Destinations = forward.Try(e.ctx, forEachHost(cfg, chosen), sample); e.ctx.Err() != nil {
+	report.Destinations = forward.Try(e.ctx, forEachHost(cfg, chosen), sample)
+	if e.ctx.Err() != nil {
 		return e.ctx.Err()
 	}
 	report.OK = report.Off == nil && !slices.ContainsFunc(report.Destinations, func(t forward.Trial) bool { return !t.OK })
@@ -103,7 +104,8 @@ func (c *alertsTestCmd) choose(all []forward.Destination) (chosen []forward.Dest
 		if slices.Equal(own, words) {
 			return []forward.Destination{d}, nil
 		}
-		if names = append(names, d.Name); !slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(own, word) }) {
+		names = append(names, d.Name)
+		if !slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(own, word) }) {
 			chosen = append(chosen, d)
 		}
 	}

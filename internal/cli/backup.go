@@ -75,7 +75,8 @@ func (c *backupCmd) Run(e *env) error {
 		return err
 	}
 	source := backup.Source{Dir: dir, Manifest: describeHome(dir)}
-	if source.Manifest.Alerts = c.Alerts; source.Manifest.Kind == "" {
+	source.Manifest.Alerts = c.Alerts
+	if source.Manifest.Kind == "" {
 		return fmt.Errorf("can't tell the name and role of the node in %s; 'testudo node -t' shows what to correct", dir)
 	}
 	if source.Manifest.Address != "" {

@@ -102,7 +102,8 @@ func candidates(ctx context.Context, root *kong.Node, before []string, current s
 		case takesValue(f) && i == len(rest)-1:
 			return valuesOf(ctx, f.Value, f.PlaceHolder, where)
 		case takesValue(f):
-			if i++; f.Name == "home" {
+			i++
+			if f.Name == "home" {
 				where.Home = rest[i]
 			}
 		case !strings.HasPrefix(rest[i], "-"):

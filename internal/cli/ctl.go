@@ -137,7 +137,8 @@ func (c *ctlNodesCmd) Run(e *env) error {
 				fmt.Fprintf(e.err, "testudo: can't tell which nodes need a restart: %s\n", printable(unknown.Error()))
 			}
 		}
-		if nodes = ctl.WithLoads(ctl.WithReports(connected, reports), loads); len(c.Names) == 0 {
+		nodes = ctl.WithLoads(ctl.WithReports(connected, reports), loads)
+		if len(c.Names) == 0 {
 			warnOfLost(e, reports)
 		}
 		return err

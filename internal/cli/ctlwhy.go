@@ -47,7 +47,8 @@ func (c *ctlWhyCmd) explain(e *env) ([]why.Report, error) {
 	name := c.Node
 	if name == "" && client.IsRemote() {
 		own, err := client.Status(e.ctx)
-		if name = own.Node; err != nil {
+		name = own.Node
+		if err != nil {
 			return nil, withRemedy(err, dir)
 		}
 	}

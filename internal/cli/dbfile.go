@@ -106,7 +106,8 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 	if err := sqlitedb.Rename(path, aside); err != nil {
 		return "", fmt.Errorf("move the database aside: %w", err)
 	}
-	if err = nil; at.IsLink { // create the link's target, because a dangling link can't be opened
+	err = nil
+	if at.IsLink { // create the link's target, because a dangling link can't be opened
 		o := atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep}
 		if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
 			o.UID, o.GID = uid, gid

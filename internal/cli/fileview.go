@@ -113,7 +113,8 @@ func (v *fileView) writeJSON(ctx context.Context, w io.Writer) error {
 		if err != nil {
 			return err
 		}
-		if count++; count > 1 {
+		count++
+		if count > 1 {
 			fmt.Fprint(out, ",")
 		}
 		fmt.Fprintf(out, "\n%s", line)
@@ -137,7 +138,8 @@ func (v *fileView) walk(ctx context.Context, each func(filestate.Row) error) (mo
 	}
 	count := 0
 	err = v.stream(ctx, func(r filestate.Row) error {
-		if count++; v.limit > 0 && count > v.limit {
+		count++
+		if v.limit > 0 && count > v.limit {
 			more = true
 			return nil
 		}

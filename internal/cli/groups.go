@@ -209,7 +209,8 @@ func (c *groupsCreateCmd) Run(e *env) error {
 	}
 	done := ctl.New(dir).Writing(e.ctx)
 	err = groups.Create(root, c.Name, owner)
-	if done(layout.SharedDir + "/" + c.Name); err != nil {
+	done(layout.SharedDir + "/" + c.Name)
+	if err != nil {
 		return err
 	}
 	at := filepath.Join(dir, layout.SharedDir, c.Name)

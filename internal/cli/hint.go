@@ -62,7 +62,8 @@ func (e *env) completeHints(run *kong.Context) {
 
 // setHome selects the home that suggested commands refer to.
 func (h *hints) setHome(dir string) {
-	if h.home, h.dir = "", escapeArg(dir); !isImplied(dir) {
+	h.home, h.dir = "", escapeArg(dir)
+	if !isImplied(dir) {
 		h.home = h.dir
 	}
 }

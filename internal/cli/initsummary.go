@@ -144,7 +144,8 @@ func (m *madeHome) otherPorts() string {
 func (m *madeHome) localLogs() string {
 	names := make([]string, len(m.logs))
 	for i, log := range m.logs {
-		if names[i] = log.Location; log == home.Journal {
+		names[i] = log.Location
+		if log == home.Journal {
 			names[i] = "the journal"
 		}
 	}

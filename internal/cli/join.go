@@ -177,7 +177,8 @@ func (c *joinCmd) report(e *env, dir string, j identity.Joined) error {
 	if j.Self.Role != identity.Witness {
 		cfg, problems := config.Load(config.LoadOptions{Home: dir})
 		made := &madeHome{cfg: cfg, votes: j.Self.Role.Votes()}
-		if text += made.ports(); cfg.Follows() {
+		text += made.ports()
+		if cfg.Follows() {
 			text += "Its settings follow the master's; put its own values into " + layout.Overrides + ".\n"
 		}
 		if c.savedIn != "" {
@@ -193,7 +194,8 @@ func (c *joinCmd) report(e *env, dir string, j identity.Joined) error {
 		fmt.Fprintf(e.err, "This plain worker still has a master's secrets, in %s.\nDelete them once you are sure that the cluster has all its data. "+
 			"If others may have read them, run 'testudo ctl rotate authority' on the master, and revoke all tokens.\n", strings.Join(c.secrets, ", "))
 	}
-	switch flag := homeArgument(dir); {
+	flag := homeArgument(dir)
+	switch {
 	case c.JSON:
 		return writeJSON(e.out, report)
 	case !c.Unattended:

@@ -62,7 +62,8 @@ func (c *joinCmd) planWitness(dir string, token identity.Token) (plan joinPlan, 
 	if err != nil {
 		return plan, err
 	}
-	if host, _, _ := net.SplitHostPort(old.Listen); c.Bind+c.Listen == "" {
+	host, _, _ := net.SplitHostPort(old.Listen)
+	if c.Bind+c.Listen == "" {
 		bind = cmp.Or(host, bind)
 	}
 	listen, metrics := net.JoinHostPort(bind, strconv.Itoa(port)), cmp.Or(c.Metrics, old.Metrics)

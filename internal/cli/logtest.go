@@ -99,7 +99,8 @@ func (s *logtestSession) tryLines(in io.Reader, prefix string) (isWhole bool, er
 		if err = errors.Join(err, s.ctx.Err()); err != nil {
 			return false, err
 		}
-		if number++; s.partial == "" {
+		number++
+		if s.partial == "" {
 			first = number
 		}
 		if line = s.gather(line); strings.TrimSpace(line) == "" {
@@ -126,7 +127,8 @@ func (s *logtestSession) gather(line string) string {
 		return line
 	}
 	text := s.partial + line
-	if s.partial = ""; !strings.Contains(line, "</Event>") && len(text) <= logtest.MaxLine {
+	s.partial = ""
+	if !strings.Contains(line, "</Event>") && len(text) <= logtest.MaxLine {
 		s.partial, text = text+"\n", ""
 	}
 	return text

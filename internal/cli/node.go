@@ -89,7 +89,8 @@ func (c *nodeCmd) prepare(e *env) (dirs mounted.Dirs, standing []*identity.Stand
 	if dirs.Settings, err = absolutePath(c.Settings); err == nil {
 		dirs.Secrets, err = absolutePath(c.Secrets)
 	}
-	if dir, _ := home.Locate(c.Home); err == nil && len(c.Peers) > 0 {
+	dir, _ := home.Locate(c.Home)
+	if err == nil && len(c.Peers) > 0 {
 		standing, err = c.prepareHome(e, dir, dirs)
 	}
 	return dirs, standing, err

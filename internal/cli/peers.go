@@ -141,7 +141,8 @@ func (p *peer) survey() (leading []string, unjoined int, states string) {
 	}
 	probes.Wait()
 	for i, answer := range answers {
-		switch texts[i] = p.others[i]; {
+		texts[i] = p.others[i]
+		switch {
 		case answer.Unjoined:
 			texts[i], unjoined = texts[i]+" has no home", unjoined+1
 		case answer.Role == masterport.Waiting:
@@ -195,7 +196,8 @@ func (p *peer) found() error {
 // join joins through one of the leading peers. holds is the key of the home's identity, if any.
 func (p *peer) join(leading []string, holds identity.Fingerprint) error {
 	c := joinCmd{newNodeFlags: newNodeFlags{Name: p.name, Logs: true}, Address: p.address, Again: holds != "", Unattended: true, holds: holds}
-	if c.Enrol = defaultEnrolPort; !c.Again {
+	c.Enrol = defaultEnrolPort
+	if !c.Again {
 		c.Port, c.Metrics = defaultClusterPort, peerMetrics
 	}
 	rest := slices.DeleteFunc(slices.Clone(p.others), func(address string) bool { return slices.Contains(leading, address) })

@@ -94,7 +94,8 @@ func (p *nodeProcess) start(e *env) error {
 	}
 	cmd := exec.CommandContext(e.ctx, program, "node", "--daemon", "--home", p.dir) //nolint:gosec // this very program
 	cmd.Args[0], cmd.Stderr = e.args[0], e.err
-	if account, _, ok := home.Identity(); p.uid == 0 {
+	account, _, ok := home.Identity()
+	if p.uid == 0 {
 		cmd.Args = append(cmd.Args, "--root")
 	} else if os.Geteuid() == 0 && (!ok || account != p.uid) {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(p.uid), Gid: uint32(p.gid)}}

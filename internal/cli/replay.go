@@ -89,7 +89,8 @@ func (c *replayCmd) Run(e *env) error {
 	}
 	progress, summaryTo, alerts := screen.New(e.err).Progress("Replaying", size, screen.Bytes), e.out, bufio.NewWriterSize(e.out, 64<<10)
 	if c.JSON {
-		if summaryTo, o.Alert = e.err, alertWriter(alerts, o.Renderer); screen.New(e.out).Terminal() {
+		summaryTo, o.Alert = e.err, alertWriter(alerts, o.Renderer)
+		if screen.New(e.out).Terminal() {
 			progress = nil // the bar would overwrite alerts
 		}
 	}
@@ -156,7 +157,8 @@ func alertWriter(out *bufio.Writer, r *alert.Renderer) func(*event.Event, *event
 	return func(e *event.Event, v *event.Verdict, change replay.Change) error {
 		var gap int
 		line, gap = r.AppendJSON(line[:0], e, v, nil, alert.Alert)
-		if line = alert.InsertPosition(line, gap, position); change != replay.Kept {
+		line = alert.InsertPosition(line, gap, position)
+		if change != replay.Kept {
 			line = append(line[:len(line)-1], `,"change":"`+change+`"}`...)
 		}
 		line = append(line, '\n')

@@ -109,7 +109,8 @@ func compileWorkspace(w *workspace.Workspace, isDraft bool) (rules *ruleset.Rule
 		return nil, nil, errors.Join(append([]error{err}, failures...)...)
 	}
 	for _, o := range rules.Sigma.LeftOut {
-		switch text := strings.TrimSpace(fileMessage(o.File, o.Line, "left out: "+o.Reason)); {
+		text := strings.TrimSpace(fileMessage(o.File, o.Line, "left out: "+o.Reason))
+		switch {
 		case !isDraft || !w.Selected(o.File):
 		case o.Cause == sigma.BrokenFile || o.Cause == sigma.Mistake:
 			failures = append(failures, errors.New(text))

@@ -25,7 +25,8 @@ func (c *replayCmd) summary(r *replay.Report, width int) string {
 	if !r.From.IsZero() {
 		fmt.Fprintf(v, " from %s to %s", r.From.Format(layout), r.To.Format(layout))
 	}
-	if fmt.Fprintf(v, ": %s", plural(r.Alerts, "alert")); c.Rules != nil {
+	fmt.Fprintf(v, ": %s", plural(r.Alerts, "alert"))
+	if c.Rules != nil {
 		v.WriteString(" with the draft")
 	}
 	fmt.Fprintf(v, ".\nRead %s. Events without a time: %d; without a decoder: %d.\n", plural(r.Lines, "line"), r.Untimed.Total, r.Undecoded.Total)

@@ -64,7 +64,8 @@ func (c *restoreCmd) restoreLedger(e *env, cluster string, made time.Time, write
 	if report, err = old.ask(e, failover.Request{Op: failover.OpRestore, File: state}); err != nil {
 		return err
 	}
-	if report.Message = message; c.JSON {
+	report.Message = message
+	if c.JSON {
 		return writeJSON(e.out, report)
 	}
 	return e.print(printable(message) + "\n") // no table: the members are still taking up their roles

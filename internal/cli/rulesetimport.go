@@ -69,7 +69,8 @@ func (c *rulesetImportCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	if report.DryRun = c.DryRun; !c.DryRun {
+	report.DryRun = c.DryRun
+	if !c.DryRun {
 		uid, gid := ownerOfNewFiles(dir)
 		if err := report.Apply(e.ctx, uid, gid, ctl.New(dir).Writing); errors.Is(err, os.ErrPermission) {
 			return fmt.Errorf("install the rules: %w; run this as root or as the node's user", err)

@@ -19,7 +19,8 @@ func (r *statusReport) addCluster(ctx context.Context) {
 	defer func() {
 		r.Conditions, r.Nodes, r.Problems = orEmpty(r.Conditions), orEmpty(r.Nodes), orEmpty(r.Problems)
 	}()
-	if r.Well = r.ready(); !r.answers() {
+	r.Well = r.ready()
+	if !r.answers() {
 		return
 	}
 	asking, cancel := context.WithTimeout(ctx, 2*statusTimeout)

@@ -144,7 +144,8 @@ func (c *usersAddCmd) Run(e *env) error {
 			return fmt.Errorf("%s was added, but lacks roles; see 'testudo users roles %[1]s': %w", c.Name, err)
 		}
 		r := d.report(added[0])
-		if r.Password = c.shown(text); c.JSON {
+		r.Password = c.shown(text)
+		if c.JSON {
 			return writeJSON(e.out, r)
 		} else if c.Random {
 			return e.print(fmt.Sprintf("Added %s as %s. The password, shown only once:\n\n  %s\n", r.User, r.roles(), text))

@@ -247,7 +247,8 @@ func (d *userDirectory) setRoles(u *securityItem, wanted []int) (err error) {
 			rest = rest[i+1:]
 			continue
 		}
-		if rest = nil; slices.Contains(u.Roles, role) {
+		rest = nil
+		if slices.Contains(u.Roles, role) {
 			change("remove_user_role", role)
 		}
 		change("set_user_role", role)

@@ -137,7 +137,8 @@ func (c *witnessCmd) run(e *env, logs logging.Options) error {
 		once.ctx, stop = signal.NotifyContext(e.ctx, restartSignal)
 		err := c.runOnce(&once, logs)
 		again := err == nil && once.ctx.Err() != nil && e.ctx.Err() == nil
-		if stop(); !again {
+		stop()
+		if !again {
 			return err
 		}
 	}

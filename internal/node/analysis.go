@@ -130,7 +130,8 @@ func (s *analysis) addAppliers(b *base, db *database) {
 	asked := b.cfg // a retry needn't compile the rules again, because the analysis watches their files
 	s.applies("ruleset", rulesetSettings, func(ctx context.Context, next *config.Config) error {
 		if !config.Same(rulesetSettings(asked), rulesetSettings(next)) {
-			if s.analyser.RereadRuleset(ctx); ctx.Err() != nil {
+			s.analyser.RereadRuleset(ctx)
+			if ctx.Err() != nil {
 				return ctx.Err()
 			}
 			asked = next

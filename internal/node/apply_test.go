@@ -184,7 +184,8 @@ func TestReload_NeedsRestart(t *testing.T) {
 			t.Errorf("%q: %v", broken, err)
 		}
 	}
-	if l.change(sections); l.has(settingsInvalid) {
+	l.change(sections)
+	if l.has(settingsInvalid) {
 		t.Error("the condition stays after the repair")
 	}
 }
@@ -205,7 +206,8 @@ func TestBrokenSettingsDontBlameTheRuleset(t *testing.T) {
 	check.Eventually(t, "the master watches its settings", l.files.settings.IsWatching)
 	l.configure(broken)
 	check.Eventually(t, "the change is held", func() bool { return l.has("settings-held") })
-	if l.analysis.analyser.RereadRuleset(t.Context()); l.has("ruleset-broken") {
+	l.analysis.analyser.RereadRuleset(t.Context())
+	if l.has("ruleset-broken") {
 		t.Errorf("conditions of a held change: %v", l.health.All())
 	}
 }
@@ -421,7 +423,8 @@ func TestReload_UnderLoad(t *testing.T) {
 			numbers = regexp.MustCompile(`#\d+#`).FindAllString(read(), -1)
 			return len(numbers) >= sent
 		})
-		if slices.Sort(numbers); len(numbers) != sent || len(slices.Compact(numbers)) != sent {
+		slices.Sort(numbers)
+		if len(numbers) != sent || len(slices.Compact(numbers)) != sent {
 			t.Errorf("%s has duplicates among %d alerts", name, sent)
 		}
 	}

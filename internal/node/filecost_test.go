@@ -117,7 +117,8 @@ func TestFiles_CostOfAChangeIsFlat(t *testing.T) {
 		p.change(round, large)
 		kinds = slices.DeleteFunc(kinds, isFlat)
 	}
-	if t.Logf("among 10 groups: %+v; among %d: %+v", small, many, large); len(kinds) > 0 {
+	t.Logf("among 10 groups: %+v; among %d: %+v", small, many, large)
+	if len(kinds) > 0 {
 		t.Errorf("the cost of %q grows with the number of groups", kinds)
 	}
 }

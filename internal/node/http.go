@@ -67,7 +67,8 @@ func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Serv
 	alerts := alertapi.NewCluster(alertapi.ClusterConfig{
 		Node: name, Calls: calls, Alone: !cfg.DistributedAPI && !b.isAlone(), WazuhMaster: roles.masterIsWazuh, Indexer: indexed,
 	})
-	if s.alerts = alertsearch.New(alerts); audit.trail == nil {
+	s.alerts = alertsearch.New(alerts)
+	if audit.trail == nil {
 		return s
 	}
 	dir, _ := filepath.Abs(cfg.Home) // ignore the error: Abs fails only if the home can't be opened either

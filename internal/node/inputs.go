@@ -65,7 +65,8 @@ func newLocalLogs(b *base, to *analysis) *service {
 			if hasLogs {
 				options.MaxOpen = b.budget.Claim("local_logs", descriptors.Medium, maxOpenLogs).Limit()
 			}
-			if collector = localfile.New(options); hasLogs {
+			collector = localfile.New(options)
+			if hasLogs {
 				s.provide(config.LocalLogService, collector.Run)
 			}
 			s.serveSettings(b, config.LocalLogService, forward.ConfigSocket(config.LocalLogService), collector.Answer)

@@ -47,7 +47,8 @@ func TestOpenSearch_InventoryFollowsTheAgent(t *testing.T) {
 			for _, d := range server.Documents(t, "wazuh-states-inventory-hotfixes-*", "wazuh.cluster.node") {
 				found = append(found, d.ID+string(d.Source))
 			}
-			if slices.Sort(found); strings.Join(found, " ") != want {
+			slices.Sort(found)
+			if strings.Join(found, " ") != want {
 				return fmt.Sprintf("the index has %v, want %s", found, want)
 			}
 			return ""

@@ -136,7 +136,8 @@ func (n *Node) buildFoundation(ctx context.Context) (err error) {
 	}
 	b.adopt(b.plan.LeaveServed(ctx).StepAside(b.options.SteppedAside))
 	n.execd, err = newExecd(b, n.ready, n.heldSettings) // first, because it changes the plan if it can't open its socket
-	if n.add(n.execd); err != nil {
+	n.add(n.execd)
+	if err != nil {
 		return err
 	}
 	n.files, err = newFiles(ctx, b) // sets b.home
@@ -149,14 +150,16 @@ func (n *Node) buildFoundation(ctx context.Context) (err error) {
 func (n *Node) buildCluster(ctx context.Context) (err error) {
 	b, roles := n.base, &n.roles
 	n.election, err = newElection(ctx, b, roles, n.whyUnwell) // Late: n.whyUnwell uses n.ready
-	if n.add(n.election); err != nil {
+	n.add(n.election)
+	if err != nil {
 		return err
 	}
 	n.audit = newAuditLog(b)
 	n.add(n.audit)
 	n.tokens = newTokens(b, n.audit, roles)
 	n.db, err = newDatabase(ctx, b, roles, func(ids []agent.ID) { n.monitor.disconnected(ids) }) // Late: n.monitor is built later
-	if n.add(n.db); err != nil {
+	n.add(n.db)
+	if err != nil {
 		return err
 	}
 	n.db.observe(n.election.controller.Feed())
@@ -172,7 +175,8 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 		relays:       func(c response.Command) bool { return n.analysis.relays(b, c) },                      // Late: n.analysis is built later
 		showCommands: func(r *role) { n.local.follow(r) },                                                   // Late: n.local is built later
 	})
-	if n.add(n.runner); err != nil {
+	n.add(n.runner)
+	if err != nil {
 		return err
 	}
 	n.local, err = newLocalSocket(b, n.election, n.functions, roles, func(ctx context.Context, request []byte) ([]byte, error) {
@@ -186,16 +190,19 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 func (n *Node) buildEvents(ctx context.Context) (err error) {
 	b, roles, tooNew := n.base, &n.roles, newVersionRefusals(n.base)
 	n.enrol, err = newEnrolment(ctx, b, tooNew, roles)
-	if n.add(n.enrol); err != nil {
+	n.add(n.enrol)
+	if err != nil {
 		return err
 	}
 	n.notify, err = newNotifications(b) // before the analysis, so that a new destination gets the first alert of a new level
-	if n.add(n.notify); err != nil {
+	n.add(n.notify)
+	if err != nil {
 		return err
 	}
 	n.add(newInventoryIndex(b, n.db, roles))
 	n.analysis, err = newAnalysis(b, n.files, n.db, n.sightings, roles, func(is bool) { n.listen.turnAwayIf(is, cannotWrite) }) // Late: n.listen is built later
-	if n.add(n.analysis); err != nil {
+	n.add(n.analysis)
+	if err != nil {
 		return err
 	}
 	events := n.analysis.events
@@ -205,7 +212,8 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	n.add(newDaily(b, &n.notify.pool))
 	n.add(newAgentless(b, events))
 	n.listen, err = newListener(b, n.db, events, tooNew, roles, func() []*syslogport.Port { return n.syslog.ports.servers() }) // Late: n.syslog is built later
-	if n.add(n.listen); err != nil {
+	n.add(n.listen)
+	if err != nil {
 		return err
 	}
 	n.drain = newDrain(b, n.listen, n.whyTakesNoAgents)
@@ -225,7 +233,8 @@ func (n *Node) buildOperations(ctx context.Context) error {
 	n.add(n.http)
 	n.add(newMetrics(ctx, b, n.files, n.election, n.functions, roles, n.takesAgents))
 	keeper, err := newUpkeep(ctx, b, n.provided, n.sockets)
-	if n.add(keeper); err != nil {
+	n.add(keeper)
+	if err != nil {
 		return err
 	}
 	n.add(newReloads(b, n.services))

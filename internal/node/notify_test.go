@@ -26,7 +26,8 @@ func TestNotifications_ReachAllDestinations(t *testing.T) {
 	var hookIsUp atomic.Bool
 	posts := make(chan string, 16)
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if body, _ := io.ReadAll(r.Body); hookIsUp.Load() {
+		body, _ := io.ReadAll(r.Body)
+		if hookIsUp.Load() {
 			posts <- string(body)
 		} else {
 			w.WriteHeader(http.StatusServiceUnavailable)

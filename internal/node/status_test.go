@@ -64,7 +64,8 @@ func TestNewRegistry_NamesFollowTheRule(t *testing.T) {
 	seen := 0
 	for line := range strings.Lines(page.Body.String()) {
 		if help, ok := strings.CutPrefix(line, "# HELP "); ok {
-			if seen++; !valid.MatchString(help) {
+			seen++
+			if !valid.MatchString(help) {
 				t.Errorf("bad name or no help: %s", line)
 			}
 		}

@@ -38,10 +38,12 @@ func TestBuilder_BrokenAgentConf(t *testing.T) {
 		{"accepted by the operator", "broken", "broken", "broken", false},
 		{"repaired", "three", "broken", "three", false},
 	} {
-		if w.put(webConf, step.conf); step.conf == "" {
+		w.put(webConf, step.conf)
+		if step.conf == "" {
 			_ = os.Remove(w.path(webConf))
 		}
-		if released = step.released; step.restart {
+		released = step.released
+		if step.restart {
 			w.Builder = NewBuilder(w.cfg)
 		}
 		w.scan()
@@ -62,13 +64,15 @@ func TestBuilder_KeepsADownloadedMergedFile(t *testing.T) {
 		w := newFixture(t)
 		w.put(layout.SharedDir+"/files.yml", yml)
 		w.put(webConf, "own")
-		if w.scan(); !strings.HasSuffix(w.read(webMerged), "own") {
+		w.scan()
+		if !strings.HasSuffix(w.read(webMerged), "own") {
 			t.Errorf("%q, before the download: %q", yml, w.read(webMerged))
 		}
 		w.put(webMerged, downloaded)
 		w.scan()
 		w.Builder = NewBuilder(w.cfg)
-		if w.scan(); (w.read(webMerged) == downloaded) != kept {
+		w.scan()
+		if (w.read(webMerged) == downloaded) != kept {
 			t.Errorf("%q: %q", yml, w.read(webMerged))
 		}
 	}
@@ -100,7 +104,8 @@ func TestBuilder_DirectoriesNamedLikeSharedFiles(t *testing.T) {
 	if err := Create(w.root, "web", keepOwner); err != nil {
 		t.Fatal(err)
 	}
-	if w.scan(); !strings.HasSuffix(w.read(webMerged), emptyConf) {
+	w.scan()
+	if !strings.HasSuffix(w.read(webMerged), emptyConf) {
 		t.Errorf("merged: %q", w.read(webMerged))
 	}
 }

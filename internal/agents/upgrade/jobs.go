@@ -81,7 +81,8 @@ func (u *Upgrader) finish(j *job, sent bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	delete(u.taken, j.agent.ID)
-	if u.counts.Running--; sent {
+	u.counts.Running--
+	if sent {
 		u.counts.Sent++
 	} else {
 		u.counts.Failed++

@@ -75,7 +75,8 @@ func TestUpgrade_Outcomes(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.ask(test.command, `"agents":[7],`+test.parameters)
-		if w.drain(); w.result() != test.want {
+		w.drain()
+		if w.result() != test.want {
 			t.Errorf("%+v: got %q", test, w.result())
 		}
 	}
@@ -100,7 +101,8 @@ func TestUpgrade_CustomFileMustBeAPackageInTheHome(t *testing.T) {
 			file = in(file)
 		}
 		w.ask(commandCustom, fmt.Sprintf(`"agents":[7],"file_path":%q`, file))
-		if w.drain(); (len(w.commands) > 0) != wantSent || (w.result() == "Updating") != wantSent {
+		w.drain()
+		if (len(w.commands) > 0) != wantSent || (w.result() == "Updating") != wantSent {
 			t.Errorf("%s: the status is %q, and the agent got %d commands", file, w.result(), len(w.commands))
 		}
 	}
@@ -147,7 +149,8 @@ func TestUpgrade_RestartCancelsPendingTasks(t *testing.T) {
 	w := newWorld(t, ubuntu(7, "4.2.0"))
 	w.ask(commandUpgrade, `"agents":[7]`)
 	w.u = New(w.config)
-	if w.drain(); w.result() != resultStatus[taskdb.Cancelled] || w.received != "" {
+	w.drain()
+	if w.result() != resultStatus[taskdb.Cancelled] || w.received != "" {
 		t.Errorf("the status is %q", w.result())
 	}
 }
@@ -228,7 +231,8 @@ func TestUpgrade_PackageTypes(t *testing.T) {
 		if test.dir == "" {
 			want = "Error: " + errPlatform.text
 		}
-		if w.drain(); w.result() != want {
+		w.drain()
+		if w.result() != want {
 			t.Errorf("%+v: got %q", test, w.result())
 		}
 	}

@@ -98,7 +98,8 @@ func (w *world) askAgent(_ context.Context, _ agent.ID, request []byte) ([]byte,
 		Parameters struct{ Buffer []byte }
 	}
 	component, text, _ := strings.Cut(string(request), " ")
-	if words := strings.SplitN(text, " ", 4); component == "com" {
+	words := strings.SplitN(text, " ", 4)
+	if component == "com" {
 		message.Command, message.Parameters.Buffer = words[0], []byte(words[len(words)-1])
 	} else if err := json.Unmarshal([]byte(text), &message); err != nil {
 		return nil, err

@@ -21,7 +21,8 @@ func (w *worker) finishDays(ctx context.Context, today time.Time) error {
 		failed  failures
 		waiting error
 	)
-	if w.beginNotices(ctx); ctx.Err() != nil {
+	w.beginNotices(ctx)
+	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	finished := make([][]*day, 0, len(journalSeries))

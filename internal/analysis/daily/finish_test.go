@@ -151,7 +151,8 @@ type stopAfter struct {
 }
 
 func (s *stopAfter) Err() error {
-	if s.calls--; s.calls < 0 {
+	s.calls--
+	if s.calls < 0 {
 		return context.Canceled
 	}
 	return nil

@@ -76,7 +76,8 @@ func wantFiles(t *testing.T, w *worker, want files) {
 	got := files{}
 	check.Must(t, fs.WalkDir(os.DirFS(w.Home), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
-			if got[name] = ""; !strings.HasSuffix(name, ".sum") {
+			got[name] = ""
+			if !strings.HasSuffix(name, ".sum") {
 				got[name] = read(t, w, name)
 			}
 		}

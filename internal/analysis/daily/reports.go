@@ -88,7 +88,8 @@ func (w *worker) loadSent(today time.Time) (*sentDays, error) {
 	for i := range w.Reports {
 		for _, address := range w.Reports[i].To {
 			key := w.sentKey(i, address)
-			if sent.last[key] = saved[key]; saved[key] == "" || saved[key] > yesterday { // start from today for a new recipient, or after the clock was set back
+			sent.last[key] = saved[key]
+			if saved[key] == "" || saved[key] > yesterday { // start from today for a new recipient, or after the clock was set back
 				sent.last[key] = yesterday
 			}
 		}

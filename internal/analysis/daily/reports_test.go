@@ -67,7 +67,8 @@ func TestSendReports_StoppedBeforeAQuietDay(t *testing.T) {
 	if err := w.sendReports(stopped, today); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
-	if check.Must(t, runRound(t, w.sendReports, today)); mails != 1 {
+	check.Must(t, runRound(t, w.sendReports, today))
+	if mails != 1 {
 		t.Errorf("sent %d mails, want 1", mails)
 	}
 }

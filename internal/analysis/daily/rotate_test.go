@@ -61,7 +61,8 @@ func TestRotateLogs(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorker(t, test.before)
-			if w.Settings.RotateMiB = 1; test.set != nil {
+			w.Settings.RotateMiB = 1
+			if test.set != nil {
 				test.set(&w.Options)
 			}
 			if test.changed.IsZero() {

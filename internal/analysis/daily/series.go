@@ -102,7 +102,8 @@ func (s series) add(byDate map[time.Time]*day, date time.Time, number int, suffi
 	if len(d.parts) == 0 || d.parts[len(d.parts)-1].number != number { // NAME and NAME.gz share a part; they are adjacent in the sorted directory
 		d.parts = append(d.parts, part{number: number})
 	}
-	if p := &d.parts[len(d.parts)-1]; suffix == ".gz" {
+	p := &d.parts[len(d.parts)-1]
+	if suffix == ".gz" {
 		p.compressed = true
 	} else {
 		p.plain = true

@@ -52,7 +52,8 @@ func verifySeries(ctx context.Context, home string, days []*day, since time.Time
 		case d.date.Before(since) || ctx.Err() != nil:
 		case d.signed:
 			c.Last = d.date.Format(time.DateOnly)
-			if c.Days++; c.Days == 1 {
+			c.Days++
+			if c.Days == 1 {
 				c.First = c.Last
 			}
 			c.verifyDay(ctx, home, d, slices.DeleteFunc(slices.Clone(days[:i]), func(d *day) bool { return !d.signed }))

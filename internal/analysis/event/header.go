@@ -42,7 +42,8 @@ func (e *Event) ParseHeader(h *Header) bool {
 		h.Stamp = e.Full[start : s.at-1]
 		h.read3164(strings.TrimPrefix(s.rest(), " "), kind)
 	case isSyslog: // syslog without a time stamp, as sent by Python's SysLogHandler
-		if h.read3164(text, noStamp); h.Program == "" || h.Host != "" && !h.IsCertain {
+		h.read3164(text, noStamp)
+		if h.Program == "" || h.Host != "" && !h.IsCertain {
 			*h = Header{Log: text}
 		}
 	default:
@@ -69,7 +70,8 @@ func (e *Event) UseHeader(h *Header) {
 	e.Stamp, e.Program, e.HasProgram, e.Log = h.Stamp, h.Program, h.HasProgram, h.Log
 	e.Reparsed, e.Sender = true, h.Host
 	if e.machine != "" {
-		if e.Hostname = e.machine; h.Host != "" {
+		e.Hostname = e.machine
+		if h.Host != "" {
 			e.Hostname = h.Host
 		}
 	}
@@ -83,7 +85,8 @@ func (h *Header) read3164(text string, kind stampKind) {
 	if kind == fullStamp && h.readUnit(text) {
 		return
 	}
-	if h.readProgram(text); h.Program == "" {
+	h.readProgram(text)
+	if h.Program == "" {
 		return
 	}
 	hasPID := strings.HasPrefix(text[min(len(h.Program), len(text)):], "[")

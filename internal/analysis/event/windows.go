@@ -37,7 +37,8 @@ func (e *Event) BuildText() {
 }
 
 func (e *Event) buildText() {
-	if e.Log, e.deferred = e.deferred.Text(), nil; e.Full == "" {
+	e.Log, e.deferred = e.deferred.Text(), nil
+	if e.Full == "" {
 		e.Full = e.Log
 	}
 }

@@ -75,7 +75,8 @@ func (s *Service) countSighting(record []byte, skew time.Duration) (err error) {
 	if age, now := time.Since(e.Received), time.Now(); age >= c.lag || now.After(c.lagUntil) {
 		c.lag, c.lagUntil = min(age, engine.NodeLateness), now.Add(lagTime)
 	}
-	if s.writeCorrelated(context.Background(), c.correlator.Findings()); v.Rule != nil {
+	s.writeCorrelated(context.Background(), c.correlator.Findings())
+	if v.Rule != nil {
 		e.Received = time.Now()
 		responds := s.prepareResponse(spool.Ticket{}, e, &v)
 		c.output.WriteAlert(e, &v)

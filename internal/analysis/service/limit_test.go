@@ -40,7 +40,8 @@ func TestLimiter(t *testing.T) {
 			tasks.Wait()
 			window, total := 0, 0
 			for i, n := range slots {
-				if window, total = window+n, total+n; i >= len(l.used) {
+				window, total = window+n, total+n
+				if i >= len(l.used) {
 					window -= slots[i-len(l.used)]
 				}
 				if window > c.maximum*c.timeframe {
@@ -70,7 +71,8 @@ func TestLimiter_OneEventASecond(t *testing.T) {
 				}
 			})
 		}
-		if tasks.Wait(); got[0]+got[1]+got[2] != 30 || min(got[0], got[1], got[2]) < 9 {
+		tasks.Wait()
+		if got[0]+got[1]+got[2] != 30 || min(got[0], got[1], got[2]) < 9 {
 			t.Errorf("got %v", got)
 		}
 	})

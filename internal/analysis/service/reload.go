@@ -33,7 +33,8 @@ func (l *loader) finishReload() {
 // waits for the result, which Ruleset then shows, or until ctx ends.
 func (s *Service) RereadRuleset(ctx context.Context) {
 	s.loader.stale.Store(true)
-	if wakeup.Notify(s.loader.changed); s.Running() {
+	wakeup.Notify(s.loader.changed)
+	if s.Running() {
 		s.reloadRuleset(ctx)
 	}
 }

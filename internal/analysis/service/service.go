@@ -292,7 +292,8 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	s.log.Info(fmt.Sprintf("Started (pid: %d).", os.Getpid()))
 	err = s.serveQueue(running, analysing)
 	stop()
-	if stopFeeding(); s.IsStalled() {
+	stopFeeding()
+	if s.IsStalled() {
 		stopAnalysing()
 	}
 	workers.Wait()

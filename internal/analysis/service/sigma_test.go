@@ -50,7 +50,8 @@ func TestSigma_Alerts(t *testing.T) {
 	} {
 		var alert struct{ ID string }
 		check.Must(t, json.Unmarshal([]byte(alerts[i]), &alert))
-		if ids[alert.ID] = true; !regexp.MustCompile(want).MatchString(alerts[i]) {
+		ids[alert.ID] = true
+		if !regexp.MustCompile(want).MatchString(alerts[i]) {
 			t.Errorf("alert %d is %s\nwant %s", i, alerts[i], want)
 		}
 	}
@@ -68,7 +69,8 @@ func TestSigma_BrokenFile(t *testing.T) {
 		s, stop := start(t, c)
 		check.Must(t, s.Submit(t.Context(), []byte(userEvent+"root")))
 		s.RereadRuleset(t.Context())
-		if stop(); countAlerts(t, c.Home, `"title":"First"`) != round+1 {
+		stop()
+		if countAlerts(t, c.Home, `"title":"First"`) != round+1 {
 			t.Fatalf("round %d has no alert:\n%s", round, log)
 		}
 	}
@@ -91,7 +93,8 @@ func TestSigma_WindowsWaitForABacklog(t *testing.T) {
 		check.Must(t, s.CountSightings([][]byte{record}, -5*time.Minute))
 		s.closeWindows(t.Context())
 	}
-	if stop(); countAlerts(t, master.Home, "Only once") != 0 {
+	stop()
+	if countAlerts(t, master.Home, "Only once") != 0 {
 		t.Error("two events have counted as one each")
 	}
 }

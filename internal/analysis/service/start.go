@@ -23,7 +23,8 @@ const retryStart = 5 * time.Second
 func (s *Service) waitForFiles(ctx context.Context, rules *ruleset.Ruleset) bool {
 	for {
 		err := s.open(rules)
-		if s.setStalled(err != nil); err == nil {
+		s.setStalled(err != nil)
+		if err == nil {
 			s.c.Health.Clear(notStarted)
 			s.startFailures.Recovered(s.log, "The analysis has opened its files and sockets")
 			return true

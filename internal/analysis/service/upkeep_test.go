@@ -85,7 +85,8 @@ func TestService_SkipsAFatalEvent(t *testing.T) {
 		s, err := New(c)
 		check.Must(t, err)
 		var b spool.Batch
-		if s.spool.Take(0, 2, &b); run == 0 {
+		s.spool.Take(0, 2, &b)
+		if run == 0 {
 			submit(t, s, 1, 3)
 		} else {
 			s.spool.BeginReplay(b.Events[0].Ticket)

@@ -162,7 +162,8 @@ func (w *worker) analyse(ctx context.Context, stored spool.Event) {
 	switch {
 	case !kinds[e.Kind].isModule:
 		v = w.engine.Process(e)
-		if o.processed = !v.Dropped; v.Dropped {
+		o.processed = !v.Dropped
+		if v.Dropped {
 			w.service.noteFirewall(message)
 		}
 	case w.modules != nil:

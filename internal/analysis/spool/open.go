@@ -154,7 +154,8 @@ func (s *Spool) loadSegment(g *segment, yield func(*record)) error {
 		s.noteDamage(g.name(), len(g.data), fault.Error())
 		g.isRetired = true
 	}
-	if s.used += int64(g.end - segmentHeader); g.live == 0 && err == nil {
+	s.used += int64(g.end - segmentHeader)
+	if g.live == 0 && err == nil {
 		s.empty(g)
 	}
 	return err
@@ -180,12 +181,14 @@ func (s *Spool) scan(g *segment, yield func(*record)) error {
 			continue
 		}
 		at, s.next = at+r.size(), max(s.next, r.ticket.sequence+1)
-		if r.ticket.segment = g.number; !r.isFinished {
+		r.ticket.segment = g.number
+		if !r.isFinished {
 			yield(&r)
 			g.live++
 		}
 	}
-	if g.isRetired = !hasHeader || skipped > 0; !hasHeader {
+	g.isRetired = !hasHeader || skipped > 0
+	if !hasHeader {
 		s.noteDamage(g.name(), segmentHeader, "the header is invalid") // the skipped bytes may be unused ones
 	} else if skipped > 0 {
 		s.noteDamage(g.name(), skipped, "records are invalid or missing")

@@ -142,7 +142,8 @@ func (s *Spool) pick(q *queue, limit int, b *Batch) (bytes int, isAll bool) {
 		if from.hasWaited && !s.mustWait(from) {
 			from.resumed.Notify()
 		}
-		if q.turns[0], q.turns = nil, q.turns[1:]; len(from.entries) > 0 {
+		q.turns[0], q.turns = nil, q.turns[1:]
+		if len(from.entries) > 0 {
 			q.turns = append(q.turns, from)
 		} else {
 			s.removeSender(from)
@@ -155,7 +156,8 @@ func (s *Spool) pick(q *queue, limit int, b *Batch) (bytes int, isAll bool) {
 const maxSpareSenders = 1024
 
 func (s *Spool) removeSender(from *sender) {
-	if delete(s.senders, from.name); len(s.spareSenders) < maxSpareSenders {
+	delete(s.senders, from.name)
+	if len(s.spareSenders) < maxSpareSenders {
 		from.entries, s.spareSenders = nil, append(s.spareSenders, from)
 	}
 }
@@ -183,7 +185,8 @@ func (s *Spool) Backlogs(now time.Time) (floods []Backlog, oldest time.Time) {
 	s.mu.Lock()
 	first := now.Unix()
 	for _, from := range s.senders {
-		if first = min(first, int64(from.entries[0].second)); from.isFlooding() || from.hasWaited {
+		first = min(first, int64(from.entries[0].second))
+		if from.isFlooding() || from.hasWaited {
 			floods = append(floods, Backlog{from.name, len(from.entries), time.Unix(int64(from.since), 0)})
 		}
 	}

@@ -134,7 +134,8 @@ func (s *Spool) finish(tickets ...Ticket) {
 	for _, t := range tickets {
 		g := s.segments[t.segment]
 		g.isDirty = true
-		if g.live--; g.live == 0 {
+		g.live--
+		if g.live == 0 {
 			s.empty(g)
 		}
 	}
@@ -142,7 +143,8 @@ func (s *Spool) finish(tickets ...Ticket) {
 
 func (s *Spool) empty(g *segment) {
 	s.used -= int64(g.end - segmentHeader)
-	if g.end = segmentHeader; !g.isRetired && guard(func() { g.setEnd(segmentHeader) }) != nil {
+	g.end = segmentHeader
+	if !g.isRetired && guard(func() { g.setEnd(segmentHeader) }) != nil {
 		s.retire(g)
 	}
 	// Don't wake all waiting senders whenever a lane has caught up: that happens at every commit.

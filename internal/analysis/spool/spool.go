@@ -216,7 +216,8 @@ func (s *Spool) Close() error {
 	_ = s.mark.file.Close() // it may be nil, and every write has been checked
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.isClosed = true; s.waker.isArmed {
+	s.isClosed = true
+	if s.waker.isArmed {
 		s.waker.timer.Stop()
 	}
 	s.room.Notify()

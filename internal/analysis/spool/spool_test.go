@@ -88,7 +88,8 @@ func (r *rig) take(limit int) (messages []string, tickets []Ticket) {
 func (r *rig) expect(limit int, want ...string) {
 	r.t.Helper()
 	got, tickets := r.take(limit)
-	if check.Must(r.t, r.Commit(tickets, nil, nil)); !slices.Equal(got, want) {
+	check.Must(r.t, r.Commit(tickets, nil, nil))
+	if !slices.Equal(got, want) {
 		r.t.Fatalf("got %.40q, want %.40q", got, want)
 	}
 }
@@ -148,7 +149,8 @@ func TestPace_Flood(t *testing.T) {
 		check.Must(t, r.Commit(tickets, nil, nil))
 	}
 	check.Must(t, <-resumed)
-	if r.Maintain(); r.total > limit/4+2*minSegment || r.used != 0 {
+	r.Maintain()
+	if r.total > limit/4+2*minSegment || r.used != 0 {
 		t.Errorf("the empty spool has %d bytes, and uses %d", r.total, r.used)
 	}
 }
@@ -212,7 +214,8 @@ func TestOpen_Damage(t *testing.T) {
 				t.Errorf("conditions: %+v", all)
 			}
 			r.Maintain()
-			if r.restart(nil); r.Statistics().Damaged > 0 {
+			r.restart(nil)
+			if r.Statistics().Damaged > 0 {
 				t.Error("the damaged file has stayed")
 			}
 		})
@@ -236,7 +239,8 @@ func TestMaintain_Accidents(t *testing.T) {
 	r.log.Want(t, "is damaged")
 	r.add("a 2")
 	check.Must(t, r.SaveMemory(nil), os.RemoveAll(r.path("")))
-	if r.Maintain(); !r.IsSnapshotDue(1 << 30) {
+	r.Maintain()
+	if !r.IsSnapshotDue(1 << 30) {
 		t.Error("the memory isn't saved again")
 	}
 	r.add("a 3")
@@ -254,7 +258,8 @@ func TestAdd_Unwritable(t *testing.T) {
 	check.Must(t, os.Remove(r.path("")))
 	r.Maintain()
 	r.add("a 2")
-	if r.expect(10, "a 2"); len(r.o.Health.All()) != 0 {
+	r.expect(10, "a 2")
+	if len(r.o.Health.All()) != 0 {
 		t.Errorf("conditions: %+v", r.o.Health.All())
 	}
 }
@@ -279,10 +284,12 @@ func TestNotes_SurviveRestarts(t *testing.T) {
 	got, tickets := settle("x", "x", "x", "x")
 	check.Must(t, r.Commit(tickets, nil, nil))
 	r.ForgetPosition("log", "0")
-	if r.restart(nil); strings.Join(got, "") != "1234" || r.Positions()["log"] != "1" {
+	r.restart(nil)
+	if strings.Join(got, "") != "1234" || r.Positions()["log"] != "1" {
 		t.Errorf("answers %q, positions %q", got, r.Positions())
 	}
-	if r.ForgetPosition("log", "1"); r.used != 0 {
+	r.ForgetPosition("log", "1")
+	if r.used != 0 {
 		t.Errorf("%d bytes stay in use", r.used)
 	}
 }
@@ -316,7 +323,8 @@ func BenchmarkEvent(b *testing.B) {
 	var tickets []Ticket
 	b.ReportAllocs()
 	for i := 1; b.Loop(); i++ {
-		if _ = r.Add(b.Context(), message); i%500 == 0 {
+		_ = r.Add(b.Context(), message)
+		if i%500 == 0 {
 			r.Take(0, 500, &batch)
 			for _, e := range batch.Events {
 				tickets = append(tickets, e.Ticket)
@@ -403,7 +411,8 @@ func TestInbox(t *testing.T) {
 	long := "a " + strings.Repeat("x", MaxDatagram)
 	receive(long)
 	store()
-	if r.expect(100, long[:MaxDatagram]); !slices.Equal(reports, []error{ErrCut}) {
+	r.expect(100, long[:MaxDatagram])
+	if !slices.Equal(reports, []error{ErrCut}) {
 		t.Errorf("got the reports %v", reports)
 	}
 }

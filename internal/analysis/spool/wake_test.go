@@ -31,7 +31,8 @@ func TestArrived_BoundsWakeUpsAndDelay(t *testing.T) {
 						if delay := time.Since(time.Unix(0, e.Received)); delay > tc.maxDelay {
 							t.Errorf("an event has waited for %v", delay)
 						}
-						if taken++; r.Commit([]Ticket{e.Ticket}, nil, nil) != nil {
+						taken++
+						if r.Commit([]Ticket{e.Ticket}, nil, nil) != nil {
 							t.Error("the commit has failed")
 						}
 					}
@@ -45,7 +46,8 @@ func TestArrived_BoundsWakeUpsAndDelay(t *testing.T) {
 				for taken < events {
 					work()
 				}
-				if time.Sleep(tc.gap); wakeUps > tc.maxWakeUps {
+				time.Sleep(tc.gap)
+				if wakeUps > tc.maxWakeUps {
 					t.Errorf("%d wake-ups, want at most %d", wakeUps, tc.maxWakeUps)
 				}
 			})

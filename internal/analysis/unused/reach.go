@@ -41,7 +41,8 @@ func (s selector) blocked(rules []*rule.Rule, gates []gate) string {
 		if at < 0 {
 			return ""
 		}
-		if count++; at > furthest {
+		count++
+		if at > furthest {
 			example, furthest = r, at
 		}
 	}

@@ -27,7 +27,8 @@ func (l *alertList) Chart() *barChart {
 	const pitch, line, above, below = 10, 44, 42, 10
 	most, mostHigh, busiest := 0, 0, 0
 	for i, b := range l.Bars {
-		if mostHigh = max(mostHigh, b.High); b.All > most {
+		mostHigh = max(mostHigh, b.High)
+		if b.All > most {
 			most, busiest = b.All, i
 		}
 	}
@@ -43,7 +44,8 @@ func (l *alertList) Chart() *barChart {
 	start := func(bar int) string { return exactTime(l.FirstBar.Add(time.Duration(bar) * l.Step)) }
 	per := capitalise(l.Filter.Noun()) + "s per " + roughly(l.Step)
 	c := &barChart{Width: len(l.Bars) * pitch, All: string(all), High: string(high), From: start(0), To: start(len(l.Bars)), Scale: per}
-	if c.Label = per + " " + l.Filter.period() + "."; most > 0 {
+	c.Label = per + " " + l.Filter.period() + "."
+	if most > 0 {
 		c.Label += " Most from " + start(busiest) + ": " + l.Number(most) + "."
 		c.Scale += ", up to " + l.Number(most)
 	}

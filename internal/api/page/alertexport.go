@@ -113,7 +113,8 @@ func (e *export) send(w http.ResponseWriter, name string) error {
 		for i := range page.Rows {
 			e.format.alert(out, &page.Rows[i])
 		}
-		if flush(); page.Older == "" {
+		flush()
+		if page.Older == "" {
 			break
 		}
 		page, err = e.next()
@@ -125,7 +126,8 @@ func (e *export) send(w http.ResponseWriter, name string) error {
 	if err != nil {
 		e.format.warning(out, "INCOMPLETE: The export broke off here.")
 	}
-	if flush(); err != nil {
+	flush()
+	if err != nil {
 		panic(http.ErrAbortHandler)
 	}
 	return nil

@@ -60,7 +60,8 @@ func TestExport_NodeFailsHalfway(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := io.ReadAll(answer.Body)
-		if _ = answer.Body.Close(); string(got) != want || (err == nil) != acceptsGaps {
+		_ = answer.Body.Close()
+		if string(got) != want || (err == nil) != acceptsGaps {
 			t.Errorf("got %q and the error %v, want %q", got, err, want)
 		}
 	}

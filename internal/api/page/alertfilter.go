@@ -162,7 +162,8 @@ func (f *alertFilter) selection() alertapi.Query {
 // query returns the Query for the filter's view.
 func (f *alertFilter) query() alertapi.Query {
 	q := f.selection()
-	switch q.Bars = chartBars; {
+	q.Bars = chartBars
+	switch {
 	case f.View == groupsView:
 		q.Groups = f.limit
 	case f.View == listView:

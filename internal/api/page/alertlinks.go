@@ -32,7 +32,8 @@ func fits(address string, rows int) bool {
 func (f *alertFilter) link(path string, changes ...string) string {
 	values := maps.Clone(f.values)
 	for change := range slices.Chunk(changes, 2) {
-		if values.Del(change[0]); change[1] != "" {
+		values.Del(change[0])
+		if change[1] != "" {
 			values.Set(change[0], change[1])
 		}
 	}

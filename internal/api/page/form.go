@@ -26,7 +26,8 @@ func badFilter(text string) *problem {
 // empty, removing it.
 func address(path string, query url.Values, name, value string) string {
 	query = maps.Clone(query)
-	if delete(query, name); value != "" {
+	delete(query, name)
+	if value != "" {
 		query[name] = []string{value}
 	}
 	if len(query) == 0 {

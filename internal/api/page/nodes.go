@@ -89,7 +89,8 @@ func (h *Handler) node(r *request) (content, error) {
 	}
 	for i := range data.Tasks { // drop the node names and links, which would only refer to this page
 		t := &data.Tasks[i]
-		if t.Nodes = nil; t.Link != nil && t.Link.Path == nodePath(name) {
+		t.Nodes = nil
+		if t.Link != nil && t.Link.Path == nodePath(name) {
 			t.Link = nil
 		}
 		if t.Title+"." == data.Verdict.Title {

@@ -77,7 +77,8 @@ func (h *Handler) rules(r *request) (content, error) {
 			what, data.Partial = "The files that you may see", true
 		default:
 			row := c.fileRow(f, strings.TrimPrefix(f.Path, kind.dir), files.Local)
-			if row.Kind = kind.name; strings.HasSuffix(f.Path, ".ini") {
+			row.Kind = kind.name
+			if strings.HasSuffix(f.Path, ".ini") {
 				row.Kind = "Tests"
 			} else if strings.HasSuffix(f.Path, "/") || kind.dir == layout.RulesDir+"/" && ruleset.IsSigma(f.Path) {
 				row.Kind = "Sigma"

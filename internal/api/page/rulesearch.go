@@ -60,7 +60,8 @@ func (r ruleRow) words() string {
 	}
 	for i := range r.xml.Conditions {
 		c := &r.xml.Conditions[i]
-		if texts = append(texts, c.Text); c.Pattern != nil {
+		texts = append(texts, c.Text)
+		if c.Pattern != nil {
 			texts = append(texts, c.Pattern.String())
 		}
 	}

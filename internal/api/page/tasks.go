@@ -166,7 +166,8 @@ func (c *cluster) ownTasks(n *survey.Node) (tasks []task) {
 // hasOtherTask reports whether another task already covers one of the node's conditions:
 // the task about a broken file, about the node being behind, or about the election.
 func hasOtherTask(n *survey.Node, c status.Condition) bool {
-	switch set := n.Vitals.Ruleset; c.Name {
+	set := n.Vitals.Ruleset
+	switch c.Name {
 	case "ruleset-broken":
 		return set != nil && set.Fault != nil && set.Fault.Path != ""
 	case "files-not-applied":

@@ -94,7 +94,8 @@ func (p *trialPage) run(r *request, session *logtest.Client) error {
 			return err
 		}
 		t := newTrialResult(log, answer)
-		if p.Results, p.Alerts = append(p.Results, t), p.Alerts+t.Alerts; t.Failure != "" {
+		p.Results, p.Alerts = append(p.Results, t), p.Alerts+t.Alerts
+		if t.Failure != "" {
 			p.Failures++
 		}
 	}

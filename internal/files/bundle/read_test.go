@@ -238,7 +238,8 @@ func TestRead_Limits(t *testing.T) {
 	} {
 		_, err := readAll(strings.NewReader(two), c.limits)
 		var over *LimitError
-		if errors.As(err, &over); c.what == "" && err != nil || c.what != "" && (over == nil || over.What != c.what) {
+		errors.As(err, &over)
+		if c.what == "" && err != nil || c.what != "" && (over == nil || over.What != c.what) {
 			t.Errorf("%s: %v", c.name, err)
 		}
 	}

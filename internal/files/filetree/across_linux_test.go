@@ -61,7 +61,8 @@ func TestApply_AcrossFileSystemsCancelled(t *testing.T) {
 		ctx, cancel := context.WithCancel(context.Background())
 		n := 0
 		done, err := stage.Apply(counting{ctx, func() {
-			if n++; n == after {
+			n++
+			if n == after {
 				cancel()
 			}
 		}}, d)

@@ -105,7 +105,8 @@ func TestTree_RemembersABoundedNumber(t *testing.T) {
 	if len(tree.known) != maxKnown {
 		t.Errorf("%d remembered", len(tree.known))
 	}
-	if scan(t, tree); tree.known != nil {
+	scan(t, tree)
+	if tree.known != nil {
 		t.Error("kept after a scan")
 	}
 }

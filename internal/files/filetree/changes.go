@@ -99,7 +99,8 @@ func (t *Tree) SetSkipped(path string, skip bool) {
 	if skip == t.isSkipped(path) {
 		return
 	}
-	if t.skipped.Store(nil); skip {
+	t.skipped.Store(nil)
+	if skip {
 		t.skipped.Store(&path)
 	}
 	t.notePath(path)

@@ -53,7 +53,8 @@ func TestScan_FollowsRandomChangesWithoutFullScans(t *testing.T) {
 	last := first
 	for round := range long.Pick(20, 300) {
 		for range 12 { // many of these fail, because a path is missing or of the wrong kind
-			switch path := somePath(); random.IntN(10) {
+			path := somePath()
+			switch random.IntN(10) {
 			case 0, 1, 2:
 				_ = os.WriteFile(path, make([]byte, round), 0o660)
 			case 3, 4:
@@ -88,10 +89,12 @@ func TestScan_FindsWhatTheWatchMisses(t *testing.T) {
 		tree := h.open()
 		tree.watched.Store(true) // as if Watch ran but saw nothing
 		before := mustScan(t, tree).Manifest
-		if h.write("etc/shared/g/a", "22"); mustScan(t, tree).Manifest != before {
+		h.write("etc/shared/g/a", "22")
+		if mustScan(t, tree).Manifest != before {
 			t.Fatal("the scan has examined a file without a reason")
 		}
-		if reveal(tree); mustScan(t, tree).Manifest == before {
+		reveal(tree)
+		if mustScan(t, tree).Manifest == before {
 			t.Errorf("%s: the change isn't found", name)
 		}
 	}

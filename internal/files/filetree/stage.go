@@ -154,7 +154,8 @@ func fill(r io.Reader, p []byte) (n int, err error) {
 		var k int
 		k, err = r.Read(p[n:])
 		n += k
-		if empty++; k > 0 {
+		empty++
+		if k > 0 {
 			empty = 0
 		}
 		if empty == 100 {

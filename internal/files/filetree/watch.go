@@ -32,7 +32,8 @@ func (t *Tree) Watch(ctx context.Context, changed chan<- struct{}) error {
 	s := &t.subscribers
 	s.changing.Lock()
 	s.channels.Store(&changed, nil)
-	if s.count++; s.count == 1 {
+	s.count++
+	if s.count == 1 {
 		running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 		done := make(chan error, 1)
 		go func() { done <- t.runWatch(running) }()
@@ -46,7 +47,8 @@ func (t *Tree) Watch(ctx context.Context, changed chan<- struct{}) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
 	s.channels.Delete(&changed)
-	if s.count--; s.count == 0 {
+	s.count--
+	if s.count == 0 {
 		return s.stop()
 	}
 	return nil
@@ -128,7 +130,8 @@ func (w *watch) run(ctx context.Context) {
 	<-timer.C
 	waiting := false
 	start := func() {
-		if w.markChanged(); w.moved || w.aliased {
+		w.markChanged()
+		if w.moved || w.aliased {
 			w.InvalidateAll()
 		}
 		if !waiting {

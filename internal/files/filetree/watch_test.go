@@ -76,7 +76,8 @@ func TestWatch_ReportsTargetsOfLinks(t *testing.T) {
 	notified()
 	for _, name := range []string{"keys", "rule"} {
 		quiet()
-		if disk.write(name, "edited"); !notified() {
+		disk.write(name, "edited")
+		if !notified() {
 			t.Errorf("the change of %s was not reported", name)
 		}
 	}

@@ -23,7 +23,8 @@ func TestWith_EqualsNew(t *testing.T) {
 				first, version := rapid.IntRange(0, 999).Draw(t, "first"), rapid.ByteMax(2).Draw(t, "version")
 				for i := range rapid.SampledFrom([]int{1, 2, 130, 400}).Draw(t, "length") {
 					e := Entry{Path: fmt.Sprintf("%04d", first+i), Digest: Digest{version}}
-					if edits[e.Path], want[e.Path] = &e, e; version == 0 {
+					edits[e.Path], want[e.Path] = &e, e
+					if version == 0 {
 						edits[e.Path] = nil
 						delete(want, e.Path)
 					}

@@ -92,7 +92,8 @@ func (p *reader) entries() []Entry {
 	var entries []Entry
 	for p.Enter('{'); p.More('}'); {
 		path, unicode := p.text(p.limits.PathBytes)
-		if p.count++; p.count > p.limits.Entries {
+		p.count++
+		if p.count > p.limits.Entries {
 			p.Fail(fmt.Errorf("%w: more than %d entries", ErrLimit, p.limits.Entries))
 			break
 		}

@@ -69,7 +69,8 @@ func (s *scanner) finish() error {
 // surrogate.
 func (s *scanner) text(limit int) (text []byte, unicode bool) {
 	text, escaped := s.RawString()
-	if unicode = true; escaped {
+	unicode = true
+	if escaped {
 		var rest []byte
 		for s.scratch, rest = jsontext.Unescape(s.scratch[:0], text); len(rest) > 0; unicode = false {
 			s.scratch, rest = jsontext.Unescape(s.scratch, rest[escapeLength:])

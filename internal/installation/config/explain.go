@@ -56,7 +56,8 @@ func (c *Config) Explain() []Setting {
 	}
 	c.explainNotifications(add)
 	c.explainChecksAndReports(add)
-	if u := &c.Upgrades; c.Runs(UpgradeService) {
+	u := &c.Upgrades
+	if c.Runs(UpgradeService) {
 		add("agent-upgrade.enabled", show(&u.Enabled))
 		add("agent-upgrade.wpk_repository", strconv.Quote(redactURL(u.Repository)))
 		add("agent-upgrade.chunk_size", show(&u.ChunkSize))

@@ -32,7 +32,8 @@ func TestLoad_SavedForms(t *testing.T) {
 	read := func(changed string, save func(string) string) (settings, problems string) {
 		files := map[string]string{}
 		for name, text := range clean {
-			if files[name] = text; name == changed {
+			files[name] = text
+			if name == changed {
 				files[name] = save(text)
 			}
 		}

@@ -222,7 +222,8 @@ func (h *HAProxy) members() (list []jsonMember) {
 				value = json.RawMessage("1.0")
 			}
 		case *[]string:
-			if value = *at; len(*at) == 1 {
+			value = *at
+			if len(*at) == 1 {
 				value = (*at)[0]
 			}
 		}

@@ -113,7 +113,8 @@ func (d *daemonReader) integration(section *ossecxml.Element, files alertFiles) 
 	}
 	isWebhook := i.Type != "" && i.Type != TypeProgram
 	if at := slices.IndexFunc(section.Children, func(e *ossecxml.Element) bool { return slices.Contains(webhookOptions, e.Name) }); at >= 0 {
-		if i.Webhook, isWebhook = r.webhook(), true; i.Type == TypeProgram {
+		i.Webhook, isWebhook = r.webhook(), true
+		if i.Type == TypeProgram {
 			r.reject(section.Children[at].Name, "is an option of webhooks, but <type> is program")
 		}
 	}
@@ -140,7 +141,8 @@ func (d *daemonReader) integration(section *ossecxml.Element, files alertFiles) 
 func (r *destinationReader) webhook() *Webhook {
 	w := &Webhook{Proxy: Secret(r.text("proxy_url")), ProxyFile: r.fileInstead("proxy_url"), BodyFile: r.fileInstead("body")}
 	for _, option := range r.section.Children {
-		switch text := strings.TrimSpace(option.Text); option.Name {
+		text := strings.TrimSpace(option.Text)
+		switch option.Name {
 		case "header":
 			w.Headers = append(w.Headers, Secret(text))
 		case "header_file":

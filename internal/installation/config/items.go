@@ -127,7 +127,8 @@ func (d *itemsDecoder) property(item *manifest.Item, m member, at string) {
 	case "remove_subdirs_if_empty":
 		flag(&item.RemoveEmpty)
 	case "extra_valid":
-		if flag(&item.ExtraValid); item.ExtraValid {
+		flag(&item.ExtraValid)
+		if item.ExtraValid {
 			d.errorf(m.line, at, "is not supported: no node sends files to its master")
 		}
 	case "description":

@@ -67,7 +67,8 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	}
 	settings.readSettings(c) // read this first: it decides which services the node runs itself
 	c.findDaemons(o.AsClusterd, enabledUnit)
-	if c.external = o.External; o.running != nil {
+	c.external = o.External
+	if o.running != nil {
 		c.keepServices(o.running)
 	}
 	c.findRelease()

@@ -139,7 +139,8 @@ func (d *daemonReader) localFile(section *ossecxml.Element) {
 		destinationReader{daemonReader: d, section: section, consequence: "the section is ignored", unusable: &all.Unusable},
 		LocalFile{Setting: numbered(section.Name, len(all.List)), Frequency: 6 * time.Minute},
 	}
-	if r.format(); r.failed {
+	r.format()
+	if r.failed {
 		return
 	}
 	f := &r.file

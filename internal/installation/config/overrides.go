@@ -146,7 +146,8 @@ func (o *overrides) applyToConf(roots []*ossecxml.Element) []*ossecxml.Element {
 			o.errorf(n.line, addedSections, "must be a text with sections of ossec.conf: %s", cmp.Or(err, errors.New("it is "+n.describe())))
 		}
 		for _, s := range sections {
-			if moveLines(s, n.line); s.Name == confRoot {
+			moveLines(s, n.line)
+			if s.Name == confRoot {
 				added.Children = append(added.Children, s.Children...)
 			} else {
 				added.Children = append(added.Children, s)

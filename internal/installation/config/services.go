@@ -177,7 +177,8 @@ func (c *Config) findDaemons(asClusterd bool, unit string) {
 
 func defaultChoices() (choices [serviceCount]string) {
 	for s := range serviceCount {
-		if choices[s] = Auto; s.IsMain() {
+		choices[s] = Auto
+		if s.IsMain() {
 			choices[s] = Embedded
 		}
 	}

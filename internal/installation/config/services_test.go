@@ -56,7 +56,8 @@ func TestRuns_UnitEnabled(t *testing.T) {
 	for starts, want := range map[string]bool{home: false, "/opt" + home: true} {
 		unit := filepath.Join(writeHome(t, map[string]string{"unit": "ExecStart=/usr/bin/env " + starts + "/bin/wazuh-control start\n"}), "unit")
 		c := Default(home)
-		if c.findDaemons(false, unit); c.Runs(ExecService) != want {
+		c.findDaemons(false, unit)
+		if c.Runs(ExecService) != want {
 			t.Errorf("with a unit for %s, the node runs active responses: %t", starts, !want)
 		}
 	}

@@ -41,7 +41,8 @@ func (d *daemonReader) list(path string, e *ossecxml.Element) {
 	count := map[string]int{}
 	for _, option := range e.Children {
 		at := path + "." + printable(option.Name)
-		if count[at]++; count[at] > 1 {
+		count[at]++
+		if count[at] > 1 {
 			at = numbered(at, count[at]-1)
 		}
 		if len(option.Children) > 0 {

@@ -123,7 +123,8 @@ func fromFields(class Class, fields map[string]any, ids int) (e *Error, ok bool)
 	if nodes, _ := fields["dapi_errors"].(map[string]any); len(nodes) > 0 {
 		e.NodeErrors = nodes
 	}
-	if list, _ := fields["ids"].([]any); class.hasIDs() {
+	list, _ := fields["ids"].([]any)
+	if class.hasIDs() {
 		e.IDs = toIDs(list[:min(len(list), ids)])
 	}
 	return e, true

@@ -33,7 +33,8 @@ func (r *Report) certificate(dir string, root confine.Dir, s Spec) error {
 	before := [2]bool{}
 	for i, name := range files {
 		_, err := root.Lstat(name)
-		if before[i] = err == nil; err != nil && !errors.Is(err, fs.ErrNotExist) {
+		before[i] = err == nil
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("make home: %w", err)
 		}
 	}

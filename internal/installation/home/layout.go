@@ -210,7 +210,8 @@ func MakeFor(dir string, isNew, isWitness bool) (uid, gid int, err error) {
 	for _, d := range wanted {
 		d.own = d.own || isWitness || own != currentOwner() // only Account shares its home with root
 		_, err := makeDirectory(root, d, own)
-		if uid, gid := own.ids(d.own); err == nil && d.path == "." && isNew && own.active {
+		uid, gid := own.ids(d.own)
+		if err == nil && d.path == "." && isNew && own.active {
 			err = errors.Join(root.Chown(".", uid, gid), root.Chmod(".", d.mode))
 		}
 		if err != nil {

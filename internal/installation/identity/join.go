@@ -162,7 +162,8 @@ func dialFirst(ctx context.Context, addresses []string, settings *tls.Config) (f
 				return
 			}
 			won.Do(func() { first, via, conn = conn, address, nil })
-			if cancel(); conn != nil {
+			cancel()
+			if conn != nil {
 				_ = conn.Close()
 			}
 		})
@@ -172,7 +173,8 @@ func dialFirst(ctx context.Context, addresses []string, settings *tls.Config) (f
 		case <-time.After(dialStagger):
 		}
 	}
-	if dials.Wait(); first != nil {
+	dials.Wait()
+	if first != nil {
 		return first, via, nil
 	}
 	return nil, "", unreachable(addresses, failures, settings.ServerName != "")

@@ -63,9 +63,11 @@ func (c *content) indexFrom(at int) {
 		c.starts, c.kinds = append(c.starts, uint32(at)), append(c.kinds, kind)
 		c.count(at, text, kind, 1)
 		at += len(raw)
-		switch s := &c.summary; kind {
+		s := &c.summary
+		switch kind {
 		case Bad:
-			if s.BadLines++; len(s.Bad) < maxBad {
+			s.BadLines++
+			if len(s.Bad) < maxBad {
 				s.Bad = append(s.Bad, agent.LineError{Line: number + 1, Err: err})
 			}
 		case Live, Removed:
@@ -74,7 +76,8 @@ func (c *content) indexFrom(at int) {
 			}
 		}
 		for f := ID; f < fields && kind == Live; f++ {
-			if c.indexes[f].add(f.of(text), number); c.indexes[f].isFull() {
+			c.indexes[f].add(f.of(text), number)
+			if c.indexes[f].isFull() {
 				c.reindex(f, number)
 			}
 		}

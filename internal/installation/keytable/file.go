@@ -87,7 +87,8 @@ func (f *File) load(known *Text, mayAppend bool) (*Text, error) {
 		})
 	}
 	t, untidy, err := Parse(data)
-	if f.Untidy = untidy; err != nil {
+	f.Untidy = untidy
+	if err != nil {
 		return nil, fmt.Errorf("%s, %w", layout.Keys, err)
 	}
 	return t, nil

@@ -250,7 +250,8 @@ func (t *Table) Replace(text *Text) error {
 	file := t.file
 	file.NoSync = false // a crash must not leave an empty file
 	err := file.Save(text)
-	if file.NoSync = t.file.NoSync; err != nil {
+	file.NoSync = t.file.NoSync
+	if err != nil {
 		t.file.Forget()
 		return fmt.Errorf("write %s: %w", layout.Keys, err)
 	}

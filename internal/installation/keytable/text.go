@@ -133,7 +133,8 @@ func (t *Text) LinesFrom(offset int) iter.Seq[Line] {
 			for _, kind := range kinds[:n] {
 				l := Line{At: at, Kind: kind}
 				l.Text, rest, _ = strings.Cut(rest, "\n")
-				if at += len(l.Text) + 1; kind != Dead && !yield(l) {
+				at += len(l.Text) + 1
+				if kind != Dead && !yield(l) {
 					return
 				}
 			}

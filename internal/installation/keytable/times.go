@@ -39,7 +39,8 @@ func ReadTimes(root confine.Dir, tail int64, take func(id, name string, added in
 				take(words[0], words[1], at.Unix())
 			}
 		}
-		switch whole = err == nil; {
+		whole = err == nil
+		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil && !errors.Is(err, bufio.ErrBufferFull):

@@ -155,7 +155,8 @@ func (f *File) remember(size int64) error {
 	if errors.Is(err, fs.ErrNotExist) || err == nil && f.seen != nil && !os.SameFile(info, f.seen) {
 		err = ErrMoved
 	}
-	if f.seen = info; err != nil || info.Size() != size { // with another size, another program wrote after us
+	f.seen = info
+	if err != nil || info.Size() != size { // with another size, another program wrote after us
 		f.Forget()
 	}
 	return err

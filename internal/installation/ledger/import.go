@@ -40,7 +40,8 @@ func Import(ctx context.Context, l Lease, table Table, records []Record) (err er
 		stale[r.Key] = true
 	}
 	for _, r := range records {
-		if delete(stale, r.Key); !add(Change{Table: table, Record: r}) {
+		delete(stale, r.Key)
+		if !add(Change{Table: table, Record: r}) {
 			break
 		}
 	}

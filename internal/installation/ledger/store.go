@@ -89,7 +89,8 @@ func (s *Store) read() error {
 		return err
 	}
 	apply(s.records, file.Records)
-	if s.setBase(text); s.base == nil {
+	s.setBase(text)
+	if s.base == nil {
 		return nil
 	}
 	changes, _, err := s.readFile(StorePath(s.table) + changesSuffix)
@@ -117,7 +118,8 @@ func (s *Store) readFile(name string) (file storeFile, text []byte, err error) {
 }
 
 func (s *Store) setBase(text []byte) {
-	if s.base, s.changes = nil, map[string][]byte{}; len(text) > maxChangesBytes {
+	s.base, s.changes = nil, map[string][]byte{}
+	if len(text) > maxChangesBytes {
 		sum := sha256.Sum256(text)
 		s.base = sum[:]
 	}
@@ -126,7 +128,8 @@ func (s *Store) setBase(text []byte) {
 // apply changes records; a nil value deletes its key.
 func apply(records, changes map[string][]byte) {
 	for key, value := range changes {
-		if records[key] = value; value == nil {
+		records[key] = value
+		if value == nil {
 			delete(records, key)
 		}
 	}

@@ -86,7 +86,8 @@ func (b *Batch) Encode() []byte {
 			lists[e.Groups] = list
 		}
 		data = binary.AppendUvarint(binary.AppendUvarint(data, uint64(e.ID-previous)), uint64(list))
-		if previous = e.ID; !known {
+		previous = e.ID
+		if !known {
 			data = append(binary.AppendUvarint(data, uint64(len(e.Groups))), e.Groups...)
 		}
 	}
@@ -116,7 +117,8 @@ func Decode(data []byte) (b Batch, err error) {
 	if err != nil || head[0] != kindChanges && head[0] != kindRepair {
 		return Batch{}, ErrMalformed
 	}
-	if b.Total = binary.LittleEndian.Uint64(head[1:]); head[0] == kindRepair {
+	b.Total = binary.LittleEndian.Uint64(head[1:])
+	if head[0] == kindRepair {
 		b.Scope = new(Scope)
 		copy(b.Scope.Buckets[:], take(len(b.Scope.Buckets)))
 		b.Scope.After, b.Scope.Last = agent.ID(number(int(LastID))), agent.ID(number(int(LastID)))

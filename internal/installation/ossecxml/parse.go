@@ -119,7 +119,8 @@ func (p *parser) noteStray(length int) {
 	line, rest := p.line, p.rest()
 	for part := range strings.Lines(rest[:length]) {
 		if line != p.judged && strings.Trim(part, " \t\n\ufeff") != "" {
-			if p.judged = line; len(p.stray) < maxStray && !strings.HasPrefix(rest, "<?xml") && !strings.HasPrefix(rest, "<!DOCTYPE") {
+			p.judged = line
+			if len(p.stray) < maxStray && !strings.HasPrefix(rest, "<?xml") && !strings.HasPrefix(rest, "<!DOCTYPE") {
 				p.stray = append(p.stray, line)
 			}
 		}
@@ -152,7 +153,8 @@ func (p *parser) tag() error {
 	if err != nil {
 		return err
 	}
-	if p.elements++; p.elements > p.limits.Elements {
+	p.elements++
+	if p.elements > p.limits.Elements {
 		return &SyntaxError{Line: line, Text: fmt.Sprintf("more than %d elements", p.limits.Elements), Err: ErrLimit}
 	}
 	if n := len(p.stack); n > 0 {

@@ -79,7 +79,8 @@ type Choice struct {
 func Choose(home, setting string) (Choice, error) {
 	c := Choice{Presented: Baseline, Source: FromDefault}
 	if installed, ok := Installed(home); ok {
-		if c.Installed = installed; installed.IsSupported() {
+		c.Installed = installed
+		if installed.IsSupported() {
 			c.Presented, c.Source = installed, FromInstallation
 		}
 	} else if first, err := load(home, FirstPath); first.Version.IsSupported() {

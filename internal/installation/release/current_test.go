@@ -13,7 +13,8 @@ func TestCurrent_WakesEveryWaiter(_ *testing.T) {
 		var waiters sync.WaitGroup
 		for range 4 {
 			waiters.Go(func() {
-				if changed := c.Changed(); c.Get() != Newest {
+				changed := c.Changed()
+				if c.Get() != Newest {
 					<-changed
 				}
 			})

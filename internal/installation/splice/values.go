@@ -54,7 +54,8 @@ func (v Values) addSections(sections []*ossecxml.Element) {
 	count := map[string]int{}
 	for _, s := range sections {
 		v.addElement(s.Name, s)
-		if count[s.Name]++; count[s.Name] > 1 && s.Name != "global" { // record which section has which options
+		count[s.Name]++
+		if count[s.Name] > 1 && s.Name != "global" { // record which section has which options
 			var names []string
 			for _, option := range s.Children {
 				names = append(names, option.Name)

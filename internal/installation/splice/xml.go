@@ -90,7 +90,8 @@ func fitXML(text string, sections, own []section, ownText string) string {
 			for _, s := range shared {
 				edits = append(edits, edit{span: s.span})
 			}
-		} else if last := mine[len(mine)-1]; len(shared) == 0 {
+		} else if len(shared) == 0 {
+			last := mine[len(mine)-1]
 			block := "\n<ossec_config>\n" + strings.TrimRight(ownText[last.start:last.end], "\n") + "\n</ossec_config>\n"
 			edits = append(edits, edit{span{len(text), len(text)}, block})
 		}

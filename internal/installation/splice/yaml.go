@@ -134,7 +134,8 @@ func blockStyle(prefix, text string) (string, error) {
 		key, inner := root.Content[i], root.Content[i+1]
 		isInline := inner.Style&yaml.FlowStyle != 0 || inner.ShortTag() == "!!null" && inner.Value != ""
 		if isInline = isInline && holdsOwn(prefix+strings.ToLower(key.Value)); isInline {
-			if inner.Style = 0; len(inner.Content) == 0 {
+			inner.Style = 0
+			if len(inner.Content) == 0 {
 				*inner = yaml.Node{Kind: yaml.ScalarNode, Tag: "!!null"}
 			}
 		}

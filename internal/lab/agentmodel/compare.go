@@ -66,7 +66,8 @@ func compare(ctx context.Context, db *wdb.Conn, id agent.ID, query string, want 
 			}
 			delete(want, r.K)
 		}
-		if c.Rows += len(rows); len(rows) < pageRows {
+		c.Rows += len(rows)
+		if len(rows) < pageRows {
 			c.Wrong += len(want)
 			return c, nil
 		}

@@ -90,7 +90,8 @@ func (w *Workload) scanFiles(h *host) []eventmix.Event { return w.changeRows(nil
 // with counters. It replaces a tenth of the processes and ports, and 0.5% of the packages.
 func (w *Workload) scanInventory(h *host) (messages []eventmix.Event) {
 	for _, t := range h.tables {
-		switch n := t.Len(); t.kind {
+		n := t.Len()
+		switch t.kind {
 		case processes:
 			messages = w.changeRows(messages, t, n/3, n/10)
 		case ports:

@@ -221,7 +221,8 @@ func (f *flood) send() error {
 			f.ends = append(f.ends, f.written+len(frames))
 		}
 		n, err := f.conn.Write(frames)
-		if f.written += n; errors.Is(err, os.ErrDeadlineExceeded) {
+		f.written += n
+		if errors.Is(err, os.ErrDeadlineExceeded) {
 			break
 		} else if err != nil {
 			return err

@@ -95,13 +95,16 @@ func Search(ctx context.Context, o SearchOptions) (r *SearchReport, err error) {
 	}
 	for _, alerts := range o.Alerts {
 		run := SearchRun{Alerts: alerts, MS: map[string]Figure{}}
-		if o.Progress(fmt.Sprintf("writing and indexing %d alerts", alerts)); err == nil {
+		o.Progress(fmt.Sprintf("writing and indexing %d alerts", alerts))
+		if err == nil {
 			err = b.grow(ctx, &run)
 		}
-		if o.Progress("searching"); err == nil {
+		o.Progress("searching")
+		if err == nil {
 			err = b.searchAll(ctx, &run)
 		}
-		if r.Runs = append(r.Runs, run); err != nil {
+		r.Runs = append(r.Runs, run)
+		if err != nil {
 			return nil, err
 		}
 	}

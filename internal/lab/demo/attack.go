@@ -58,7 +58,8 @@ func (s *show) sendLogins(ctx context.Context, count int, lastResult string) (ms
 	began, line := time.Now(), ""
 	for _, result := range append(slices.Repeat([]string{"Failed"}, count-1), lastResult) {
 		line = fmt.Sprintf("%s %s sshd[4711]: %s password for root from %s port %d ssh2", began.Format(time.Stamp), victimName, result, attacker, 51000+len(s.sent))
-		if s.sent = append(s.sent, line); !s.victim.line.Offer([]byte("1:/var/log/auth.log:" + line)) {
+		s.sent = append(s.sent, line)
+		if !s.victim.line.Offer([]byte("1:/var/log/auth.log:" + line)) {
 			return 0, errors.New("the agent's buffer is full")
 		}
 	}

@@ -91,7 +91,8 @@ func (a *Agent) Run(ctx context.Context) {
 		}
 		// A disconnect right after the start-up also counts as a failure, so that the
 		// agent doesn't reconnect in a tight loop.
-		if failed++; failed == a.c.Retries {
+		failed++
+		if failed == a.c.Retries {
 			at, failed = (at+1)%len(a.c.Servers), 0
 		}
 		lifecycle.Sleep(ctx, a.c.RetryInterval)

@@ -31,7 +31,8 @@ func (f *Fleet) createUsers(ctx context.Context) error {
 	_, err := userdb.Create(ctx, userdb.Config{
 		Home: f.Master().Home, UID: -1, GID: -1,
 		NewPassword: func(ctx context.Context, user string) (first, hash string, err error) {
-			if first = password.Random(); user == APIUser {
+			first = password.Random()
+			if user == APIUser {
 				f.password = first
 			}
 			hash, err = hasher.Hash(ctx, first)

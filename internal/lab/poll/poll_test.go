@@ -29,7 +29,8 @@ func TestUntil(t *testing.T) {
 				defer cancel()
 				began, calls := time.Now(), 0
 				err := Until(ctx, time.Second, func() (bool, error) {
-					if calls++; calls == c.failAt {
+					calls++
+					if calls == c.failAt {
 						return false, errCheck
 					}
 					return calls == c.doneAt, nil

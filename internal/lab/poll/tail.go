@@ -51,7 +51,8 @@ func (t *Tail) open() (err error) {
 func (t *Tail) Next() ([]byte, error) {
 	for {
 		if t.file == nil {
-			if err := t.open(); t.file == nil {
+			err := t.open()
+			if t.file == nil {
 				return nil, err
 			}
 		}

@@ -70,7 +70,8 @@ func countDuplicateIDs(keys []agent.Key) int {
 	given := make(map[agent.ID]int, len(keys))
 	count := 0
 	for _, k := range keys {
-		if given[k.ID]++; given[k.ID] == 2 {
+		given[k.ID]++
+		if given[k.ID] == 2 {
 			count++
 		}
 	}

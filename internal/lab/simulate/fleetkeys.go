@@ -25,7 +25,8 @@ func EnrolledKeys(home string, count int) ([]agent.Key, error) {
 		if k.Removed || !isEnrolName(k.Name, "") {
 			return
 		}
-		if found++; found <= count {
+		found++
+		if found <= count {
 			keys = append(keys, k)
 		}
 	}); err != nil {

@@ -91,7 +91,8 @@ const maxID agent.ID = 99_999_999
 func (k *keyFile) extend(count int, above agent.ID) (changed bool, err error) {
 	next := max(k.highest, above)
 	for len(k.ours) < count {
-		if next++; next > maxID {
+		next++
+		if next > maxID {
 			return false, fmt.Errorf("no ids are left for more agents: the highest is %s", maxID)
 		}
 		k.ours[next] = newKey()

@@ -152,7 +152,8 @@ func TestFitness_ASharedFaultKeepsTheFormerMasterAway(t *testing.T) {
 			t.Errorf("the successor has the fault %q, and the node is avoided: %v", fault, avoided)
 		}
 		now = now.Add(avoidTime)
-		if w.noteMasterFault(workersLossy, now); now.Before(w.avoidUntil) {
+		w.noteMasterFault(workersLossy, now)
+		if now.Before(w.avoidUntil) {
 			t.Error("a later fault of the master counts against a node that has recovered")
 		}
 	}

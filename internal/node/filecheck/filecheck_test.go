@@ -58,7 +58,8 @@ func verdicts(t *testing.T, c *Checker, changes ...*integrity.Change) (texts []s
 	t.Helper()
 	var selected []*integrity.Change
 	for _, change := range changes {
-		if put(t, c.cfg.Home, change.Path, string(change.Content)); c.Select()(change.Path) {
+		put(t, c.cfg.Home, change.Path, string(change.Content))
+		if c.Select()(change.Path) {
 			selected = append(selected, change)
 		}
 	}

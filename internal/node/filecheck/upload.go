@@ -104,7 +104,8 @@ func (c *Checker) loadsWith(files map[string][]byte, isDecoder func(string) bool
 		} else if c.kindOf(name) == ruleset.List {
 			list = &after.Lists
 		}
-		if *list = c.withFile(*list, name, content); content == nil {
+		*list = c.withFile(*list, name, content)
+		if content == nil {
 			*list = slices.DeleteFunc(*list, func(f ruleset.File) bool { return ruleset.HomePath(c.cfg.Home, f.Name) == name })
 		}
 	}

@@ -137,7 +137,8 @@ func (h *Helper) Run(ctx context.Context) error {
 
 func (h *Helper) report(next *Status, err error) {
 	defer h.status.Store(next)
-	if next.Problem = ""; err == nil {
+	next.Problem = ""
+	if err == nil {
 		h.Metrics.Inc(rounds, "ok")
 		h.Health.Clear(condition)
 		h.failures.Recovered(h.Log, "HAProxy is in order again.")
@@ -172,13 +173,15 @@ func (h *Helper) round(ctx context.Context, first bool, seen *Status) error {
 			}
 		}
 	}
-	if h.leftDrained = false; first {
+	h.leftDrained = false
+	if first {
 		return nil
 	}
 	nodes, misnamed := h.nodes()
 	nodes, looping, unserved := h.avoidSelf(ctx, p, nodes, port)
 	ch := planServers(nodes, slices.DeleteFunc(slices.Clone(p.servers), func(s Server) bool { return slices.Contains(looping, s.Name) }), h.Settings)
-	if ch.remove = append(ch.remove, looping...); looping != nil {
+	ch.remove = append(ch.remove, looping...)
+	if looping != nil {
 		h.Log.Warn("Removing servers that are HAProxy itself.", "servers", logging.Cut(strings.Join(looping, " ")))
 	}
 	if edits := c.edits(p, ch, port); len(edits) > 0 || p.hardStop == 0 {

@@ -251,7 +251,8 @@ func TestOddConfiguration(t *testing.T) {
 			damage(w)
 			w.start()
 			w.after(time.Minute, func() {
-				if w.wantCondition(want); w.reloads > 0 {
+				w.wantCondition(want)
+				if w.reloads > 0 {
 					t.Errorf("%s: HAProxy was reloaded", want)
 				}
 			})

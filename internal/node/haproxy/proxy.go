@@ -71,7 +71,8 @@ func (c *client) readProxy(ctx context.Context, port int) (p proxy, err error) {
 		if err := c.read(ctx, c.child("configuration", "frontend", f.Name, "binds"), &binds); err != nil {
 			return p, err
 		}
-		if p.binds = append(p.binds, binds...); isOwn {
+		p.binds = append(p.binds, binds...)
+		if isOwn {
 			p.hasFrontend, p.hasBind = true, len(binds) > 0
 		} else if slices.ContainsFunc(binds, func(b bind) bool { return b.hasPort(port) }) {
 			p.rivals = append(p.rivals, f.Name)

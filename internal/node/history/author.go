@@ -71,7 +71,8 @@ func (a *authors) claim(id string) *write {
 
 func (a *authors) finish(w *write, paths []string) {
 	w.paths = paths
-	if close(w.finished); len(paths) == 0 {
+	close(w.finished)
+	if len(paths) == 0 {
 		a.forget(w)
 	}
 }

@@ -169,7 +169,8 @@ func maskSecrets(text []byte, lines func(string) []string) (out []byte) {
 		if i < len(shown) && (shown[i] != "\n" || len(line) == 1) {
 			safe = shown[i]
 		}
-		if i++; safe == string(line) {
+		i++
+		if safe == string(line) {
 			out = append(out, line...)
 		} else {
 			out = fmt.Appendf(out, "%s\x00%x\n", strings.TrimSuffix(safe, "\n"), sha256.Sum256(line))

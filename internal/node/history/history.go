@@ -177,7 +177,8 @@ func (h *History) Writing(user string) (done func(ctx context.Context, paths []s
 
 // finishWrite records the changes of w, and waits for that for up to recordTime.
 func (h *History) finishWrite(ctx context.Context, w *write, paths []string) {
-	if h.authors.finish(w, paths); len(paths) == 0 {
+	h.authors.finish(w, paths)
+	if len(paths) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, recordTime)

@@ -44,7 +44,8 @@ func (s *fakeSource) Install(_ context.Context, edits Edits) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, content := range edits {
-		switch delete(s.held, name); {
+		delete(s.held, name)
+		switch {
 		case bytes.Contains(content, []byte("BROKEN")):
 			s.held[name] = "line 1: broken"
 			return errors.Join(s.home.MkdirAll(filepath.Dir(name), 0o700), s.home.WriteFile(name, content, 0o600))

@@ -154,7 +154,8 @@ func (h *History) addByAuthor(ctx context.Context, changes []change, writes []*w
 	records := map[string][]byte{}
 	var entries []entry
 	for _, c := range changes {
-		if records[c.key()] = nil; c.New.exists() {
+		records[c.key()] = nil
+		if c.New.exists() {
 			records[c.key()], _ = json.Marshal(c.New) // can't fail
 		}
 		if !h.store.sources[c.Source] || c.Old.Digest == c.New.Digest {

@@ -71,7 +71,8 @@ func (q query) rollback(ctx context.Context) (r Report, err error) {
 		}
 	}
 	r = Report{Summary: "This rollback " + step + ".", Files: filesOf(changesIn(revisions)), Plan: fmt.Sprintf("%x", plan.Sum(nil))}
-	if r.Notes = groupNotes(q.snapshots[FilesSource], edits[FilesSource]); q.Op == OpPlan {
+	r.Notes = groupNotes(q.snapshots[FilesSource], edits[FilesSource])
+	if q.Op == OpPlan {
 		r.Diff, r.Held = unifiedDiff(revisions), q.heldByPath()
 		return r, nil
 	}

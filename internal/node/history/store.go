@@ -127,7 +127,8 @@ func (s *store) account(v version, files int64, stored bool) {
 func (s *store) setStored(d digest, stored bool) { s.account(version{Digest: d}, 0, stored) }
 
 func setOrDelete[V any](m map[digest]V, d digest, value V, set bool) {
-	if delete(m, d); set {
+	delete(m, d)
+	if set {
 		m[d] = value
 	}
 }
@@ -216,7 +217,8 @@ func (s *store) setCurrent(f file, v version) *manifest.Entry {
 	if old, had := s.current[f]; had {
 		s.account(old, -1, s.stored[old.Digest])
 	}
-	if delete(s.current, f); !v.exists() {
+	delete(s.current, f)
+	if !v.exists() {
 		return nil
 	}
 	s.current[f] = v
@@ -302,7 +304,8 @@ func (s *store) setReferences(ctx context.Context, digests []digest, keep bool) 
 	for batch := range slices.Chunk(digests, maxChanges) {
 		changes := make([]ledger.Change, len(batch))
 		for i, d := range batch {
-			if changes[i] = ledger.Delete(contentTable, d.String()); keep {
+			changes[i] = ledger.Delete(contentTable, d.String())
+			if keep {
 				changes[i].Delete, changes[i].Content = false, manifest.Digest(d)
 			}
 		}

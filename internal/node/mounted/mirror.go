@@ -113,7 +113,8 @@ func (m *Mirror) takeOverSynchronised(ctx context.Context, files Files) error {
 		if !isSynchronised(file) {
 			continue
 		}
-		if wanted[file] = content; taken[file] == nil {
+		wanted[file] = content
+		if taken[file] == nil {
 			changes[file] = []byte("1")
 		}
 	}

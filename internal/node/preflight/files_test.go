@@ -43,11 +43,13 @@ func TestCheck_WithTheRightsOfTheAccount(t *testing.T) {
 func TestIndexer_InventoryNeedsTheEmbeddedDatabase(t *testing.T) {
 	c := newCheck(config.Default(t.TempDir()))
 	c.cfg.Indexer.Inventory = true
-	if c.indexer(); c.problems != nil {
+	c.indexer()
+	if c.problems != nil {
 		t.Error(c.problems)
 	}
 	c.cfg = c.cfg.WithExternal(config.AgentDBService)
-	if c.indexer(); len(c.problems) != 1 || c.problems[0].Path != "indexer.inventory" {
+	c.indexer()
+	if len(c.problems) != 1 || c.problems[0].Path != "indexer.inventory" {
 		t.Error(c.problems)
 	}
 }
@@ -56,7 +58,8 @@ func TestIndexer_NamesAnUnreadablePassword(t *testing.T) {
 	c := newCheck(config.Default(t.TempDir()))
 	c.cfg.Indexer.Client = config.IndexerClient{Hosts: []string{"http://localhost"}, Username: "u", PasswordFile: c.cfg.Abs("gone")}
 	c.cfg.Indexer.Inventory = true
-	if c.indexer(); len(c.problems) != 1 || !strings.Contains(c.problems[0].Text, c.cfg.Abs("gone")) {
+	c.indexer()
+	if len(c.problems) != 1 || !strings.Contains(c.problems[0].Text, c.cfg.Abs("gone")) {
 		t.Error(c.problems)
 	}
 }
@@ -68,11 +71,13 @@ func TestIndexer_NamesUnknownGroups(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.cfg.Cluster.Role = config.Worker
-	if c.indexer(); c.problems != nil {
+	c.indexer()
+	if c.problems != nil {
 		t.Errorf("a new worker: %v", c.problems)
 	}
 	c.cfg.Cluster.Role = config.Master
-	if c.indexer(); len(c.problems) != 1 || !strings.Contains(c.problems[0].Text, `no group "acne"`) {
+	c.indexer()
+	if len(c.problems) != 1 || !strings.Contains(c.problems[0].Text, `no group "acne"`) {
 		t.Error(c.problems)
 	}
 }

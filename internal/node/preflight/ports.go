@@ -61,7 +61,8 @@ func wantedPorts(cfg *config.Config) (ports []wantedPort) {
 	if cfg.Cluster.Role != config.Worker || isEligible(cfg) {
 		add("cluster.port", "", "tcp", true, failover.ListenAddress(cfg))
 	}
-	if host := cfg.Testudo.Enrolment.Address; cfg.Enrols() && cfg.Auth.RemoteEnrollment {
+	host := cfg.Testudo.Enrolment.Address
+	if cfg.Enrols() && cfg.Auth.RemoteEnrollment {
 		add("auth.port", "services.enrolment", "tcp", cfg.Auth.IPv6 || host != "", net.JoinHostPort(host, strconv.Itoa(cfg.Auth.Port)))
 	}
 	if cfg.Listens() && cfg.Remote.Secure != nil {

@@ -95,7 +95,8 @@ func typed[R any](secret string, decide func(R) rule) row {
 	return row{secret, func(request []byte) (rule, any, error) {
 		var r R
 		decoder := json.NewDecoder(bytes.NewReader(request))
-		if decoder.DisallowUnknownFields(); decoder.Decode(&r) != nil { // the decoder's error could quote a key
+		decoder.DisallowUnknownFields()
+		if decoder.Decode(&r) != nil { // the decoder's error could quote a key
 			return rule{}, nil, errors.New("the node can't read the request; it may run an older Testudo than this program")
 		}
 		return decide(r), r, nil
@@ -179,7 +180,8 @@ func parse(command string, request []byte) (rule, any, error) {
 		return rule{}, nil, Unknown(command)
 	}
 	r, parsed, err := row.parse(request)
-	if r.Secret = row.secret; err == nil && r.needs == nil {
+	r.Secret = row.secret
+	if err == nil && r.needs == nil {
 		err = errors.New("this command works only on the node's machine, without --url")
 	}
 	return r, parsed, err

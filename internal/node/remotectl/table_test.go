@@ -123,7 +123,8 @@ func TestExamine_OneAtATimeAndNeverInPart(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		s = New(nil, func(ctx context.Context, q DoctorQuery) any {
-			if runs++; runs == 1 {
+			runs++
+			if runs == 1 {
 				_, _ = s.examine(ctx, q) // waits for this run, until ctx ends
 			}
 			return "the first checks"

@@ -116,10 +116,12 @@ func (r *Restarter) Progress() (started, restarting bool) {
 func (r *Restarter) Reloaded(files Files, applied bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.read = files; !applied {
+	r.read = files
+	if !applied {
 		return
 	}
-	if r.good, r.failure = files, ""; r.started {
+	r.good, r.failure = files, ""
+	if r.started {
 		r.saveLocked()
 	}
 	r.cfg.Health.Clear(condRefused)

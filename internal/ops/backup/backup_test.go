@@ -247,7 +247,8 @@ func forge(manifest string, h tar.Header, isSummed bool) []byte {
 	w.addText(manifestName, []byte(manifest))
 	w.addText("etc/ossec.conf", nil)
 	w.archive.WriteHeader(&h)
-	if sum := sha256.Sum256(nil); isSummed {
+	sum := sha256.Sum256(nil)
+	if isSummed {
 		w.sums = appendSum(w.sums, h.Name, sum[:])
 	}
 	w.addText(sumsName, w.sums)

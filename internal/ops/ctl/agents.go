@@ -77,7 +77,8 @@ func (c *Client) MasterAgents(ctx context.Context) (all []agentreader.Agent, err
 	}
 	for after := "000"; ; after = all[len(all)-1].ID {
 		page, err := c.getAgents(ctx, arguments{"q": "id>" + after, "limit": agentsPerRequest})
-		if all = append(all, page...); err != nil || len(page) < agentsPerRequest {
+		all = append(all, page...)
+		if err != nil || len(page) < agentsPerRequest {
 			return all, err
 		}
 	}

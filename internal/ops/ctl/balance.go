@@ -180,7 +180,8 @@ func (m *Mover) await(ctx context.Context, obstacle func() string) error {
 		case time.Now().After(deadline):
 			return fmt.Errorf("after %s, %s", m.Timeout, wait)
 		}
-		if m.sayProgress(wait); !m.Client.pause(ctx) {
+		m.sayProgress(wait)
+		if !m.Client.pause(ctx) {
 			return errors.New("interrupted")
 		}
 		var report balance.Report
@@ -205,7 +206,8 @@ func (m *Mover) sayProgress(wait string) {
 	default:
 		return
 	}
-	if m.lastSaid = time.Now(); m.Report.Progress.Round > 0 {
+	m.lastSaid = time.Now()
+	if m.Report.Progress.Round > 0 {
 		m.round = m.Report.Progress.Round
 	}
 }

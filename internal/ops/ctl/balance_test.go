@@ -78,7 +78,8 @@ func TestMover_InterruptStopsTheRebalancing(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	var stopped atomic.Bool
 	m, _ := moverOf(t, balance.Report{Progress: balance.Progress{Running: true}}, func(request string) {
-		if stopped.Store(request == `{"stop":true}`); request == "{}" {
+		stopped.Store(request == `{"stop":true}`)
+		if request == "{}" {
 			interrupt()
 		}
 	})

@@ -104,7 +104,8 @@ func (c *Client) changeMasters(ctx context.Context, request failover.Request) (f
 		if report.Message != "" || err != nil && !isCutOff(err) {
 			return report, err
 		}
-		if r.Again = true; !c.pause(ctx) {
+		r.Again = true
+		if !c.pause(ctx) {
 			return report, ctx.Err()
 		}
 	}

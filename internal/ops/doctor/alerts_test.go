@@ -60,7 +60,8 @@ func TestExamine_WhoSendsToTheIndexer(t *testing.T) {
 		{true, false, Fine, "Only the node"},
 		{true, true, Warning, "every alert is indexed twice"},
 	} {
-		if filebeatName = "no such program"; tt.filebeat {
+		filebeatName = "no such program"
+		if tt.filebeat {
 			filebeatName = strings.TrimSpace(string(own))
 		}
 		b.write("etc/testudo.yaml", fmt.Sprintf("indexer:\n  alerts: %t\n", tt.alerts))

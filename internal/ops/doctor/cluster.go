@@ -46,7 +46,8 @@ func (x *exam) cluster(ctx context.Context) {
 // its own condition for workers that are behind.
 func (x *exam) otherSettings(states []rollout.State) {
 	for _, s := range states {
-		switch name := logging.Quote(s.Node); {
+		name := logging.Quote(s.Node)
+		switch {
 		case s.Node == x.Node && len(s.Unread) > 0:
 			x.warn("Run 'testudo reload'.", "%s", ctl.Unapplied([]rollout.State{s})[0].Text)
 		case s.Node == x.Node: // the "node" check reports it

@@ -401,7 +401,8 @@ func TestConfiguration_OpenMetricsAreNoProblem(t *testing.T) {
 	x.cfg, x.problems = home.ReadConfig(newHome(t, func(s *home.Spec) { s.Metrics = "0.0.0.0:9616" }).dir, "")
 	x.configuration(t.Context())
 	r := x.done()
-	if wantFinding(t, r, "", Fine, "0.0.0.0:9616 have no password", ""); r.Worst != Fine {
+	wantFinding(t, r, "", Fine, "0.0.0.0:9616 have no password", "")
+	if r.Worst != Fine {
 		t.Error(formatFindings(r))
 	}
 }

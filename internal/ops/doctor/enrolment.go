@@ -110,7 +110,8 @@ func (x *exam) certificate(now time.Time) {
 				"The CA certificate for agents cannot be used, and the node does not start without it: %s.", err)
 		}
 	}
-	if path := certificate.Path(x.Home, auth.CertificateKey); auth.CertificateKey != layout.EnrolPrivateKey { // the "files" check covers the default path
+	path := certificate.Path(x.Home, auth.CertificateKey)
+	if auth.CertificateKey != layout.EnrolPrivateKey { // the "files" check covers the default path
 		if stat, err := os.Stat(path); err == nil && stat.Mode().Perm()&0o004 != 0 {
 			x.warn("chmod o-r "+path+".", "Any user can read the private key %s.", auth.CertificateKey)
 		}

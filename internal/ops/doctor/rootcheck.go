@@ -53,7 +53,8 @@ func (x *exam) rootcheck(ctx context.Context) {
 	count := 0
 	_, _ = agents.List(ctx, agentreader.Filter{}, func(a agentreader.Agent) error { // other checks report database errors
 		if len(a.Groups) > 0 && !slices.ContainsFunc(a.Groups, supplies) {
-			if count++; count == 1 {
+			count++
+			if count == 1 {
 				first = a.Name
 			}
 		}

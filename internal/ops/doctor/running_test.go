@@ -185,7 +185,8 @@ func TestLimits_SayHowManyAgentsFit(t *testing.T) {
 	x := &exam{Report: Report{Home: t.TempDir()}, cfg: config.Default("")}
 	x.judgeOpenFiles(1024, "The node")
 	wantFinding(t, x.Report, "", Warning, "1024 files open, enough for at least 507 agents", "LimitNOFILE")
-	if x.judgeOpenFiles(4096, "The node"); len(x.Findings) != 2 || x.Findings[1].Severity != Fine {
+	x.judgeOpenFiles(4096, "The node")
+	if len(x.Findings) != 2 || x.Findings[1].Severity != Fine {
 		t.Errorf("with 4096 files: %v", x.Findings)
 	}
 }

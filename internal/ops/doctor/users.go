@@ -41,7 +41,8 @@ func (x *exam) users(ctx context.Context) {
 	defer store.Close()
 	db, err := store.Read(ctx)
 	if err != nil {
-		if failure := fault.From(err); ctx.Err() == nil {
+		failure := fault.From(err)
+		if ctx.Err() == nil {
 			x.fail(userdb.Remedy(failure.Code), "The API's users are unusable: %s.", failure.Err)
 		}
 		return

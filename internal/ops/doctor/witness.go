@@ -22,7 +22,8 @@ func ExamineWitness(ctx context.Context, dir string) Report {
 		x.add("configuration", Fine, fmt.Sprintf("The directory holds witness %s.", x.Node), "")
 	}
 	pid, running, err := ctl.FindProcess(ctx, dir)
-	switch x.Running = running; {
+	x.Running = running
+	switch {
 	case err != nil:
 		x.add("process", Error, fmt.Sprintf("Can't tell whether the witness runs: %s.", err), "Run doctor as root, or as the account that runs the witness.")
 	case !running:

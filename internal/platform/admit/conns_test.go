@@ -34,7 +34,8 @@ func TestConns_Property(t *testing.T) {
 				dropIdle(c)
 			case step == "idle":
 				table.MarkIdle(c)
-				if dropIdle(c); usable[c] {
+				dropIdle(c)
+				if usable[c] {
 					idle = append(idle, c)
 				}
 			case step == "busy":

@@ -174,10 +174,12 @@ func (s *Slots[K]) grantNext() bool {
 			}
 			close(q.waiters[0])
 			q.waiters = q.waiters[1:]
-			if c.kinds = slices.Delete(c.kinds, k, k+1); len(q.waiters) > 0 {
+			c.kinds = slices.Delete(c.kinds, k, k+1)
+			if len(q.waiters) > 0 {
 				c.kinds = append(c.kinds, q)
 			}
-			if s.queues = slices.Delete(s.queues, i, i+1); len(c.kinds) > 0 {
+			s.queues = slices.Delete(s.queues, i, i+1)
+			if len(c.kinds) > 0 {
 				s.queues = append(s.queues, c)
 			}
 			s.addRunning(c.client, q.kind, 1)

@@ -70,7 +70,8 @@ func TestWrite_Mounts(t *testing.T) {
 			Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNS,
 			UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}}, GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
 		}
-		if out, err := child.CombinedOutput(); child.ProcessState == nil {
+		out, err := child.CombinedOutput()
+		if child.ProcessState == nil {
 			need.UserNamespace.Skip(t, "needs a user namespace")
 		} else if err != nil {
 			t.Fatalf("%v: %s", err, out)

@@ -34,7 +34,8 @@ func readAll(t testing.TB, packed []byte) (text []byte, alone int, err error) {
 	file := bytes.NewReader(packed)
 	for r := NewReader(file, file.Size()); ; {
 		block, at, err := r.Next(nil)
-		if text = append(text, block...); err != nil {
+		text = append(text, block...)
+		if err != nil {
 			return text, alone, err
 		}
 		if at.Size > 0 {

@@ -27,7 +27,8 @@ func TestRunAsInit(t *testing.T) {
 	check.Must(t, err, cmd.Start())
 	line, _ := bufio.NewReader(out).ReadString('\n')
 	check.Must(t, cmd.Process.Signal(syscall.SIGHUP))
-	if err := cmd.Wait(); line != "exit status 3\n" || cmd.ProcessState.ExitCode() != 7 {
+	err = cmd.Wait()
+	if line != "exit status 3\n" || cmd.ProcessState.ExitCode() != 7 {
 		t.Errorf("got %q and %v, want the exit codes 3 and 7", line, err)
 	}
 }

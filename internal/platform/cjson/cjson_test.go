@@ -66,7 +66,8 @@ func TestNumbers_KeepTheirValue(t *testing.T) {
 		p.Reset(test.text)
 		field, _ := p.Scalar()
 		p.Reset(test.text)
-		if p.Print(); field != cmp.Or(test.field, test.text) || string(p.Printed) != cmp.Or(test.printed, test.text) {
+		p.Print()
+		if field != cmp.Or(test.field, test.text) || string(p.Printed) != cmp.Or(test.printed, test.text) {
 			t.Errorf("%s: got the field %s, and %s in an array", test.text, field, p.Printed)
 		}
 	}

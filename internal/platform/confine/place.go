@@ -137,7 +137,8 @@ func resolve(dir, name string) (path string, owners map[string]uint32, err error
 		if err != nil {
 			return "", nil, err
 		}
-		if links++; links > maxLinks {
+		links++
+		if links > maxLinks {
 			return "", nil, syscall.ELOOP
 		}
 		if filepath.IsAbs(target) {

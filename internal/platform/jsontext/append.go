@@ -58,7 +58,8 @@ func appendEscaped[T Text](dst []byte, s T) (_ []byte, isWide bool) {
 		}
 	escape:
 		c := s[read]
-		if read++; escapeLetters[c] != 0 && len(dst)-written >= len(s)-read+2 {
+		read++
+		if escapeLetters[c] != 0 && len(dst)-written >= len(s)-read+2 {
 			dst[written], dst[written+1] = '\\', escapeLetters[c]
 			written += 2
 			continue

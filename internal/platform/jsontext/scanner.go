@@ -94,7 +94,8 @@ func (s *Scanner[T]) Expected(want string) {
 
 // End checks that only white space is left, and returns Err.
 func (s *Scanner[T]) End() error {
-	if s.Peek(); s.pos < len(s.text) {
+	s.Peek()
+	if s.pos < len(s.text) {
 		s.Expected("the end")
 	}
 	return s.Err()
@@ -266,7 +267,8 @@ func IsDeeper(text []byte, maxDepth int) bool {
 			inString = !inString
 		case inString:
 		case c == '{' || c == '[':
-			if depth++; depth > maxDepth {
+			depth++
+			if depth > maxDepth {
 				return true
 			}
 		case c == '}' || c == ']':

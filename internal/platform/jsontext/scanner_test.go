@@ -26,7 +26,8 @@ func TestScanner_Dialects(t *testing.T) {
 		got := ""
 		for i, dialect := range []Dialect{Strict, Shallow, Lenient} {
 			s := NewScanner(text, dialect)
-			if s.Skip(3); s.End() == nil {
+			s.Skip(3)
+			if s.End() == nil {
 				got += "SHL"[i : i+1]
 			}
 		}
@@ -113,7 +114,8 @@ func TestStream_Errors(t *testing.T) {
 		"no progress":       {emptyReader{}, io.ErrNoProgress},
 	} {
 		s := NewStream(c.r, maxToken)
-		if s.Skip(1); !errors.Is(s.End(), c.want) {
+		s.Skip(1)
+		if !errors.Is(s.End(), c.want) {
 			t.Errorf("%s: got %v, want %v", name, s.Err(), c.want)
 		}
 	}

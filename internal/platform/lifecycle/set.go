@@ -57,7 +57,8 @@ func (s *Set) Remove(members ...*Member) {
 	var stopping []*Member
 	s.mu.Lock()
 	for _, m := range members {
-		if delete(s.members, m); m.stop != nil {
+		delete(s.members, m)
+		if m.stop != nil {
 			m.stop()
 			stopping = append(stopping, m)
 		}

@@ -19,7 +19,8 @@ func TestSet(t *testing.T) {
 			return ctx.Err()
 		}
 		want := func(when string, tasks int32) {
-			if synctest.Wait(); running.Load() != tasks {
+			synctest.Wait()
+			if running.Load() != tasks {
 				t.Errorf("%s, %d tasks run", when, running.Load())
 			}
 		}

@@ -107,7 +107,8 @@ func (d *Datagrams) From() netip.AddrPort {
 	binary.NativeEndian.PutUint16(port[:], v4.Port)
 	address := netip.AddrFrom4(v4.Addr)
 	if v4.Family == unix.AF_INET6 {
-		if address = netip.AddrFrom16(v6.Addr).Unmap(); v6.Scope_id != 0 {
+		address = netip.AddrFrom16(v6.Addr).Unmap()
+		if v6.Scope_id != 0 {
 			address = address.WithZone(strconv.Itoa(int(v6.Scope_id)))
 		}
 	}

@@ -55,7 +55,8 @@ func TestListenDatagrams(t *testing.T) {
 	defer cancel()
 	var got []string
 	err = d.Each(ctx, 16, func(message []byte) {
-		if got = append(got, string(message)); string(message) == "after" {
+		got = append(got, string(message))
+		if string(message) == "after" {
 			cancel()
 		}
 	})

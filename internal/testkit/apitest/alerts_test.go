@@ -71,7 +71,8 @@ func allAlertPages(t *testing.T, api *client.Client, params client.ListAlertsPar
 		if err != nil || !page.Data.Complete || page.Error != 0 {
 			t.Fatalf("got %+v, %v", page, err)
 		}
-		if items, params.Cursor = append(items, page.Data.Items...), page.Data.Cursor; params.Cursor == "" {
+		items, params.Cursor = append(items, page.Data.Items...), page.Data.Cursor
+		if params.Cursor == "" {
 			return items
 		}
 	}
@@ -95,7 +96,8 @@ func TestAlerts_SharedKey(t *testing.T) {
 
 // prepareAlerts stores alerts, and lets User read only the agent 002.
 func prepareAlerts(n *Node) {
-	if storeAlerts(n, 0); n.Name == MasterName {
+	storeAlerts(n, 0)
+	if n.Name == MasterName {
 		n.writeUsers(Users{Policies: []json.RawMessage{[]byte(`{"actions": ["agent:read"], "resources": ["agent:id:002"], "effect": "allow"}`)}})
 	}
 }
@@ -214,7 +216,8 @@ func checkMissingAlerts(t *testing.T, c *Cluster, api *client.Client, ofWorker2 
 		t.Error("the feed is complete without worker2")
 	}
 	c.Nodes[2].Start()
-	if c.Wait("the feed is complete", follow); logsOf(t, followed) != "log9 log10 log11" {
+	c.Wait("the feed is complete", follow)
+	if logsOf(t, followed) != "log9 log10 log11" {
 		t.Errorf("the feed held %s", logsOf(t, followed))
 	}
 }

@@ -299,7 +299,8 @@ func checkTokens(t *testing.T, v victim) {
 		_, _, parseErr := jwt.NewParser().ParseUnverified(token, claims)
 		claims["nbf"], claims["exp"] = claims["nbf"].(float64)-age, claims["exp"].(float64)-age
 		aged, err := jwt.NewWithClaims(jwt.SigningMethodES512, claims).SignedString(key)
-		if check.Must(t, parseErr, err); works(aged) != (age == 0) {
+		check.Must(t, parseErr, err)
+		if works(aged) != (age == 0) {
 			t.Errorf("a token that is %v s old gets the wrong answer", age)
 		}
 	}
@@ -420,7 +421,8 @@ func BenchmarkAPI_AtAWorker(b *testing.B) {
 			b.Run(fmt.Sprintf("%s/joined=%t", name, joined), func(b *testing.B) {
 				for b.Loop() {
 					answer, err := admin.HTTP.Do(admin.NewRequest(http.MethodGet, target, ""))
-					if check.Must(b, err); answer.StatusCode != http.StatusOK {
+					check.Must(b, err)
+					if answer.StatusCode != http.StatusOK {
 						b.Fatal(answer.Status)
 					}
 					_, _ = io.Copy(io.Discard, answer.Body)

@@ -196,7 +196,8 @@ func (d *dashboard) checkLogs(t *testing.T) {
 		}
 		tags := map[string]bool{}
 		for _, line := range Items[struct{ Tag, Description string }](d.Get("/cluster/" + n.Name + "/logs")) {
-			if tags[line.Tag] = true; routine.MatchString(line.Description) {
+			tags[line.Tag] = true
+			if routine.MatchString(line.Description) {
 				t.Errorf("the log view of %s has %q", n.Name, line.Description)
 			}
 		}

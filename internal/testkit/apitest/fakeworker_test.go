@@ -93,7 +93,8 @@ func (w *fakeWorker) call(function, args string, members ...string) (answer stri
 		return nil
 	}))
 	outcome, err := result.Decode([]byte(answer), result.Limits{})
-	if check.Must(w.t, err); outcome.Err != nil {
+	check.Must(w.t, err)
+	if outcome.Err != nil {
 		code = outcome.Err.Code
 	}
 	return answer, code

@@ -130,7 +130,8 @@ func (n *Node) configure(c *config.Config) {
 func (n *Node) setMetrics(r *status.Registry) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.metrics = r; r != nil {
+	n.metrics = r
+	if r != nil {
 		n.starts++
 	}
 }

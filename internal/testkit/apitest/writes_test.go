@@ -112,7 +112,8 @@ func TestVulnerability_IsRefusedByNumber(t *testing.T) {
 		method, path, _ := strings.Cut(request, " ")
 		var got struct{ Error int }
 		answer := client.Do(method, path, "")
-		if answer.Decode(&got); answer.Status != http.StatusBadRequest || got.Error != 8090 {
+		answer.Decode(&got)
+		if answer.Status != http.StatusBadRequest || got.Error != 8090 {
 			t.Errorf("%s: %d %s", request, answer.Status, answer.Body)
 		}
 	}

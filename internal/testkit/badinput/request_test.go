@@ -86,7 +86,8 @@ func setMember(object string, path []string, value string) string {
 	if len(path) > 1 {
 		value = setMember(string(members[path[0]]), path[1:], value)
 	}
-	if members[path[0]] = json.RawMessage(value); value == "" {
+	members[path[0]] = json.RawMessage(value)
+	if value == "" {
 		delete(members, path[0])
 	}
 	var pairs []string

@@ -44,7 +44,8 @@ func textFlaws(s contract.Schema, long int) []flaw {
 		{note: "unknown", value: "nosuch"},
 		{note: "digits of another script", value: "٠٠١"},
 	}
-	switch large := strings.Repeat("9", 30); s.Format {
+	large := strings.Repeat("9", 30)
+	switch s.Format {
 	case "numbers", "numbers_or_all", "timeframe", "range":
 		flaws = append(flaws, flaw{note: "unknown number", value: "987"}, flaw{note: "large number", value: large}, flaw{note: "zero", value: "000"})
 	case "wazuh_version":

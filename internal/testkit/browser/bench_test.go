@@ -115,7 +115,8 @@ func repeat(b *testing.B, delay, interval time.Duration, f func()) {
 	ctx := b.Context()
 	running.Go(func() {
 		for next := time.Now().Add(delay); ; next = next.Add(interval) {
-			if lifecycle.Sleep(ctx, time.Until(next)); ctx.Err() != nil {
+			lifecycle.Sleep(ctx, time.Until(next))
+			if ctx.Err() != nil {
 				return
 			}
 			f()
@@ -142,7 +143,8 @@ func measure(b *testing.B, n nodeProcess, pages int, path func(page int) string)
 			if b.Context().Err() != nil {
 				return
 			}
-			if updates.Add(1); err != nil || !strings.Contains(page.html, `id="summary"`) || strings.Contains(page.html, "are missing") {
+			updates.Add(1)
+			if err != nil || !strings.Contains(page.html, `id="summary"`) || strings.Contains(page.html, "are missing") {
 				if failures.Add(1) == 1 {
 					b.Logf("an update has failed: %v %.600s", err, page.text())
 				}

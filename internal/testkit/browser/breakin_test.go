@@ -90,7 +90,8 @@ func startWithPast(t *testing.T, alerts []pastAlert) *apitest.Cluster {
 		n.Write("etc/rules/planted.xml", breakInRule)
 		node, files := slices.Index([]string{apitest.MasterName, "worker1", "worker2"}, n.Name), map[string][]byte{}
 		for _, a := range alerts {
-			if at := now.Add(-a.age); int(a.agent)%3 == node {
+			at := now.Add(-a.age)
+			if int(a.agent)%3 == node {
 				name := alertindex.Dir{}.Name(dayfile.ID{Day: dayfile.DayOf(at)})
 				files[name] = append(files[name], a.line(at)...)
 			}
@@ -255,7 +256,8 @@ func testExport(t *testing.T, v *visitor, want int) {
 	file, err := v.send(t.Context(), http.MethodGet, list.link("JSON lines"), "", http.Header{}) // may take longer than a page
 	check.Must(t, err)
 	lines := strings.Split(strings.TrimSpace(file.html), "\n")
-	if slices.Sort(lines); len(lines) != want || len(slices.Compact(lines)) != want {
+	slices.Sort(lines)
+	if len(lines) != want || len(slices.Compact(lines)) != want {
 		t.Errorf("the export has %d lines, want %d different ones", len(lines), want)
 	}
 	rows, err := csv.NewReader(strings.NewReader(v.get(v.get("/page/alerts?query=srcip:203.0.113.7").link("CSV")).html)).ReadAll()

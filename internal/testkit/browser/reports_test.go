@@ -137,7 +137,8 @@ func testNumbers(t *testing.T, o *office, admin *visitor) {
 	})
 	check.Must(t, err)
 	all := o.total("/rules?status=enabled")
-	if xml := all - 2; set.Rules.Nodes <= len(set.Rules.Rules) {
+	xml := all - 2
+	if set.Rules.Nodes <= len(set.Rules.Rules) {
 		t.Errorf("the tree has %d nodes for %d rules, so the test can't tell them apart", set.Rules.Nodes, xml)
 	} else if cells := `<td class="n">` + withCommas(xml) + `</td><td class="n">2</td>`; strings.Count(admin.get("/page/rules").html, cells) != len(o.Nodes) {
 		t.Errorf("want %s for each node: %s", cells, admin.get("/page/rules").text())
@@ -203,7 +204,8 @@ func testAddAgent(t *testing.T, admin, installer, reader *visitor) {
 	expect(t, admin.get(add+"?group=nothing"), 200, "The group doesn’t exist", "!apt-get")
 	expect(t, admin.get(add+"?group=web&default=1"), 200, "default,web", "!rootcheck")
 	hidden := installer.get(add)
-	if expect(t, hidden, 200, "Replace ENROLMENT-PASSWORD", "apt-get"); strings.Contains(hidden.html, enrolPassword) {
+	expect(t, hidden, 200, "Replace ENROLMENT-PASSWORD", "apt-get")
+	if strings.Contains(hidden.html, enrolPassword) {
 		t.Error("a user without cluster:update_config sees the enrolment password")
 	}
 	expect(t, reader.get(add), 403, "agent:create")

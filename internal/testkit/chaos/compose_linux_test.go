@@ -183,7 +183,8 @@ func enrolWith(t *testing.T, address, password string, homes []string) []agent.K
 	check.Must(t, with.CheckHomes(t.Context(), homes, podPatience))
 	without, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: options.Servers, Count: 1})
 	check.Must(t, err)
-	if without.Run(t.Context()); len(with.Keys()) != podAgents || len(without.Keys()) > 0 {
+	without.Run(t.Context())
+	if len(with.Keys()) != podAgents || len(without.Keys()) > 0 {
 		t.Fatalf("with the password: %+v\nwithout it: %+v", with.Report(), without.Report())
 	}
 	return with.Keys()

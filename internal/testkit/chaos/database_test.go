@@ -150,7 +150,8 @@ func (r *reporter) report(ctx context.Context, home string, count func()) error 
 // acknowledge records a write that the node has answered. A new agent is added to r.agents,
 // and so gets updates, only at this point: an unanswered insert may have left no row.
 func (r *reporter) acknowledge(id int, row dbRow) {
-	if r.answered[id] = row; !slices.Contains(r.agents, id) {
+	r.answered[id] = row
+	if !slices.Contains(r.agents, id) {
 		r.agents = append(r.agents, id)
 	}
 }

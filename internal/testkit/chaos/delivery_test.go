@@ -33,7 +33,8 @@ func serveMail(conn net.Conn, got io.Writer) {
 		case isText && line != ".":
 			text += line + "\n"
 		default:
-			if _, _ = io.WriteString(got, text); !strings.Contains(text, "delivered-event 1.") {
+			_, _ = io.WriteString(got, text)
+			if !strings.Contains(text, "delivered-event 1.") {
 				fmt.Fprint(conn, "250 ok\r\n")
 			}
 			text, isText = "", false
@@ -49,7 +50,8 @@ func TestKill_Deliveries(t *testing.T) {
 	mails, posts := check.NewLog(), check.NewLog()
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		if _, _ = posts.Write(body); strings.Contains(string(body), "delivered-event 1.") {
+		_, _ = posts.Write(body)
+		if strings.Contains(string(body), "delivered-event 1.") {
 			<-r.Context().Done()
 		}
 	}))

@@ -79,7 +79,8 @@ func newEngine(t *testing.T, gateway string) *engine {
 	e.resolve("localhost", "127.0.0.1")
 	t.Cleanup(func() {
 		for _, c := range e.all {
-			if e.kill(c); t.Failed() {
+			e.kill(c)
+			if t.Failed() {
 				lines := slices.DeleteFunc(strings.SplitAfter(c.logs(), "\n"), routineLine.MatchString)
 				t.Logf("the log of %s at %s ends:\n%s", c.name, c.ip, strings.Join(lines[max(0, len(lines)-25):], ""))
 			}
@@ -139,7 +140,8 @@ echo "$MEMORY" >sys/fs/cgroup/memory.max
 // start starts a container. Without an address of its own, it gets one that was never used.
 func (e *engine) start(c *container) *container {
 	e.t.Helper()
-	if e.started++; c.ip == "" {
+	e.started++
+	if c.ip == "" {
 		c.ip = fmt.Sprint(strings.TrimSuffix(e.gateway, "1"), 128+e.started)
 	}
 	c.link, c.log, c.exited = fmt.Sprint("veth", e.started), filepath.Join(e.dir, fmt.Sprint(e.started, ".log")), make(chan struct{})
@@ -181,7 +183,8 @@ func (e *engine) start(c *container) *container {
 
 func (e *engine) kill(c *container) {
 	_ = c.cmd.Process.Kill() // it may have ended
-	if <-c.exited; e.hosts[c.dnsName] == c.ip {
+	<-c.exited
+	if e.hosts[c.dnsName] == c.ip {
 		e.resolve(c.dnsName, "")
 	}
 }
@@ -193,7 +196,8 @@ func (e *engine) await(c *container, limit time.Duration) {
 	case <-c.exited:
 	case <-time.After(limit):
 	}
-	if e.kill(c); !c.cmd.ProcessState.Success() {
+	e.kill(c)
+	if !c.cmd.ProcessState.Success() {
 		e.t.Fatalf("%s has ended with %v", c.name, c.cmd.ProcessState)
 	}
 }

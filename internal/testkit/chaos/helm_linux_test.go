@@ -216,7 +216,8 @@ func (k *kubelet) route(pod string, ready bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	address := k.pods[pod].ip + ":1514"
-	if k.endpoints = slices.DeleteFunc(k.endpoints, func(a string) bool { return a == address }); ready {
+	k.endpoints = slices.DeleteFunc(k.endpoints, func(a string) bool { return a == address })
+	if ready {
 		k.endpoints = append(k.endpoints, address)
 	}
 }
@@ -247,7 +248,8 @@ func (k *kubelet) stop(pods ...string) {
 // crash ends a pod as if its machine had died, so that no peer is told.
 func (k *kubelet) crash(pod string, loseVolume bool) {
 	k.output("ip", "link", "delete", k.pods[pod].link)
-	if k.kill(k.pods[pod]); loseVolume {
+	k.kill(k.pods[pod])
+	if loseVolume {
 		check.Must(k.t, os.RemoveAll(filepath.Join(k.dir, pod)))
 	}
 }

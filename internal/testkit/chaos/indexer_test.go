@@ -397,7 +397,8 @@ func (s *indexing) compare(least int) {
 	wrong := 0
 	for a := range want {
 		if copies[a] != 1 {
-			if wrong++; wrong <= 5 {
+			wrong++
+			if wrong <= 5 {
 				s.t.Errorf("%d copies of %+v", copies[a], a)
 			}
 		}

@@ -140,7 +140,8 @@ func TestKill_AtRandomInstants(t *testing.T) {
 		if k.IntN(3) == 0 {
 			n = master
 		}
-		if k.kill(t, n, worker); t.Failed() {
+		k.kill(t, n, worker)
+		if t.Failed() {
 			t.Fatalf("at kill %d, of %s", i, n.Name)
 		}
 	}

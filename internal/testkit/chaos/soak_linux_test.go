@@ -358,14 +358,16 @@ func (s *soak) checkLogs() {
 	counts, examples := map[string]int{}, map[string]string{}
 	for _, n := range s.fleet.Nodes() {
 		for _, line := range complaint.FindAllStringSubmatch(logText(n), -1) {
-			if kind := line[1] + details.ReplaceAllString(line[2], ""); !expected.MatchString(line[2]) {
+			kind := line[1] + details.ReplaceAllString(line[2], "")
+			if !expected.MatchString(line[2]) {
 				counts[kind]++
 				examples[kind] = n.Name + ": " + line[0]
 			}
 		}
 	}
 	for kind, n := range counts {
-		if s.t.Logf("%d unexpected lines like %s", n, examples[kind]); strings.HasPrefix(kind, "ERROR") {
+		s.t.Logf("%d unexpected lines like %s", n, examples[kind])
+		if strings.HasPrefix(kind, "ERROR") {
 			s.t.Fail()
 		}
 	}

@@ -91,7 +91,8 @@ func (s *soak) auditSources(alerts map[storedAlert]int) (figures string, events 
 			continue
 		}
 		number, _ := strconv.Atoi(m[2])
-		switch e, origin := (event{m[1], number}), a.Cluster.Node+" "+a.Agent.ID+" "+a.Location; a.Rule.ID {
+		e, origin := (event{m[1], number}), a.Cluster.Node+" "+a.Agent.ID+" "+a.Location
+		switch a.Rule.ID {
 		case "100901":
 			tenths[origin] += copies
 			fallthrough
@@ -114,7 +115,8 @@ func (s *soak) auditSources(alerts map[storedAlert]int) (figures string, events 
 		found := 0
 		for number, at := range src.sent {
 			e := event{src.name, number}
-			if found += xml[e]; xml[e] != sigma[e] || xml[e] > 1 || xml[e] == 0 && !s.mayBeLost(src, at) {
+			found += xml[e]
+			if xml[e] != sigma[e] || xml[e] > 1 || xml[e] == 0 && !s.mayBeLost(src, at) {
 				problems = append(problems, fmt.Sprintf("%v, sent to %s at %s, has %d XML and %d Sigma alerts", e, src.node.Name, at.Format(time.StampMilli), xml[e], sigma[e]))
 			}
 		}
@@ -156,7 +158,8 @@ func (s *soak) auditCopies(alerts map[storedAlert]int, events int) (figures stri
 	defer s.mu.Unlock()
 	total, unposted := 0, 0
 	for a, copies := range alerts {
-		if total += copies; indexed[a] != copies || s.posts[a] > copies {
+		total += copies
+		if indexed[a] != copies || s.posts[a] > copies {
 			problems = append(problems, fmt.Sprintf("%+v is %d times in the files, %d times in the indexer, and was posted %d times", a, copies, indexed[a], s.posts[a]))
 		}
 		if a.Rule.ID == "100901" && s.posts[a] == 0 {

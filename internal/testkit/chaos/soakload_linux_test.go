@@ -91,7 +91,8 @@ func (s *soak) anyNode() *fleet.Node { return s.fleet.Nodes()[rand.N(len(s.fleet
 func (s *soak) logFile(n *fleet.Node) func(string) bool {
 	path, lines := filepath.Join(n.Home, "var/soak.log"), 0
 	return func(line string) bool {
-		if lines++; lines%100 == 0 { // like logrotate with four generations
+		lines++
+		if lines%100 == 0 { // like logrotate with four generations
 			for _, step := range [][2]string{{".3", ".4"}, {".2", ".3"}, {".1", ".2"}, {"", ".1"}} {
 				_ = os.Rename(path+step[0], path+step[1]) // the first rotations lack the older files
 			}
@@ -165,7 +166,8 @@ func (s *soak) attempt(calls func(context.Context) error) bool {
 	defer cancel()
 	before := s.disturbed.Load()
 	err := calls(ctx)
-	if s.calls.Add(1); err != nil && before%2 == 0 && s.disturbed.Load() == before {
+	s.calls.Add(1)
+	if err != nil && before%2 == 0 && s.disturbed.Load() == before {
 		s.failedCalls.Add(1)
 		s.t.Logf("%6s: %v", time.Since(s.began).Round(time.Second), err)
 	}
@@ -237,9 +239,11 @@ func (s *soak) operate() {
 		browser := &http.Client{Jar: jar, Transport: &http.Transport{TLSClientConfig: trust}, Timeout: time.Minute}
 		defer browser.CloseIdleConnections()
 		read := func(response *http.Response, failure error) (page []byte) {
-			if err = errors.Join(err, failure); failure == nil {
+			err = errors.Join(err, failure)
+			if failure == nil {
 				defer response.Body.Close()
-				if page, _ = io.ReadAll(response.Body); response.StatusCode != http.StatusOK {
+				page, _ = io.ReadAll(response.Body)
+				if response.StatusCode != http.StatusOK {
 					err = errors.Join(err, fmt.Errorf("%s at %s: %s", response.Request.URL.Path, n.Name, response.Status))
 				}
 			}

@@ -83,8 +83,11 @@ func (l *numbered) send(interval time.Duration) (stop func()) {
 			for ctx.Err() == nil {
 				if !write(fmt.Sprintf("Dec 18 21:00:00 host app[1]: numbered-event %s %d.", name, n)) {
 					lifecycle.Sleep(ctx, 5*time.Millisecond)
-				} else if n++; interval > 0 {
-					lifecycle.Sleep(ctx, interval)
+				} else {
+					n++
+					if interval > 0 {
+						lifecycle.Sleep(ctx, interval)
+					}
 				}
 			}
 			n = finish(n)
@@ -164,7 +167,8 @@ func (l *numbered) read(path string, each func(source, line string)) map[string]
 		if m == nil || m[2] != strconv.Itoa(next[m[1]]) {
 			l.t.Fatalf("%s: after %v comes %s", path, next, line)
 		}
-		if next[m[1]]++; each != nil {
+		next[m[1]]++
+		if each != nil {
 			each(m[1], line)
 		}
 	}
@@ -188,7 +192,8 @@ func (l *numbered) collect() (got map[string]int) {
 		return ""
 	})
 	got = l.read(numberedFiles[0], func(source, line string) {
-		if l.alerts[source]++; strings.Contains(line, `"id":"100901"`) != (l.alerts[source]%10 == 0) {
+		l.alerts[source]++
+		if strings.Contains(line, `"id":"100901"`) != (l.alerts[source]%10 == 0) {
 			l.t.Fatalf("the frequency rule has miscounted at alert %d of %s: %s", l.alerts[source], source, line)
 		}
 	})
@@ -234,7 +239,8 @@ func TestKill_EventsAtFullLoad(t *testing.T) {
 		read, stored := l.metric(received)-readBefore, l.metric("events_spooled_total")-storedBefore
 		check.Must(t, l.node.Kill())
 		stop()
-		if restart(); round%2 == 1 {
+		restart()
+		if round%2 == 1 {
 			check.Must(t, l.node.Kill())
 			restart()
 		}
@@ -278,7 +284,8 @@ func TestFull_EventsWait(t *testing.T) {
 	check.Eventually(t, "the node is ready, and the agents are back", func() bool { return isReady() && l.metric("agent_connections") == len(l.keys) })
 	stop()
 	got := l.collect()
-	if t.Logf("%d events", sum(got, "")); !maps.Equal(got, l.sent) {
+	t.Logf("%d events", sum(got, ""))
+	if !maps.Equal(got, l.sent) {
 		t.Errorf("sent %v, got %v", l.sent, got)
 	}
 }

@@ -33,7 +33,8 @@ func TestExpectations(t *testing.T) {
 	all, listed := 0, 0
 	for _, m := range modules {
 		for _, l := range m.lines {
-			if all++; l.listed() != nil {
+			all++
+			if l.listed() != nil {
 				listed++
 			}
 		}
@@ -103,7 +104,8 @@ func (t *table) add(tag string, passed, listed bool) {
 		if t.rows[name] == nil {
 			t.rows[name] = new(row)
 		}
-		switch r := t.rows[name]; {
+		r := t.rows[name]
+		switch {
 		case passed:
 			r.passed++
 		case listed:

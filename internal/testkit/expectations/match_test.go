@@ -103,7 +103,8 @@ func hasType(v any, name string) bool {
 	case map[string]any:
 		names = "object dict"
 	case json.Number:
-		if names = "number float"; !strings.ContainsAny(string(v), ".eE") {
+		names = "number float"
+		if !strings.ContainsAny(string(v), ".eE") {
 			names = "number integer int"
 		}
 	}

@@ -61,7 +61,8 @@ func (p *player) play(l *line, expectFailure bool) (err error) {
 		var status int
 		status, body, err = p.attempt(l)
 		first = cmp.Or(first, err)
-		if attempts++; l.MaxRetries > 0 {
+		attempts++
+		if l.MaxRetries > 0 {
 			return err == nil || attempts > l.MaxRetries
 		}
 		return err == nil || expectFailure || !p.mayRepeat(l, status, body)

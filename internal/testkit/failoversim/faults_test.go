@@ -215,7 +215,8 @@ func (s *sim) injectFaults(kinds []failure, duration time.Duration) {
 		}
 		length := between(s.rand, 0, oneOf[time.Duration](s.rand, 1, 2, 4)*s.faultInterval)
 		if kind.exclusive {
-			if endUntil(time.Now().Add(time.Hour)); !s.awaitCluster() {
+			endUntil(time.Now().Add(time.Hour))
+			if !s.awaitCluster() {
 				return
 			}
 			n = s.standby()

@@ -52,7 +52,8 @@ func (s *sim) finish() {
 		if !visited || !s.awaitWorkers(false) {
 			return
 		}
-		if now := s.worker.process.Load().snapshots.Load(); first == nil {
+		now := s.worker.process.Load().snapshots.Load()
+		if first == nil {
 			first, snapshots = content, now
 		} else if now != snapshots {
 			s.fail("the hand-over to %s, which was in sync, has made the worker replace its keys", n.name)

@@ -118,7 +118,8 @@ func (h *history) pick(s *space, rank int) key {
 	defer h.mu.Unlock()
 	for k := (key{s, 1}); ; k.number++ {
 		if h.unknown[k] < maxUnknown {
-			if rank--; rank < 0 {
+			rank--
+			if rank < 0 {
 				return k
 			}
 		}

@@ -32,7 +32,8 @@ func (l *watchedLease) Commit(ctx context.Context, changes ...ledger.Change) err
 		return nil
 	}
 	if err == nil && p.alive.Err() == nil {
-		if s.terms.acknowledge(l.Term()); l.Term() < newest {
+		s.terms.acknowledge(l.Term())
+		if l.Term() < newest {
 			s.fail("%s acknowledged a commit of term %d that began after one of term %d", p.name, l.Term(), newest)
 		}
 		p.fail("commit files", checkWholePairs(changes))

@@ -22,13 +22,15 @@ type gate struct {
 func (g *gate) shut() (release func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.holds++; g.holds == 1 {
+	g.holds++
+	if g.holds == 1 {
 		g.opened = make(chan struct{})
 	}
 	return func() {
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		if g.holds--; g.holds == 0 {
+		g.holds--
+		if g.holds == 0 {
 			close(g.opened)
 			g.opened = nil
 		}
@@ -123,7 +125,8 @@ func (n *network) join(a, b net.Conn, from, to string) {
 		defer n.buffers.Put(buffer)
 		for {
 			size, err := src.Read(buffer[:])
-			if l.travel(ctx); err != nil || ctx.Err() != nil {
+			l.travel(ctx)
+			if err != nil || ctx.Err() != nil {
 				return
 			}
 			// Ignore a write error and keep going. If the receiver has closed, the opposite

@@ -160,7 +160,8 @@ func TestChecker_CatchesALeaseThatNeedsNoMajority(t *testing.T) {
 			s.finish()
 		})
 		if !tt.broken {
-			if s.report(t); !maps.Equal(s.history.answers, map[string]int{unknown: 4}) {
+			s.report(t)
+			if !maps.Equal(s.history.answers, map[string]int{unknown: 4}) {
 				t.Errorf("the isolated master answered %v", s.history.answers)
 			}
 		}

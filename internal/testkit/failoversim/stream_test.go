@@ -216,7 +216,8 @@ func (s *sim) awaitWorkers(onlyKeys bool) bool {
 	var difference string
 	equal := s.await("all workers have the master's agents", func() bool {
 		m := s.leader()
-		if difference = "there is no master"; m == nil {
+		difference = "there is no master"
+		if m == nil {
 			return false
 		}
 		want, err := agentsOf(m.process)

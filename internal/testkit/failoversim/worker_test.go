@@ -66,7 +66,8 @@ func (p *process) follow(ctx context.Context, l *local) {
 	defer tasks.Wait()
 	for _, run := range []func(context.Context) error{files.Run, link.Run, l.rows.Run, w.watchKeys()} {
 		tasks.Go(func() {
-			if err := run(ctx); ctx.Err() == nil {
+			err := run(ctx)
+			if ctx.Err() == nil {
 				p.fail("follow the master", errors.Join(errors.New("a task ended early"), err))
 			}
 		})

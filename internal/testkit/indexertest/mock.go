@@ -96,7 +96,8 @@ func (m *Mock) Stored(path string) json.RawMessage {
 func (m *Mock) Store(path, body string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.stored[path] = json.RawMessage(body); body == "" {
+	m.stored[path] = json.RawMessage(body)
+	if body == "" {
 		delete(m.stored, path)
 	}
 }
@@ -188,7 +189,8 @@ func (m *Mock) get(dir, pattern string) (status int, answer any) {
 			list = append(list, object{"name": path.Base(key), "index_template": body})
 		}
 	}
-	if status = http.StatusOK; len(list) == 0 {
+	status = http.StatusOK
+	if len(list) == 0 {
 		status = http.StatusNotFound
 	}
 	if dir == "/_index_template/" {
@@ -289,7 +291,8 @@ func (m *Mock) apply(item Item) (int, *Failure) {
 	case item.Action == "create" && known:
 		return 0, &Failure{http.StatusConflict, "version_conflict_engine_exception", "[" + item.ID + "]: version conflict, document already exists (current version [1])"}
 	}
-	if m.documents[key] = item.Source; known {
+	m.documents[key] = item.Source
+	if known {
 		return http.StatusOK, nil
 	}
 	return http.StatusCreated, nil

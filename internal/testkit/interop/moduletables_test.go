@@ -76,7 +76,8 @@ func (n *node) queryAgent(query string) ([]row, error) {
 		if err := json.Unmarshal([]byte(payload), &page); err != nil {
 			return nil, fmt.Errorf("%s: %w", query, err)
 		}
-		if all = append(all, page...); len(page) < atATime {
+		all = append(all, page...)
+		if len(page) < atATime {
 			return all, nil
 		}
 	}

@@ -90,7 +90,8 @@ func (c *cluster) switchTo(m impl) {
 			left, _ := filepath.Glob(filepath.Join(n.home, "var/run/wazuh-db-*.pid"))
 			return strings.Join(left, " ")
 		})
-		if n.impl = m; m == ours {
+		n.impl = m
+		if m == ours {
 			n.embedAll()
 		} else {
 			n.fakePIDs(func(path string) error { return os.WriteFile(path, []byte("1\n"), 0o640) })

@@ -66,7 +66,8 @@ func TestEnrolment_WipedLinesAtRemoted(t *testing.T) {
 		w.awaitAdmission(keys[150], false)
 		w.awaitAdmission(keys[1], true)
 		w.awaitAdmission(keys[151], true)
-		if s.waitEqual(); !strings.Contains(w.read(keysFile), wipedLine) {
+		s.waitEqual()
+		if !strings.Contains(w.read(keysFile), wipedLine) {
 			t.Errorf("%s has no wiped line", w)
 		}
 		if log := w.read("logs/ossec.log"); strings.Contains(log, "(1401)") { // an invalid line of client.keys
@@ -101,7 +102,8 @@ func (n *node) awaitAdmission(e keyhistory.Entry, want bool) {
 			t.Fatal(err)
 		}
 		// The node must have refused the id, and not only a second connection of the agent.
-		if a.Run(ctx); attempt.admitted != want || !want && !strings.Contains(n.read("logs/ossec.log"), "Invalid ID "+e.ID) {
+		a.Run(ctx)
+		if attempt.admitted != want || !want && !strings.Contains(n.read("logs/ossec.log"), "Invalid ID "+e.ID) {
 			return fmt.Sprintf("%s admits agent %s: %t", n, e.ID, attempt.admitted)
 		}
 		return ""

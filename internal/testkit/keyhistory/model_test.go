@@ -17,7 +17,8 @@ type model struct {
 }
 
 func (m *model) drop(at int, purge bool) {
-	if e := m.live[at]; m.keeps && !purge {
+	e := m.live[at]
+	if m.keeps && !purge {
 		m.gone = append(m.gone, e)
 	}
 	m.live = slices.Delete(m.live, at, at+1)
@@ -110,7 +111,8 @@ func (r *request) carryOut(m *model, held map[string]bool) {
 		r.outcome = m.remove(r.removal)
 	default:
 		r.answer = m.register(r.Registration, held)
-		if e := m.live; strings.HasPrefix(r.answer, acceptPrefix) {
+		e := m.live
+		if strings.HasPrefix(r.answer, acceptPrefix) {
 			held[e[len(e)-1].ID] = true
 		}
 	}

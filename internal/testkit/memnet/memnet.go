@@ -116,7 +116,8 @@ func (h *Host) Listen(_, address string) (net.Listener, error) {
 
 // freePortLocked returns the next ephemeral port, wrapping around after 65535.
 func (n *Network) freePortLocked() int {
-	if n.lastPort++; n.lastPort > 65535 {
+	n.lastPort++
+	if n.lastPort > 65535 {
 		n.lastPort = firstPort
 	}
 	return n.lastPort

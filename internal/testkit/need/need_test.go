@@ -21,7 +21,8 @@ func TestRequire(t *testing.T) {
 		t.Errorf("got %q, skipped with %q; want the path of sh", path, f.skipped)
 	}
 	n.find = programs("sh", "no-such-tool")
-	if n.Require(f); f.skipped != "no program no-such-tool; install them" {
+	n.Require(f)
+	if f.skipped != "no program no-such-tool; install them" {
 		t.Errorf("skipped with %q", f.skipped)
 	}
 }

@@ -50,7 +50,8 @@ func checkRealCluster(t *testing.T, o apitest.Options) {
 	}
 	v.get("/agents").expect(401) // the API doesn't accept the cookie
 	api := worker.Client()
-	if api.Token = cookie.Value; api.Get("/agents").Status != 401 {
+	api.Token = cookie.Value
+	if api.Get("/agents").Status != 401 {
 		t.Error("the cookie's value is a token")
 	}
 	intruder := newVisitor(t, worker.URL, api.HTTP)

@@ -90,7 +90,8 @@ func newHome(t testing.TB, isLive bool) (string, *config.Analysis) {
 	// Testudo requires the cluster to be enabled.
 	conf := strings.NewReplacer("<key></key>", "<key>"+strings.Repeat("k", 32)+"</key>", "<disabled>yes</disabled>", "").Replace(files["ossec.conf"])
 	err = errors.Join(err, os.WriteFile(filepath.Join(home, config.ConfPath), []byte(conf), 0o600))
-	if local := "etc/rules/local_rules.xml"; isLive {
+	local := "etc/rules/local_rules.xml"
+	if isLive {
 		err = errors.Join(err, os.WriteFile(filepath.Join(home, local), []byte(files[local]), 0o600))
 	}
 	read, problems := config.Load(config.LoadOptions{Home: home})

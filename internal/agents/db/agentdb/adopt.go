@@ -53,7 +53,8 @@ func (s *Store) adopt(ctx context.Context, lease ledger.Lease) error {
 		used, err = t.adoptGroups(lease, own.names)
 		return asQueryError(err)
 	}}
-	if s.commit(ctx, []*op{o}); o.err != nil {
+	s.commit(ctx, []*op{o})
+	if o.err != nil {
 		return o.err
 	}
 	s.roster.setConsistent(true)

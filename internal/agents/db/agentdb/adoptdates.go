@@ -67,7 +67,8 @@ func (s *Store) correctDates(ctx context.Context) error {
 		if r, hasRow := s.roster.get(key.ID); ok && hasRow && !key.Removed && line.Added != 0 && g.isWrongIn(r) {
 			wrong = append(wrong, g)
 		}
-		if compared++; compared%dateBatch != 0 {
+		compared++
+		if compared%dateBatch != 0 {
 			continue
 		}
 		if err := s.writeDates(ctx, wrong); err != nil {

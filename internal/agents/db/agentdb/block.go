@@ -158,7 +158,8 @@ func (b *block) compactText() {
 // setAddedAt changes the enrolment time of an entry.
 func (b *block) setAddedAt(e *entry, at uint32) {
 	lowered := at < e.addedAt && e.addedAt == b.newest
-	if e.addedAt = at; !lowered {
+	e.addedAt = at
+	if !lowered {
 		b.noteAddedAt(e)
 		return
 	}

@@ -118,7 +118,8 @@ func killAfter(t *testing.T, path string, acks int, acked map[agent.ID]int) {
 			continue // the last line may be cut off
 		}
 		acked[id] = step
-		if seen++; seen == acks {
+		seen++
+		if seen == acks {
 			if err := cmd.Process.Kill(); err != nil {
 				t.Fatal(err)
 			}

@@ -235,7 +235,8 @@ func TestAgentsOfGroup_Ascending(t *testing.T) {
 		var ids []agent.ID
 		check.Must(t, json.Unmarshal(p.JSON, &ids))
 		for _, id := range ids {
-			if next++; id != next {
+			next++
+			if id != next {
 				t.Fatalf("%d instead of %d", id, next)
 			}
 		}

@@ -46,7 +46,8 @@ func (r *roster) differences(b membership.Batch, differed func(id agent.ID, was,
 	defer r.mu.RUnlock()
 	compare := func(e membership.Entry) {
 		if was := r.groupsOf(e.ID); was != e.Groups {
-			if entries = append(entries, e); b.Scope != nil {
+			entries = append(entries, e)
+			if b.Scope != nil {
 				differed(e.ID, was, e.Groups)
 			}
 		}
@@ -158,7 +159,8 @@ func (r *records) setWaiting(id agent.ID, text string) {
 	was := r.groupsOf(id)
 	if old, waits := r.waiting[id]; waits {
 		r.waitingBytes -= waitingOverhead + len(old)
-		if delete(r.waiting, id); len(r.waiting) == 0 {
+		delete(r.waiting, id)
+		if len(r.waiting) == 0 {
 			r.waiting = nil // a map never shrinks
 		}
 	}
@@ -232,7 +234,8 @@ func (s *Store) Waiting() (count int, first agent.ID) {
 	s.roster.mu.RLock()
 	defer s.roster.mu.RUnlock()
 	for id := range s.roster.waiting {
-		if count++; count == 1 || id < first {
+		count++
+		if count == 1 || id < first {
 			first = id
 		}
 	}

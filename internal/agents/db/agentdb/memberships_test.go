@@ -105,7 +105,8 @@ func TestLead_ReadsOnlyTheBucketsThatDiffer(t *testing.T) {
 		t.Helper()
 		s.Follow()
 		next := &countingLease{Lease: l.Elect()}
-		if check.Must(t, s.Lead(ctx, next)); next.read != want {
+		check.Must(t, s.Lead(ctx, next))
+		if next.read != want {
 			t.Errorf("the takeover read %d memberships, want %d", next.read, want)
 		}
 	}

@@ -55,7 +55,8 @@ func (p *model) kill(t *rapid.T, inBetween func(*sqlitedb.Conn) error) {
 	}
 	old := p.s.backupOptions().Dir
 	_, noBackups := os.Stat(old)
-	if err = errors.Join(err, p.s.Close()); noBackups == nil {
+	err = errors.Join(err, p.s.Close())
+	if noBackups == nil {
 		err = errors.Join(err, os.Rename(old, filepath.Join(dir, "backup")))
 	}
 	if err == nil && inBetween != nil {
@@ -281,7 +282,8 @@ func (p *model) report(ctx context.Context, t *rapid.T) {
 	for id := agent.ID(from); id <= agent.ID(to); id++ {
 		want, exists := p.agents[id]
 		stale := !placed[id] && want.keepalive != nullTime && at < want.keepalive && want.keepalive <= time.Now().Unix()
-		if r, _ := p.s.roster.get(id); stale && want.keepalive > before {
+		r, _ := p.s.roster.get(id)
+		if stale && want.keepalive > before {
 			stale = r.keepalive == want.keepalive // the outcome depends on when the store read its clock, so accept either
 		}
 		if exists && !stale {

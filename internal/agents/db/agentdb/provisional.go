@@ -30,7 +30,8 @@ func (t *tx) isProvisional(id agent.ID) (provisional bool, err error) {
 
 // prepareProvisional creates the table t_foreseen on a master.
 func (s *Store) prepareProvisional(c *sqlitedb.Conn) error {
-	if s.hasProvisional = false; !s.master.Load() {
+	s.hasProvisional = false
+	if !s.master.Load() {
 		return nil
 	}
 	if err := sqlitedb.Exec(c, provisionalTable); err != nil {

@@ -168,7 +168,8 @@ func (r *records) remove(id agent.ID) {
 	r.groups.remove(id, e.group)
 	delete(r.oversized, id)
 	r.size--
-	if b.delete(i); len(b.entries) == 0 {
+	b.delete(i)
+	if len(b.entries) == 0 {
 		r.blocks = slices.Delete(r.blocks, at, at+1)
 	}
 }

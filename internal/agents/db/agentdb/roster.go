@@ -112,7 +112,8 @@ func (r *roster) having(t trait, after agent.ID) iter.Seq[*record] {
 		defer r.mu.RUnlock()
 		var c record
 		for b, e := range r.entries(after, t) {
-			if r.unpack(&c, b, e); !yield(&c) {
+			r.unpack(&c, b, e)
+			if !yield(&c) {
 				return
 			}
 		}
@@ -138,7 +139,8 @@ func (r *roster) scan(ctx context.Context, after agent.ID, visit func(*record)) 
 func (r *roster) visitBatch(after agent.ID, visit func(*record)) (last agent.ID, more bool) {
 	visited := 0
 	for c := range r.after(after) {
-		if visited++; visited > scanBatch {
+		visited++
+		if visited > scanBatch {
 			return last, true
 		}
 		visit(c)
@@ -157,7 +159,8 @@ func (r *roster) apply(changed []*record, removed []agent.ID, waiting map[agent.
 	for _, c := range changed {
 		was := r.groupsOf(c.id)
 		_, e := r.find(c.id)
-		if c.heardAt = now; e != nil && e.keepalive == packTime(c.keepalive) {
+		c.heardAt = now
+		if e != nil && e.keepalive == packTime(c.keepalive) {
 			c.heardAt = e.heardAt
 		}
 		r.countDirty(e, c.syncDirty)

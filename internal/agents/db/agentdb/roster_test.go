@@ -295,7 +295,8 @@ func checkRecords(t *rapid.T, r *roster, want []record) {
 	for p := range r.after(beforeAll) {
 		c := *p
 		c.heardAt = 0
-		if got = append(got, c); c.syncDirty {
+		got = append(got, c)
+		if c.syncDirty {
 			lagging++
 		}
 	}

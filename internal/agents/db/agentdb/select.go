@@ -57,7 +57,8 @@ func (s *Store) Select(sel Selection) (ids []agent.ID, total int) {
 		if !selects(b, e) {
 			continue
 		}
-		if sel.Offset--; sel.Offset < 0 {
+		sel.Offset--
+		if sel.Offset < 0 {
 			ids = append(ids, b.id(e))
 		}
 	}

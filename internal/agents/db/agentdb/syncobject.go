@@ -102,7 +102,8 @@ func appendObjectRows(dst []byte, c *sqlitedb.Conn, agents []pendingAgent) ([]by
 		}, int64(a.id))
 		if err == nil && len(dst) > before {
 			err = sqlitedb.Select(c, selectReportedLabels, func(st *sqlitedb.Stmt) error {
-				if labels++; labels == 1 {
+				labels++
+				if labels == 1 {
 					dst = append(dst, `,"labels":[{`...)
 				} else {
 					dst = append(dst, ',', '{')

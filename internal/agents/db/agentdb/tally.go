@@ -82,8 +82,11 @@ func (t *tally[V]) add(id agent.ID, v V) uint32 {
 	row := &t.rows[i]
 	if id == agent.Manager {
 		row.manager = true
-	} else if row.Agents++; row.Agents == 1 || id <= row.first {
-		row.first, row.stale = id, false
+	} else {
+		row.Agents++
+		if row.Agents == 1 || id <= row.first {
+			row.first, row.stale = id, false
+		}
 	}
 	return i
 }
@@ -127,7 +130,8 @@ func (t *tally[V]) findFirsts(r *records, indexOf func(*entry) uint32) {
 	for b, e := range r.entries(after, anyTrait) {
 		if row := &t.rows[indexOf(e)]; row.stale && b.id(e) != agent.Manager {
 			row.first, row.stale = b.id(e), false
-			if stale--; stale == 0 {
+			stale--
+			if stale == 0 {
 				return
 			}
 		}

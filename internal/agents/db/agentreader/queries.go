@@ -69,7 +69,8 @@ func Walk[R any](ctx context.Context, c *wdb.Conn, page func(after int64, limit 
 				return err
 			}
 		}
-		if given += len(rows); len(rows) < want {
+		given += len(rows)
+		if len(rows) < want {
 			return nil
 		}
 	}

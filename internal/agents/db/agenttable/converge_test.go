@@ -187,7 +187,8 @@ func TestRun_SynchronisationConverges(t *testing.T) {
 						a.synchronise()
 					}
 					a.lossy = false
-					if a.synchronise(); a.impostor {
+					a.synchronise()
+					if a.impostor {
 						a.impostor = false
 						a.synchronise()
 					}
@@ -199,7 +200,8 @@ func TestRun_SynchronisationConverges(t *testing.T) {
 						t.Errorf("round %d:\n got %v\nwant %v", round, got, want)
 					}
 					a.saved = 0
-					if a.synchronise(); a.saved > 0 {
+					a.synchronise()
+					if a.saved > 0 {
 						t.Errorf("round %d: %d rows were sent again", round, a.saved)
 					}
 				}

@@ -18,7 +18,8 @@ func runRootcheck(s *session, command string) string {
 	if action != "save" || !found || when < 0 || when == math.MaxInt64 {
 		return syntaxError("rootcheck", action)
 	}
-	if s.exec(`UPDATE pm_event SET date_last = ?1 WHERE log = ?2`, integer(when), text(finding)); s.changed() {
+	s.exec(`UPDATE pm_event SET date_last = ?1 WHERE log = ?2`, integer(when), text(finding))
+	if s.changed() {
 		return "ok 1"
 	}
 	s.exec(`INSERT INTO pm_event (date_first, date_last, log, pci_dss, cis) VALUES (?1, ?1, ?2, ?3, ?4)`,

@@ -26,7 +26,8 @@ func Run(c *sqlitedb.Conn, version Version, command string, now time.Time) (repl
 		return syntaxError(v.subject, name), nil
 	}
 	s := &session{conn: c, version: version, now: now.Unix()}
-	if reply = v.run(s, args); s.err != nil {
+	reply = v.run(s, args)
+	if s.err != nil {
 		return "", s.err
 	}
 	return reply, nil

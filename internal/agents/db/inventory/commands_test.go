@@ -161,7 +161,8 @@ func TestStore_ClosesIdleFiles(t *testing.T) {
 			_, err := s.Query(t.Context(), id, "sca query 1")
 			check.Must(t, err)
 		}
-		if advance(maxDelay); s.Status().OpenFiles != 2 {
+		advance(maxDelay)
+		if s.Status().OpenFiles != 2 {
 			t.Errorf("with more agents than files may be open, %d stay open", s.Status().OpenFiles)
 		}
 	})

@@ -72,7 +72,8 @@ func (s *Store) clearFailureLocked(f *file) {
 		return
 	}
 	f.failure = failure{}
-	if s.failing--; s.failing == 0 {
+	s.failing--
+	if s.failing == 0 {
 		s.clearConditionLocked()
 		s.failures.Recovered(s.o.Log, "The databases of all agents can be written again.")
 	}

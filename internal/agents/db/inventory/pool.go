@@ -135,11 +135,13 @@ func (s *Store) candidatesLocked() (c candidates) {
 		switch {
 		case f.locked:
 		case f.tx == nil && (f.bytes == 0 && !f.oldest.After(recent) || !keepPending):
-			if c.idle++; c.oldestIdle == nil || f.used < c.oldestIdle.used {
+			c.idle++
+			if c.oldestIdle == nil || f.used < c.oldestIdle.used {
 				c.oldestIdle = f
 			}
 		default:
-			if c.anyActive = f; c.largestActive == nil || f.cacheBytes > c.largestActive.cacheBytes {
+			c.anyActive = f
+			if c.largestActive == nil || f.cacheBytes > c.largestActive.cacheBytes {
 				c.largestActive = f
 			}
 		}

@@ -73,7 +73,8 @@ func (s *Store) remove(f *file) Removal {
 	s.mu.Unlock()
 	path := s.path(f.id)
 	err := errors.Join(removeSidecars(path), removeIfExists(path+damagedSuffix), removeSidecars(path+damagedSuffix))
-	if mainErr := os.Remove(path); err == nil {
+	mainErr := os.Remove(path)
+	if err == nil {
 		err = mainErr
 	}
 	switch missing := errors.Is(err, fs.ErrNotExist); {

@@ -57,7 +57,8 @@ func (s *Store) write(f *file) error {
 // flush runs and commits the queued commands, if there are any. It discards them if the
 // file must not be changed.
 func (s *Store) flush(ctx context.Context, f *file) error {
-	if s.take(f); len(f.taken) == 0 {
+	s.take(f)
+	if len(f.taken) == 0 {
 		return nil
 	}
 	err := s.catchUp(ctx, f)

@@ -92,7 +92,8 @@ func (s *Store) chooseLocked(now time.Time) *file {
 	var oldest, largest *file
 	due, seen := now.Add(-s.delayLocked()), 0
 	for f := range s.pending {
-		if seen++; seen > sampleSize {
+		seen++
+		if seen > sampleSize {
 			break
 		}
 		if f.locked {

@@ -102,7 +102,8 @@ func (m *Mirror) takeMarks(now time.Time) {
 	m.mu.Unlock()
 	for id, marked := range marks {
 		e := m.entry(id)
-		if e.urgent, e.heard = true, true; marked.synced != 0 {
+		e.urgent, e.heard = true, true
+		if marked.synced != 0 {
 			e.synced, e.syncedAt = e.synced|marked.synced, now
 		}
 		m.enqueue(e, marked.changed)
@@ -128,7 +129,8 @@ func (m *Mirror) survey(ctx context.Context, now time.Time) {
 		}
 		// Recheck an agent that reconnects, because it may have been at another node. A
 		// disconnection needs no check.
-		if was.connected = was.connected && e.connected; was != e.identity || returned {
+		was.connected = was.connected && e.connected
+		if was != e.identity || returned {
 			m.recheck(e, allKinds)
 		}
 	})
@@ -191,7 +193,8 @@ func (m *Mirror) release(chosen []*entry) {
 			continue
 		}
 		delete(m.waiting, e.id)
-		if e.urgent = false; e.removed {
+		e.urgent = false
+		if e.removed {
 			delete(m.entries, e.id)
 		}
 	}
@@ -223,7 +226,8 @@ func (m *Mirror) keepOwn(ctx context.Context, now time.Time, chosen []*entry) []
 		default:
 			e.pending, e.held, e.refused = 0, 0, 0
 		}
-		if e.digests = [len(kinds)]uint64{}; now.Sub(e.syncedAt) > moveTime {
+		e.digests = [len(kinds)]uint64{}
+		if now.Sub(e.syncedAt) > moveTime {
 			e.synced = 0
 		}
 		return true

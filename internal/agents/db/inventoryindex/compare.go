@@ -43,7 +43,8 @@ func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, read
 				continue
 			}
 		}
-		if e.pending &^= bit; busy {
+		e.pending &^= bit
+		if busy {
 			e.held |= bit
 		} else {
 			e.held, e.synced, e.digests[i] = e.held&^bit, e.synced&^bit, s.digest
@@ -111,7 +112,8 @@ func (m *Mirror) readTable(ctx context.Context, e *entry, t *target, mayBeBusy b
 // synchronised it.
 func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot) (held bool, err error) {
 	t, bit := &m.targets[i], kindSet(1)<<i
-	if e.digests[i] = 0; t.refreshed() != nil {
+	e.digests[i] = 0
+	if t.refreshed() != nil {
 		return false, t.refreshed()
 	}
 	missing := make(map[string][]byte, len(s.documents))
@@ -134,7 +136,8 @@ func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot) 
 	if err != nil || held {
 		return held, err
 	}
-	if e.refused &^= bit; s.excess > 0 {
+	e.refused &^= bit
+	if s.excess > 0 {
 		e.refused |= bit
 		m.refuse(e, t, s.excess, fmt.Errorf("its documents exceed %d MiB", maxTableBytes>>20))
 	}

@@ -122,7 +122,8 @@ func TestRead_EveryRowGetsItsOwnUsableID(t *testing.T) {
 		"package save 1|now|deb|old|||1|||1|all|||||", "package save 1|now|deb|older|||1|||1|all|||||")
 	ids := map[string]bool{}
 	for _, d := range s.documents {
-		if ids[d.id] = true; len(d.id) > maxIDBytes || !utf8.ValidString(d.id) || len(d.id) <= len("007_") {
+		ids[d.id] = true
+		if len(d.id) > maxIDBytes || !utf8.ValidString(d.id) || len(d.id) <= len("007_") {
 			t.Errorf("id %q", d.id)
 		}
 	}

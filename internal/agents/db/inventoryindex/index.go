@@ -164,7 +164,8 @@ func (x *index) write(ctx context.Context, documents []document, done func(docum
 				action = `{"delete":{"_index":`
 			}
 			body = append(jsontext.AppendUTF8(append(body, action...), x.name), `,"_id":`...)
-			if body = append(jsontext.AppendUTF8(body, d.id), "}}\n"...); d.source != nil {
+			body = append(jsontext.AppendUTF8(body, d.id), "}}\n"...)
+			if d.source != nil {
 				body = append(append(body, d.source...), '\n')
 			}
 		}

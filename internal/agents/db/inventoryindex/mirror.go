@@ -99,7 +99,8 @@ func (m *Mirror) Mark(id agent.ID, c agenttable.Change) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	marked := m.marks[id]
-	if marked.changed |= set; c.Sync {
+	marked.changed |= set
+	if c.Sync {
 		marked.synced |= set
 	}
 	m.marks[id] = marked
@@ -164,7 +165,8 @@ func (m *Mirror) prepare(ctx context.Context, now time.Time) (ready kindSet) {
 				}
 				continue
 			}
-			if t.inspectAt = now.Add(inspectEvery); isNew {
+			t.inspectAt = now.Add(inspectEvery)
+			if isNew {
 				renewed, m.purgeAt = renewed|1<<i, now
 			}
 		}

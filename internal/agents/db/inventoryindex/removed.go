@@ -48,7 +48,8 @@ func (m *Mirror) findRemoved(ctx context.Context, now time.Time, ready kindSet) 
 			m.purge(m.entry(id))
 		}
 	}
-	if m.purgeAt = now.Add(purgeEvery); !complete || m.unknown > 0 {
+	m.purgeAt = now.Add(purgeEvery)
+	if !complete || m.unknown > 0 {
 		m.purgeAt = now.Add(purgeRetry)
 	}
 }

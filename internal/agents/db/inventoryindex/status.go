@@ -93,7 +93,8 @@ func (m *Mirror) report() {
 	const rebuild = "the nodes create and fill a deleted index again."
 	for i := range m.targets {
 		if t := &m.targets[i]; t.err != nil && problem == "" {
-			if problem, remedy = t.name+": "+t.err.Error(), opensearch.Remedy(t.err); errors.Is(t.err, errMapping) {
+			problem, remedy = t.name+": "+t.err.Error(), opensearch.Remedy(t.err)
+			if errors.Is(t.err, errMapping) {
 				remedy = "Delete the index; " + rebuild
 			} else if t.uuid == "" { // an enabled <indexer> turns the inventory on unasked
 				remedy += " To do without these indices, set indexer.inventory to false in " + layout.Settings + "."

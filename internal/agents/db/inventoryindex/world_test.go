@@ -101,7 +101,8 @@ func (n *testNode) connect(id agent.ID) {
 	set := func(a *agentdb.Agent) {
 		*a = agentdb.Agent{ID: id, Name: "web", IP: "10.0.0.7", Version: "Wazuh v4.14.0", Node: n.Node, Status: agent.Active}
 	}
-	if n.edit(id, set); n.master != nil {
+	n.edit(id, set)
+	if n.master != nil {
 		n.master.edit(id, set)
 	}
 }
@@ -163,7 +164,8 @@ func (n *testNode) expect(d time.Duration, want string) {
 	for _, d := range n.server.Documents(n.T, hotfixIndex) {
 		ids = append(ids, d.ID)
 	}
-	if slices.Sort(ids); strings.Join(ids, " ") != want {
+	slices.Sort(ids)
+	if strings.Join(ids, " ") != want {
 		n.Fatalf("the index has %v, want %s; status %+v", ids, want, n.Status())
 	}
 }
@@ -193,7 +195,8 @@ func TestCompareAgent_JustRemoved(t *testing.T) {
 	delete(n.rows, 1)
 	n.rowsMu.Unlock()
 	e := &entry{id: 1, pending: allKinds}
-	if n.compareAgent(t.Context(), n.now, e, allKinds); log.String() != "" || !e.notBefore.After(n.now) {
+	n.compareAgent(t.Context(), n.now, e, allKinds)
+	if log.String() != "" || !e.notBefore.After(n.now) {
 		t.Errorf("the next attempt is at %v; the log has %q", e.notBefore, log)
 	}
 }

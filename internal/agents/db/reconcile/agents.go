@@ -76,7 +76,8 @@ func (r *Reconciler) reconcileAgents(ctx context.Context, full bool, result *Res
 		r.cursor = keytable.Cursor{} // the next comparison must find the failed agents again
 	}
 	agreed := err == nil && len(r.extra) == 0
-	if r.flawless = agreed && d == intact && summary.BadLines == 0; agreed {
+	r.flawless = agreed && d == intact && summary.BadLines == 0
+	if agreed {
 		r.badBefore = summary.BadLines
 	}
 	return err
@@ -156,7 +157,8 @@ func (r *Reconciler) insert(ctx context.Context, diff *keyDiff, recent bool, bet
 		if add(batch...) != nil { // one bad row must not keep out the others
 			var batchErr error
 			batch, batchErr = each(ctx, batch, func(id agent.ID) error { return add(id) })
-			if err = cmp.Or(err, batchErr); len(batch) == 0 {
+			err = cmp.Or(err, batchErr)
+			if len(batch) == 0 {
 				break
 			}
 		}
@@ -198,8 +200,11 @@ func each(ctx context.Context, ids []agent.ID, do func(id agent.ID) error) (done
 			defer mu.Unlock()
 			if err == nil {
 				done = append(done, id)
-			} else if failed++; failed <= maxErrors {
-				errs = append(errs, fmt.Errorf("agent %v: %w", id, err))
+			} else {
+				failed++
+				if failed <= maxErrors {
+					errs = append(errs, fmt.Errorf("agent %v: %w", id, err))
+				}
 			}
 			return nil
 		})

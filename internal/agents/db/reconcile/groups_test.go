@@ -47,7 +47,8 @@ func TestGroups_FollowDirectories(t *testing.T) {
 		if err := os.Remove(filepath.Join(w.dir, "etc/shared/web")); err != nil {
 			t.Fatal(err)
 		}
-		if w.round(); w.groups() != "[db-1 default]" {
+		w.round()
+		if w.groups() != "[db-1 default]" {
 			t.Errorf("groups %s", w.groups())
 		}
 	}
@@ -189,7 +190,8 @@ func TestSelf_IsThisNode(t *testing.T) {
 		}
 	}
 	w.db.self = nil
-	if w.round(); w.db.self != nil {
+	w.round()
+	if w.db.self != nil {
 		t.Error("agent 0 was written again")
 	}
 }
@@ -245,7 +247,8 @@ func TestReady_WaitsForTheRowsOfGroups(t *testing.T) {
 	if w.Ready() {
 		t.Error("ready without the row of a group")
 	}
-	if w.round(); !w.Ready() || w.groups() != "[default web]" {
+	w.round()
+	if !w.Ready() || w.groups() != "[default web]" {
 		t.Errorf("not ready with groups %s", w.groups())
 	}
 	w.mkdir("later")

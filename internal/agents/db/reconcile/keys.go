@@ -65,7 +65,8 @@ func (r *Reconciler) suspects(ctx context.Context, text *keytable.Text) (ids []a
 		return ids, nil
 	}
 	for l := range text.Lines() {
-		if id := l.Key().ID; l.Kind == keytable.Live {
+		id := l.Key().ID
+		if l.Kind == keytable.Live {
 			if _, _, hasRow := r.cfg.Agents.Registration(id); !hasRow {
 				ids = append(ids, id)
 			}
@@ -83,7 +84,8 @@ func (r *Reconciler) compare(text *keytable.Text, ids []agent.ID) *keyDiff {
 		// agent never appears to have a key without a row, and isn't inserted again.
 		name, hash, hasRow := r.cfg.Agents.Registration(id)
 		l, hasKey := text.Find(keytable.ID, strconv.Itoa(int(id)), nil)
-		switch key := l.Key(); {
+		key := l.Key()
+		switch {
 		case id == agent.Manager:
 		case hasKey && !hasRow:
 			diff.missing = append(diff.missing, id)

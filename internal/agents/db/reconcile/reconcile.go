@@ -338,7 +338,8 @@ func (r *Reconciler) roundLocked(ctx context.Context, hinted bool) (Result, erro
 	full := false
 	if !hinted && !r.trusted {
 		orphans = r.findOrphans()
-		if r.periods++; r.periods > r.rows()/fullBudget || len(orphans) > 0 {
+		r.periods++
+		if r.periods > r.rows()/fullBudget || len(orphans) > 0 {
 			full, r.periods = true, 0
 		}
 	}

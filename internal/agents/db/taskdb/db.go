@@ -78,7 +78,8 @@ func (db *DB) withFile(ctx context.Context, fn func(*sqlitedb.DB) error) error {
 		return fmt.Errorf("%w: %w", ErrOpen, err)
 	}
 	err = fn(file)
-	if closeErr := file.Close(); err == nil {
+	closeErr := file.Close()
+	if err == nil {
 		return closeErr
 	}
 	return err

@@ -328,7 +328,8 @@ func FuzzRequest(f *testing.F) {
 		if bytes.HasPrefix(r, []byte("err Internal error")) {
 			t.Fatalf("%q caused a panic", request)
 		}
-		if n++; n%512 == 0 {
+		n++
+		if n%512 == 0 {
 			if got := w.server.handle(t.Context(), nil, []byte("global sql pragma integrity_check")); string(got) != `ok [{"integrity_check":"ok"}]` {
 				t.Fatalf("after %q: %s", request, got)
 			}

@@ -20,11 +20,13 @@ func (g generator) fill(template string) string {
 	var b strings.Builder
 	for {
 		before, rest, found := strings.Cut(template, "<")
-		if b.WriteString(before); !found {
+		b.WriteString(before)
+		if !found {
 			return b.String()
 		}
 		choices, after, _ := strings.Cut(rest, ">")
-		switch template = after; choices {
+		template = after
+		switch choices {
 		case "#":
 			b.WriteString(g.pick("0", "1", "2", "7", "99", "101", "65536", "-1", "-20"))
 		case "$":

@@ -111,7 +111,8 @@ func TestReference_SameTables(t *testing.T) {
 			}
 		}
 	}
-	if t.Log(p.replies); p.replies["err"] < commands/10 || p.replies["due"] == 0 {
+	t.Log(p.replies)
+	if p.replies["err"] < commands/10 || p.replies["due"] == 0 {
 		t.Errorf("the commands cover too little: %v", p.replies)
 	}
 }

@@ -56,7 +56,8 @@ func (s *Server) count(ctx context.Context, query string, named map[int64]bool) 
 	var values []string
 	err := s.store.Query(ctx, query, nil, func(st *sqlitedb.Stmt) error {
 		if id, value := st.ColumnInt64(0), st.ColumnText(1); id > 0 && value != "" && (named == nil || named[id]) {
-			if counts[value]++; counts[value] == 1 {
+			counts[value]++
+			if counts[value] == 1 {
 				values = append(values, value)
 			}
 		}

@@ -100,7 +100,8 @@ func FuzzCheckGroups(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, list string) {
 		names, err := CheckGroups(list)
-		if refusalText(t, err); err != nil {
+		refusalText(t, err)
+		if err != nil {
 			return
 		}
 		if len(names) == 0 {

@@ -250,7 +250,8 @@ func TestRequest_Check(t *testing.T) {
 		"hash":    func(r *Request) { r.KeyHash += "0" },
 	} {
 		r := good
-		if spoil(&r); r.Check() == nil {
+		spoil(&r)
+		if r.Check() == nil {
 			t.Errorf("a wrong %s passes", name)
 		}
 	}
@@ -271,7 +272,8 @@ func FuzzParseLine(f *testing.F) {
 	f.Fuzz(func(t *testing.T, line []byte, password bool) {
 		o := LineOptions{WantPassword: password, Password: agent.NewSecret("secret")}
 		r, err := ParseLine(line, peer, o)
-		if text := refusalText(t, err); err != nil {
+		text := refusalText(t, err)
+		if err != nil {
 			if strings.Contains(text, "secret") && !strings.Contains(string(line), "secret") {
 				t.Fatal("the password shows")
 			}

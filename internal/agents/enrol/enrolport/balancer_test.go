@@ -52,7 +52,8 @@ func TestServer_FewDescriptors(t *testing.T) {
 				c := p.dialTLS(t)
 				_, _ = io.WriteString(c, "OSSEC A:'web-01'\n")
 				answer, _ := io.ReadAll(c)
-				if c.Close(); len(answer) > 0 {
+				c.Close()
+				if len(answer) > 0 {
 					return
 				}
 			}

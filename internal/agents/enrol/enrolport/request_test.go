@@ -97,7 +97,8 @@ func TestReadRequest_Ends(t *testing.T) {
 func TestReadRequest_Interrupted(t *testing.T) {
 	left := 1
 	until := func(time.Time) error {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			return errInterrupted
 		}
 		return nil

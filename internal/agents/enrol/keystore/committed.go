@@ -53,7 +53,8 @@ func (c *Committed) Changed(before, after *ledger.Record) {
 		delete(c.undelivered, l.Serial)
 	}
 	l, ok := parseRecord(after)
-	if c.serial = max(c.serial, l.Serial); !ok {
+	c.serial = max(c.serial, l.Serial)
+	if !ok {
 		return
 	}
 	n := keytable.BucketOf(l.Text.Reveal())

@@ -69,7 +69,8 @@ func TestStore_Killed(t *testing.T) {
 	added, leaving, gone := map[string]string{}, map[string]bool{}, map[string]bool{}
 	for round := range 8 {
 		runAndKill(t, dir, 60+round*17, func(words []string, said string) {
-			switch id := words[1]; words[0] {
+			id := words[1]
+			switch words[0] {
 			case "added":
 				if _, twice := added[id]; twice {
 					t.Errorf("id %s is given twice", id)

@@ -67,7 +67,8 @@ func (s *Store) cutTail() error {
 	}
 	s.o.Log.Warn("Removed a partial last line that a crash left in client.keys. No agent had received that key.", slog.Int("bytes", len(data)-whole))
 	t, err := s.file.Load(keytable.Empty())
-	if s.unreadable = nil; errors.Is(err, agent.ErrKeysUnreadable) {
+	s.unreadable = nil
+	if errors.Is(err, agent.ErrKeysUnreadable) {
 		s.unreadable = err
 		return nil
 	}
@@ -84,7 +85,8 @@ func (s *Store) undoRemovals() error {
 	}
 	var last []keytable.Line
 	for l := range s.text().Lines() {
-		if last = append(last, l); l.Kind != keytable.Removed {
+		last = append(last, l)
+		if l.Kind != keytable.Removed {
 			last = last[:0]
 		}
 	}
@@ -175,7 +177,8 @@ func (s *Store) reload(ctx context.Context) error {
 		return s.unreadable
 	}
 	t, err := s.file.Load(known)
-	if s.unreadable = err; err != nil || s.file.Missing {
+	s.unreadable = err
+	if err != nil || s.file.Missing {
 		return err
 	}
 	m, err := readMark(s.root)

@@ -65,7 +65,8 @@ func (p *plan) drop(l *line, purge bool) {
 // keepAfter undoes every removal after the first n.
 func (p *plan) keepAfter(n int) {
 	for _, l := range p.removed[n:] {
-		if l.gone = false; l.inFile.Text != "" {
+		l.gone = false
+		if l.inFile.Text != "" {
 			delete(p.gone, l.inFile.At)
 		}
 	}

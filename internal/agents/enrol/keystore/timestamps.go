@@ -71,7 +71,8 @@ func (s *Store) appendTimes(added []*line) (undo func()) {
 	var data []byte
 	s.timesMu.Lock()
 	for _, l := range added {
-		if data = timestamp(data, l.Entry); s.times != nil {
+		data = timestamp(data, l.Entry)
+		if s.times != nil {
 			s.times[timesKey(l.ID)] = uint32(l.Added.Unix())
 		}
 	}
@@ -109,7 +110,8 @@ func (s *Store) nextTimes() (data []byte) {
 	from, count := s.unstamped, 0
 	s.unstamped = 0
 	for l := range s.text().LinesFrom(from) {
-		if count++; count > timesBatch && s.o.Ledger != nil {
+		count++
+		if count > timesBatch && s.o.Ledger != nil {
 			s.unstamped = l.At
 			break
 		}

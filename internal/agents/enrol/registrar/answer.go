@@ -49,7 +49,8 @@ func (m *Master) dispatch(ctx context.Context, data []byte, from string) enrolme
 		}
 		return enrolment.Answer{Refusal: refusal}
 	}
-	switch id := message.Arguments.ID; message.Function {
+	id := message.Arguments.ID
+	switch message.Function {
 	case enrolment.FunctionAdd:
 		return m.answerAdd(ctx, message.Arguments, from)
 	case enrolment.FunctionRemove:

@@ -83,7 +83,8 @@ func (w *fixture) flapDatabase(over chan struct{}) {
 			return
 		case <-time.After(time.Second):
 		}
-		if away = nil; w.db.currentError() == nil {
+		away = nil
+		if w.db.currentError() == nil {
 			away = errDown
 		}
 	}

@@ -215,9 +215,12 @@ func TestHeld_WaitersAreBounded(t *testing.T) {
 					reg, err := w.Register(t.Context(), request(t, line("web-"+strconv.Itoa(i))), "")
 					if time.Since(start) == 0 {
 						answered.Add(1)
-					} else if waited.Add(1); err == nil {
-						succeeded.Add(1)
-						reg.Delivered()
+					} else {
+						waited.Add(1)
+						if err == nil {
+							succeeded.Add(1)
+							reg.Delivered()
+						}
 					}
 				})
 			}

@@ -63,7 +63,8 @@ func (l *namedLocks) enter(name string) *lock {
 func (l *namedLocks) leave(name string, lk *lock) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if lk.users--; lk.users == 0 {
+	lk.users--
+	if lk.users == 0 {
 		delete(l.named, name)
 	}
 }

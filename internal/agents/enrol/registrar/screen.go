@@ -11,7 +11,8 @@ func (m *Master) Screen(worker string, text []byte) []byte {
 		return nil
 	}
 	permitted := false
-	switch a := &message.Arguments; message.Function {
+	a := &message.Arguments
+	switch message.Function {
 	case enrolment.FunctionAdd:
 		permitted = a.ID == "" && a.Key.Missing() && a.Force == nil
 	case enrolment.FunctionRemove:

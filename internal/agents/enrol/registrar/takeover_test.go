@@ -71,7 +71,8 @@ func TestElected_AWorkerRepeatsItsRequest(t *testing.T) {
 		lease.LoseNextAnswer()
 		asked := 0
 		worker := NewWorker(WorkerConfig{Ask: func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
-			if asked++; asked == 2 {
+			asked++
+			if asked == 2 {
 				master = elect(t, &l, 1)
 			}
 			return master.AnswerWorker(ctx, "w1", []byte(`{"function":"add","arguments":{"name":"aa","ip":"any"}}`)), nil

@@ -90,7 +90,8 @@ func TestWorker_AlwaysLate(t *testing.T) {
 		asked := 0
 		worker := NewWorker(WorkerConfig{
 			Ask: func(ctx context.Context, client string, question []byte) ([]byte, error) {
-				if asked++; asked > 20 {
+				asked++
+				if asked > 20 {
 					return nil, errors.New("asked for ever")
 				}
 				answer, err := w.ask(ctx, client, question)

@@ -46,7 +46,8 @@ func TestWatch_Refused(t *testing.T) {
 		if got := s.Refused[WrongKey] - last.refused; got != uint64(step.refused) {
 			t.Fatalf("%d refused, want %d", got, step.refused)
 		}
-		if last = n.l.updateConditions(last, &s); conditions(board) != step.want {
+		last = n.l.updateConditions(last, &s)
+		if conditions(board) != step.want {
 			t.Errorf("after %d refusals: conditions %q, want %q", step.refused, conditions(board), step.want)
 		}
 	}

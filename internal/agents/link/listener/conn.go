@@ -130,7 +130,8 @@ func (c *conn) read(fd uintptr) bool {
 		}
 		err = errWouldBlock
 	}
-	if r.err = err; err == nil {
+	r.err = err
+	if err == nil {
 		r.data, r.closed = space[:kept+n], n == 0
 		c.peeked.Store(int32(n))
 		c.l.count.receivedBytes.Add(uint64(n))
@@ -155,7 +156,8 @@ func (c *conn) consume() {
 	for c.l.spool != nil && c.backlog.Size() > 0 && c.drainBacklog() {
 	}
 	size := int(c.peeked.Swap(0))
-	if rawsock.Discard(c.raw, size); c.isLeaving {
+	rawsock.Discard(c.raw, size)
+	if c.isLeaving {
 		c.leavingBytes += size
 	}
 }
@@ -307,7 +309,8 @@ func (c *conn) mayGetKey(err error) bool {
 func (c *conn) handle(now time.Time, wire []byte) error {
 	event, err := c.decode(now, wire)
 	if event != nil {
-		if c.hasEvents = true; c.origin == nil {
+		c.hasEvents = true
+		if c.origin == nil {
 			c.origin = []byte("1:[" + c.sender.agent.id + "]")
 		}
 		c.submit(*event)

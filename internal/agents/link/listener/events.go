@@ -161,7 +161,8 @@ func (c *conn) drainBacklog() bool {
 			return false
 		}
 		if !c.awaitPrevious() || !c.l.submit(c.backlog.First()) {
-			if c.throttled.Store(true); c.isFull() {
+			c.throttled.Store(true)
+			if c.isFull() {
 				c.ackIfStalled()
 			}
 			return true

@@ -156,7 +156,8 @@ func (t *keyTable) follow() <-chan struct{} {
 		t.failing.Recovered(t.log, "Agent keys can be read again")
 	}
 	ids, all, cursor := state.Text.ChangedSince(t.cursor)
-	if t.cursor = cursor; all {
+	t.cursor = cursor
+	if all {
 		t.reload(state.Text)
 	}
 	for _, id := range ids {

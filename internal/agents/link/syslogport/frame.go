@@ -205,7 +205,8 @@ func (f *framer) findTrailer() int {
 		if i >= 0 {
 			return searched + i
 		}
-		if searched = len(f.data); !f.fill() {
+		searched = len(f.data)
+		if !f.fill() {
 			return -1
 		}
 	}

@@ -102,7 +102,8 @@ func TestLosses_AreCountedAndNamed(t *testing.T) {
 			lines.expect(t, test.line)
 			stop()
 			var want [losses]uint64
-			if want[test.why] = 1; p.Statistics().Lost != want {
+			want[test.why] = 1
+			if p.Statistics().Lost != want {
 				t.Errorf("counted %v, want %v", p.Statistics().Lost, want)
 			}
 		})

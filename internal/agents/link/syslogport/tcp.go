@@ -165,7 +165,8 @@ func (p *Port) serve(ctx context.Context, conn *connection) {
 		return // don't count a loss: health checks connect and send nothing
 	}
 	from := source(client)
-	if conn.device.Store(&from); !p.isAllowed(from) {
+	conn.device.Store(&from)
+	if !p.isAllowed(from) {
 		return
 	}
 	var stream io.Reader = conn

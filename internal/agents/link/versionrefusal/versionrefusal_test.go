@@ -22,7 +22,8 @@ func TestRefusals(t *testing.T) {
 		go func() { _ = r.Run(ctx) }()
 		expect := func(when string, raised int) {
 			t.Helper()
-			if synctest.Wait(); len(r.Health.All()) != raised {
+			synctest.Wait()
+			if len(r.Health.All()) != raised {
 				t.Fatalf("%s: conditions %v", when, r.Health.All())
 			}
 		}

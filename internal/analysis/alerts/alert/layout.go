@@ -45,7 +45,8 @@ func (l *layout) addMembers(t tree, object int32) {
 		if i != t[object].first {
 			l.text = append(l.text, ',')
 		}
-		if l.text = append(jsontext.AppendValid(l.text, t[i].name), ':'); t[i].field != isObject {
+		l.text = append(jsontext.AppendValid(l.text, t[i].name), ':')
+		if t[i].field != isObject {
 			l.holes = append(l.holes, hole{int32(len(l.text)), t[i].field})
 			continue
 		}

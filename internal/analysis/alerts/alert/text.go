@@ -47,7 +47,8 @@ func (r *Renderer) AppendText(dst []byte, e *event.Event, v *event.Verdict, labe
 			dst = appendOneLine(append(append(dst, '\n'), f.title...), value)
 		}
 	}
-	if dst = append(dst, '\n'); isImitation {
+	dst = append(dst, '\n')
+	if isImitation {
 		dst = append(dst, ' ')
 	}
 	dst = append(append(dst, e.Full...), '\n')

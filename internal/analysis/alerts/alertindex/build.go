@@ -142,7 +142,8 @@ type hashSet struct {
 }
 
 func (s *hashSet) reset() {
-	if s.members = s.members[:0]; len(s.slots) == 0 {
+	s.members = s.members[:0]
+	if len(s.slots) == 0 {
 		s.slots = make([]uint32, 1<<10)
 	}
 	clear(s.slots)
@@ -157,7 +158,8 @@ func (s *hashSet) add(hash uint64) bool {
 		}
 	}
 	s.members = append(s.members, hash)
-	if s.slots[i] = uint32(len(s.members)); 3*len(s.members) > len(s.slots) {
+	s.slots[i] = uint32(len(s.members))
+	if 3*len(s.members) > len(s.slots) {
 		members := s.members
 		s.slots, s.members = make([]uint32, 2*len(s.slots)), members[:0]
 		for _, member := range members {

@@ -34,7 +34,8 @@ func TestBuild_ChosenWordsCannotMakeItQuadratic(t *testing.T) {
 	}
 	run := 0
 	for _, slot := range buildValues(words...).builder.words.slots {
-		if run++; slot == 0 {
+		run++
+		if slot == 0 {
 			run = 0
 		} else if run > count/10 {
 			t.Fatalf("adding a word takes more than %d probes", count/10)

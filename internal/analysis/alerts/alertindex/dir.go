@@ -71,7 +71,8 @@ func (d Dir) List() (l *Listing, err error) {
 	})
 	slices.SortFunc(l.signed, dayfile.ID.Compare)
 	slices.SortFunc(l.Files, dayfile.ID.Compare)
-	if l.Files = slices.Compact(l.Files); len(unreadable) > 0 {
+	l.Files = slices.Compact(l.Files)
+	if len(unreadable) > 0 {
 		err = unreadable[0].Err
 	}
 	return l, err

@@ -69,7 +69,8 @@ func (f *fixture) round() {
 	f.Helper()
 	for {
 		isDone, err := f.indexer.Round(f.Context())
-		if check.Must(f, err); isDone {
+		check.Must(f, err)
+		if isDone {
 			return
 		}
 	}
@@ -154,7 +155,8 @@ func TestIndex_FollowsAFileThroughItsLife(t *testing.T) {
 	f.expect(today, "[0 1] [2 3 4 5] [6]")
 
 	check.Must(t, os.Remove(f.file(today)+".gz"))
-	if f.round(); len(f.indexes()) != 0 {
+	f.round()
+	if len(f.indexes()) != 0 {
 		t.Error("the index outlives its file")
 	}
 }
@@ -206,7 +208,8 @@ func TestIndex_TextThatWasEditedIsNoticed(t *testing.T) {
 	file, err := f.dir.Open(today)
 	check.Must(t, err)
 	defer file.Close()
-	if file.ReadIndex(); !errors.Is(new(Reader).ReadText(file, &file.Blocks[0]), ErrChanged) {
+	file.ReadIndex()
+	if !errors.Is(new(Reader).ReadText(file, &file.Blocks[0]), ErrChanged) {
 		t.Error("the block is accepted")
 	}
 	f.expect(today, "[4 5]* [2 3]*")
@@ -235,12 +238,14 @@ func TestIndexer_RaisesAConditionWhileItCannotWrite(t *testing.T) {
 		f.indexer.Health = status.NewBoard()
 		go func() { _ = f.indexer.Run(t.Context()) }()
 		time.Sleep(time.Minute)
-		if f.expect(today, "[0 1]*"); len(f.indexer.Health.All()) != 1 {
+		f.expect(today, "[0 1]*")
+		if len(f.indexer.Health.All()) != 1 {
 			t.Error("no condition is raised")
 		}
 		check.Must(t, os.Remove(obstacle))
 		time.Sleep(recheckInterval)
-		if f.expect(today, "[0 1]"); len(f.indexer.Health.All()) != 0 {
+		f.expect(today, "[0 1]")
+		if len(f.indexer.Health.All()) != 0 {
 			t.Error("the condition stays")
 		}
 	})
@@ -267,7 +272,8 @@ func TestListing_Around(t *testing.T) {
 	l := Listing{Files: []dayfile.ID{{Day: 20260101}, {Day: 20260301}, {Day: 20260509}, {Day: 20260514}, {Day: 20260514, Number: 1}, {Day: 20260601}, {Day: 20260602}, {Day: 20260603}}}
 	day := time.Date(2026, 5, 14, 12, 0, 0, 0, time.UTC)
 	got := l.Around(day, day.Add(time.Hour))
-	if slices.Reverse(got); !slices.Equal(got, l.Files[1:7]) || len(l.Around(time.Time{}, time.Time{})) != len(l.Files) {
+	slices.Reverse(got)
+	if !slices.Equal(got, l.Files[1:7]) || len(l.Around(time.Time{}, time.Time{})) != len(l.Files) {
 		t.Errorf("got %v", got)
 	}
 }

@@ -57,7 +57,8 @@ type lastLook struct {
 func (x *Indexer) Run(ctx context.Context) error {
 	for pause := roundInterval; lifecycle.Sleep(ctx, pause); {
 		isDone, err := x.Round(ctx)
-		if pause = max(roundInterval, 100*x.listTime); !isDone {
+		pause = max(roundInterval, 100*x.listTime)
+		if !isDone {
 			pause = 0
 		}
 		if err != nil && ctx.Err() == nil {
@@ -106,7 +107,8 @@ func (x *Indexer) update(ctx context.Context, d Dir, last map[string]lastLook) (
 			c = lastLook{at: time.Now()}
 			c.index, c.err = x.index(ctx, d, id, isNewest)
 		}
-		if x.checked[name] = c; !errors.Is(c.err, errUnreadable) { // searches report such a file
+		x.checked[name] = c
+		if !errors.Is(c.err, errUnreadable) { // searches report such a file
 			failure = cmp.Or(failure, c.err)
 		}
 		delete(unused, c.index)
@@ -129,7 +131,8 @@ func (x *Indexer) index(ctx context.Context, d Dir, id dayfile.ID, isNewest bool
 	if f.Compressed && blockgzip.NeedsBlocks(f.data, f.Stored) {
 		return "", nil // the daily work will compress it again
 	}
-	if f.ReadIndex(); len(f.Blocks) > 0 {
+	f.ReadIndex()
+	if len(f.Blocks) > 0 {
 		name = indexName(id, f.Compressed)
 	}
 	isGrowing := f.IsLinked || isNewest && !f.Compressed

@@ -39,7 +39,8 @@ func (r *Reader) Lines(ctx context.Context, f *File, offsets []int64, found func
 		} else if err != nil {
 			return err
 		}
-		if line, _, _ := bytes.Cut(r.text[max(offset-current.Start, 0):], []byte("\n")); offset >= 0 {
+		line, _, _ := bytes.Cut(r.text[max(offset-current.Start, 0):], []byte("\n"))
+		if offset >= 0 {
 			found(i, line)
 		}
 	}

@@ -28,7 +28,8 @@ type Record struct {
 func (rec *Record) Read(w *alertquery.Walker, line []byte, visit func(path, value []byte)) bool {
 	*rec = Record{Rule: Absent, Level: Absent, Name: rec.Name[:0]}
 	isJSON := w.Walk(line, func(path, value []byte) bool {
-		if rec.note(path, value); visit != nil {
+		rec.note(path, value)
+		if visit != nil {
 			visit(path, value)
 		}
 		return true

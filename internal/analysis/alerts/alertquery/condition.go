@@ -27,7 +27,8 @@ func (p *parser) condition(field name) *Expr {
 	}
 	v := p.value()
 	text := strings.Join(v.parts, "*")
-	if p.conditions++; p.conditions > maxConditions {
+	p.conditions++
+	if p.conditions > maxConditions {
 		return p.fail(v.start, v.end, "A query may have at most %d conditions.", maxConditions)
 	}
 	e := Expr{Op: Pattern, Parts: v.parts}
@@ -98,7 +99,8 @@ func (p *parser) numberRange(field name, v value) Expr {
 
 // forField returns a copy of e for the field with this path.
 func (p *parser) forField(e Expr, path string, v value) *Expr {
-	if e.Field = path; e.Op != Pattern && e.Op != Exact {
+	e.Field = path
+	if e.Op != Pattern && e.Op != Exact {
 		return &e
 	}
 	if len(e.Parts) == 1 && (path == AgentID || path == RuleID || path == RuleLevel) {
@@ -106,7 +108,8 @@ func (p *parser) forField(e Expr, path string, v value) *Expr {
 		if err != nil {
 			return p.fail(v.start, v.end, "%s is a whole number.", path)
 		}
-		if e.Parts = []string{strconv.Itoa(int(n))}; path == AgentID {
+		e.Parts = []string{strconv.Itoa(int(n))}
+		if path == AgentID {
 			e.Parts[0] = n.String()
 		}
 	}
@@ -117,7 +120,8 @@ func (p *parser) forField(e Expr, path string, v value) *Expr {
 	for i, part := range e.Parts {
 		parts[i] = string(Normalise(nil, []byte(part)))
 	}
-	if e.Parts = parts; IsText(path) && !e.IsEmptyText() {
+	e.Parts = parts
+	if IsText(path) && !e.IsEmptyText() {
 		e.Op = Words
 	}
 	return &e

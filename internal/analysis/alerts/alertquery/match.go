@@ -138,7 +138,8 @@ func (m *Matcher) findNeedle(test, from int) bool {
 	if needle := m.Tests[test].needle; needle != nil {
 		at = needle.Index(m.line[from:])
 	}
-	if m.needleAt[test] = from + at; at < 0 {
+	m.needleAt[test] = from + at
+	if at < 0 {
 		m.row[test] = No
 	}
 	return at >= 0

@@ -117,7 +117,8 @@ func (p *parser) any(field name) *Expr {
 func (p *parser) all(field name) *Expr {
 	args := []*Expr{p.one(field)}
 	for !p.atEnd() && p.text[p.at] != ')' && !p.sees("or") {
-		if start := p.at; !p.take("and") && field.text != "" && (field.paths == nil || !IsText(field.paths[0])) {
+		start := p.at
+		if !p.take("and") && field.text != "" && (field.paths == nil || !IsText(field.paths[0])) {
 			p.fail(start, start, `Write "or" between the values of a field, or "and" for a list that has both.`)
 		}
 		args = append(args, p.one(field))
@@ -126,7 +127,8 @@ func (p *parser) all(field name) *Expr {
 }
 
 func (p *parser) one(field name) *Expr {
-	if p.depth++; p.depth > maxNesting {
+	p.depth++
+	if p.depth > maxNesting {
 		p.atEnd()
 		return p.fail(p.at, p.at, "A query may be nested at most %d deep.", maxNesting)
 	}

@@ -13,7 +13,8 @@ import (
 func matches(e *Expr, line string) bool {
 	m := NewMatcher(e)
 	truth := m.Rows(1, func(test int, rows []Truth) {
-		if rows[0] = Maybe; m.Tests[test].Op >= InGroup {
+		rows[0] = Maybe
+		if m.Tests[test].Op >= InGroup {
 			rows[0] = No
 		}
 	})[0]

@@ -53,7 +53,8 @@ func (w *Walker) walk(depth int) bool {
 		if parent > 0 {
 			w.path = append(w.path, '.')
 		}
-		if w.path = append(w.path, w.in.Key()...); !w.isWanted() {
+		w.path = append(w.path, w.in.Key()...)
+		if !w.isWanted() {
 			w.in.Skip(depth - 1)
 		} else if !w.walk(depth - 1) {
 			return false

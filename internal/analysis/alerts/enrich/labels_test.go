@@ -65,7 +65,8 @@ func TestLabels_ReadsAgainOnlyAfterAChange(t *testing.T) {
 		requests int
 	}{{100, 0, 1}, {200, 0, 1}, {201, 1, 2}, {205, 2, 2}, {212, 2, 3}, {300, 2, 3}} {
 		epoch = step.epoch
-		if c.Labels("001", time.Unix(step.second, 0)); len(db.requests) != step.requests {
+		c.Labels("001", time.Unix(step.second, 0))
+		if len(db.requests) != step.requests {
 			t.Errorf("second %d: %d requests, want %d", step.second, len(db.requests), step.requests)
 		}
 	}

@@ -69,7 +69,8 @@ func (j *Journal) commit() error {
 // accountCommit records the result of a commit. It is used like account.
 func (j *Journal) accountCommit(err error) (report func()) {
 	hadFailed, alerts := j.commitErr != nil, j.folders[0]
-	switch j.commitErr = err; {
+	j.commitErr = err
+	switch {
 	case err != nil && !hadFailed:
 		return func() {
 			j.o.Log.Error("Can't write log files; events wait. Free disk space or fix the directory's permissions.", "folder", alerts.name, "err", err)
@@ -79,7 +80,8 @@ func (j *Journal) accountCommit(err error) (report func()) {
 		j.room.Notify()
 		remaining := alerts.err
 		return func() {
-			if j.o.Report(alerts.name, remaining); remaining == nil {
+			j.o.Report(alerts.name, remaining)
+			if remaining == nil {
 				j.o.Log.Info("Log files can be written again.", "folder", alerts.name)
 			}
 		}

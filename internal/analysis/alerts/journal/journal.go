@@ -191,7 +191,8 @@ func (j *Journal) Append(b *Batch) {
 	start := 0
 	for _, r := range b.records {
 		j.take(b.Text, start, r, full)
-		if start = r.end; r.files == 0 {
+		start = r.end
+		if r.files == 0 {
 			b.Marked = append(b.Marked, j.position)
 		}
 	}

@@ -411,7 +411,8 @@ func TestCommit_PrecedesWrites(t *testing.T) {
 		synctest.Wait()
 		j.Rotate(evening.Add(time.Minute))
 		checkFiles(t, dir, map[string]string{"alerts/alerts.log": ""})
-		if j.Interrupt(); j.Commit() || j.Failure() == nil {
+		j.Interrupt()
+		if j.Commit() || j.Failure() == nil {
 			t.Error("the failure isn't reported")
 		}
 		failing.Store(false)
@@ -466,7 +467,8 @@ func TestNoteIdle_WritesAtOnceUnlessItJustHas(t *testing.T) {
 			alert(&b, "text")
 			j.Append(&b)
 			j.NoteIdle()
-			if synctest.Wait(); j.Stats().Alerts != step.written {
+			synctest.Wait()
+			if j.Stats().Alerts != step.written {
 				t.Errorf("step %d: %d alerts are written, want %d", i, j.Stats().Alerts, step.written)
 			}
 		}

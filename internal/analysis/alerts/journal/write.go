@@ -58,7 +58,8 @@ func (j *Journal) flush() (waiting, ok bool) {
 	j.mu.Lock()
 	report := j.accountCommit(err)
 	j.mu.Unlock()
-	if report(); err != nil {
+	report()
+	if err != nil {
 		return true, false
 	}
 	ok = true

@@ -37,7 +37,8 @@ func database(objects []*object, metadata map[string]string) (content []byte, er
 		w.insert("metadata", key, metadata[key])
 	}
 	for _, o := range objects {
-		if w.tables[o.ID] = tableOf[o.Type]; o.Type == tacticType {
+		w.tables[o.ID] = tableOf[o.Type]
+		if o.Type == tacticType {
 			w.tactics[o.ShortName] = o.ID
 		}
 	}
@@ -51,7 +52,8 @@ func database(objects []*object, metadata map[string]string) (content []byte, er
 			w.relation(o)
 		}
 	}
-	if w.exec("COMMIT"); w.err != nil {
+	w.exec("COMMIT")
+	if w.err != nil {
 		return nil, fmt.Errorf("make the MITRE database: %w", w.err)
 	}
 	return c.Serialize("main")

@@ -192,7 +192,8 @@ func TestBuiltIn_Recorded(t *testing.T) {
 					}
 				}
 			}
-			if count++; fmt.Sprintf("%q", got) != fmt.Sprintf("%q", want) {
+			count++
+			if fmt.Sprintf("%q", got) != fmt.Sprintf("%q", want) {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		}

@@ -57,7 +57,8 @@ func load(t testing.TB, more ...File) *ruleset.Ruleset {
 		Sigma:    []ruleset.File{{Name: "s.yml", Text: []byte(sigmaRules)}},
 	}
 	for _, f := range more {
-		if file := (ruleset.File{Name: f.Name, Text: []byte(f.Text)}); ruleset.IsSigma(f.Name) {
+		file := (ruleset.File{Name: f.Name, Text: []byte(f.Text)})
+		if ruleset.IsSigma(f.Name) {
 			source.Sigma = append(source.Sigma, file)
 		} else {
 			source.Rules = append(source.Rules, file)
@@ -179,7 +180,8 @@ func TestException(t *testing.T) {
 			}
 			var affected []any
 			for _, a := range x.Affected {
-				if affected = append(affected, a.ID); a.Sigma != nil {
+				affected = append(affected, a.ID)
+				if a.Sigma != nil {
 					affected[len(affected)-1] = a.Description
 				}
 			}

@@ -65,7 +65,8 @@ func (x *Exception) prepareFilter() error {
 	}
 	used := map[string]bool{} // a key may occur only once in a selection
 	for _, f := range c.Fields {
-		if v := fieldValue(f); !strings.HasPrefix(f.Name, "sigma.") {
+		v := fieldValue(f)
+		if !strings.HasPrefix(f.Name, "sigma.") {
 			if v.Unusable == "" {
 				v.condition, v.Unusable = filterCondition(f, seen, used)
 			}

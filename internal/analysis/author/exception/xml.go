@@ -152,7 +152,8 @@ func fieldCondition(e *event.Event, f explain.Field) (condition, unusable string
 		}
 		return element("field", ` name="`+f.Name+`"`, exactly(f.Value)), ""
 	}
-	switch value := f.Value; {
+	value := f.Value
+	switch {
 	case static == event.SrcIP || static == event.DstIP:
 		if address, err := netip.ParseAddr(value); err != nil || address.Zone() != "" {
 			return "", "rules can test it only if it is an IP address"

@@ -78,7 +78,8 @@ func (t *inquiry) requirement(c *rule.Condition) (d *Condition, demand string) {
 	if c.Negate {
 		demand = "not " + demand
 	}
-	if d.Missing = !present; present {
+	d.Missing = !present
+	if present {
 		d.Value = new(clip(value))
 	}
 	return d, demand

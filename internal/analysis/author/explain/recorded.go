@@ -103,7 +103,8 @@ func eachValue(object json.RawMessage, f func(path, value string, isList bool)) 
 	var members func(prefix string)
 	members = func(prefix string) {
 		for s.Enter('{'); s.More('}'); {
-			switch path, first := prefix+s.Key(), s.Peek(); first {
+			path, first := prefix+s.Key(), s.Peek()
+			switch first {
 			case '{':
 				members(path + ".")
 			case '"':
@@ -158,7 +159,8 @@ func (a *Recorded) event(w *engine.Worker) (*event.Event, error) {
 		return nil, fmt.Errorf("read the alert's log: %w", err)
 	}
 	if a.IsReplayable() {
-		if w.Decode(e); a.Decoder.Accumulate == 0 { // else some fields came from earlier events
+		w.Decode(e)
+		if a.Decoder.Accumulate == 0 { // else some fields came from earlier events
 			return e, nil
 		}
 	} else {

@@ -56,7 +56,8 @@ func (x *Explainer) sigmaMatch(f *engine.Finding) SigmaMatch {
 		for _, field := range f.Event.Dynamic {
 			added[field.Name] = field.Value
 		}
-		if m.Measured = r.Correlation.Type + " " + added["sigma.measure"]; len(r.Correlation.GroupBy) > 0 {
+		m.Measured = r.Correlation.Type + " " + added["sigma.measure"]
+		if len(r.Correlation.GroupBy) > 0 {
 			m.Measured += " for " + added["sigma.group"]
 		}
 	}

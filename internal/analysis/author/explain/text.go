@@ -46,7 +46,8 @@ func (r *Report) StepLines(all bool) []string {
 	for _, s := range r.Rules {
 		rules.add(&treeStep{Step: s.Step, title: fmt.Sprintf("%d, level %d: %s", s.ID, s.Level, s.Description)})
 	}
-	if lines = append(lines, "decoders"); p.Windows {
+	lines = append(lines, "decoders")
+	if p.Windows {
 		lines = []string{"decoders", "  none is tried on a Windows event"}
 	}
 	lines = decoders.appendChildren(lines, "  ", all)

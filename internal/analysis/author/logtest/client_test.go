@@ -24,7 +24,8 @@ func TestClient(t *testing.T) {
 			t.Errorf("%.20q: no %s in %.300v, %v", test.line, test.want, a, err)
 		}
 	}
-	if c.Reset(t.Context()); len(s.sessions.byToken) != 0 {
+	c.Reset(t.Context())
+	if len(s.sessions.byToken) != 0 {
 		t.Error("the session is still open")
 	}
 }

@@ -51,7 +51,8 @@ func (d *data) note(level string, code int, format string, args ...any) {
 
 // addSigma adds the matches of Sigma rules. Their alerts count like that of the XML rule.
 func (d *data) addSigma(matches []explain.SigmaMatch) {
-	if d.Sigma = matches; slices.ContainsFunc(matches, func(m explain.SigmaMatch) bool { return m.Alert }) {
+	d.Sigma = matches
+	if slices.ContainsFunc(matches, func(m explain.SigmaMatch) bool { return m.Alert }) {
 		d.Alert = new(true)
 	}
 }

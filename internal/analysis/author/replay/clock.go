@@ -60,7 +60,8 @@ func (c *clock) inferYear(s stamp) (year int) {
 			year--
 		}
 	case !c.start.IsZero():
-		if year = c.start.Year(); time.Month(s.month) < c.start.Month() {
+		year = c.start.Year()
+		if time.Month(s.month) < c.start.Month() {
 			year++
 		}
 	default:

@@ -70,7 +70,8 @@ func (j *judge) finish(b *batch) {
 			var findings []engine.Finding
 			v, findings = a.worker.Finish(&s.event, &s.prepared)
 			j.raiseAll(a, findings)
-			if j.raise(a, &s.event, &v); s.event.GaveUp != nil {
+			j.raise(a, &s.event, &v)
+			if s.event.GaveUp != nil {
 				j.raise(a, &s.event, engine.GaveUpVerdict(&s.event))
 			}
 		}
@@ -135,7 +136,8 @@ func (j *judge) raise(a *analysis, e *event.Event, v *event.Verdict) {
 func (j *judge) publish(r *record) {
 	alerts := j.rulesets[len(j.rulesets)-1].alerts
 	for i := range alerts {
-		if j.counts.alert(&alerts[i]); j.o.Draft == nil {
+		j.counts.alert(&alerts[i])
+		if j.o.Draft == nil {
 			j.pass(&alerts[i], Kept)
 		}
 	}

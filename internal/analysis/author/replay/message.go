@@ -118,7 +118,8 @@ func (c *converter) fromArchive(r *record) (m message, ok bool) {
 func (c *converter) splitArchiveJSON(line string) (agent, place string, m message, ok bool) {
 	root, _ := c.json.Parse(line)
 	sender, device, text := root.Get("agent"), root.Get("agentless"), root.Get("full_log")
-	if id := sender.Get("id").Text(); device.Exists() {
+	id := sender.Get("id").Text()
+	if device.Exists() {
 		agent = "(" + device.Get("script").Text() + ") " + device.Get("user").Text() + "@" + device.Get("host").Text() + "->"
 	} else if id != event.NodeID {
 		agent = "[" + id + "] (" + sender.Get("name").Text() + ") " + cmp.Or(sender.Get("ip").Text(), "any") + "->"

@@ -51,7 +51,8 @@ func (s *source) remark(r remark, line int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	o := &s.remarks[r]
-	if o.count++; o.count == 1 || line < o.first {
+	o.count++
+	if o.count == 1 || line < o.first {
 		o.first = line
 	}
 }

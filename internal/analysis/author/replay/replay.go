@@ -104,7 +104,8 @@ func Run(ctx context.Context, inputs []Input, o Options) (*Report, error) {
 		tasks.Go(func() { prepare(unprepared, j.rulesets, &o) })
 	}
 	for b := range inOrder {
-		if <-b.prepared; j.err == nil {
+		<-b.prepared
+		if j.err == nil {
 			j.finish(b)
 		} else {
 			stop()

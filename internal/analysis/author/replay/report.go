@@ -129,7 +129,8 @@ func (c *counts) addKind(t *tally, r *record, e *event.Event) {
 	const keyWords = 3
 	e.BuildText()
 	c.key = append(c.key[:0], e.Program...)
-	if words := 0; e.Program == "" {
+	words := 0
+	if e.Program == "" {
 		for word := range strings.FieldsSeq(e.Log[:min(len(e.Log), maxExample)]) {
 			if !strings.ContainsAny(word, "0123456789") && words < keyWords {
 				c.key, words = append(append(c.key, word...), ' '), words+1
@@ -168,7 +169,8 @@ func (c *counts) change(a *raised, change Change, r *record) {
 	count := byRule[rule]
 	if count == nil {
 		count = &RuleCount{Rule: rule}
-		if byRule[rule] = count; r != nil {
+		byRule[rule] = count
+		if r != nil {
 			count.Place = r.place()
 		}
 	}

@@ -52,7 +52,8 @@ func (s *source) read(ctx context.Context, progress func(int64)) {
 		err = errors.New("the file is truncated")
 	}
 	if err != nil && ctx.Err() == nil {
-		if s.damage = err.Error(); s.remarks[unread].count == 0 {
+		s.damage = err.Error()
+		if s.remarks[unread].count == 0 {
 			s.remark(unread, p.lines+1)
 		}
 	}
@@ -84,7 +85,8 @@ func (s *source) add(r record) error {
 
 // noteStamp compares the time of a record with those before it.
 func (s *source) noteStamp(r *record, lacksYear bool) {
-	switch s.timed++; {
+	s.timed++
+	switch {
 	case s.timed == 1: // the lines before the first stamp stay in front of it
 		for i := range s.held {
 			s.held[i].at = r.at

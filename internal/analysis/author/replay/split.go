@@ -118,7 +118,8 @@ func isFrame(line string) bool {
 
 // continuation reports whether a line belongs to the pending record, and returns the texts to append.
 func (p *splitter) continuation(line string) (separator, rest string, ok bool) {
-	switch first := p.pending.text; {
+	first := p.pending.text
+	switch {
 	case p.pending.line == 0:
 		return "", "", false
 	case p.pending.form == archiveText:
@@ -156,8 +157,11 @@ func (p *splitter) flush() error {
 	for text := range strings.SplitAfterSeq(r.text, xmlEnd) { // Event Viewer saves all events in one line
 		if start := xmlStart.FindStringIndex(text); start != nil {
 			r.text = strings.Clone(text[start[0]:])
-		} else if r.text = text; isFrame(text) {
-			continue
+		} else {
+			r.text = text
+			if isFrame(text) {
+				continue
+			}
 		}
 		if err := p.emit(r); err != nil {
 			return err

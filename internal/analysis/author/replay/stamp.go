@@ -256,7 +256,8 @@ func (c *cursor) number(to *int, least, most int) bool {
 func (c *cursor) fraction() (nano int) {
 	n := countDigits(string(*c))
 	for i := range 9 {
-		if nano *= 10; i < n {
+		nano *= 10
+		if i < n {
 			nano += int((*c)[i] - '0')
 		}
 	}

@@ -191,7 +191,8 @@ func (l *log) set(key, value string) error {
 		if err != nil {
 			return fmt.Errorf("agent must be an id, perhaps with a name, such as 002 or 002 web-01, not %.40q", value)
 		}
-		if l.agent = ""; id != 0 {
+		l.agent = ""
+		if id != 0 {
 			l.agent = fmt.Sprintf("%03d", id)
 		}
 		l.agentName = cmp.Or(strings.TrimSpace(name), "agent-"+l.agent)
@@ -243,7 +244,8 @@ func (s *section) expect(line int, words []string, value string) error {
 		if err != nil {
 			return fmt.Errorf("%s must be a number or none, not %.40q%s", x.key, value, sigmaHints[x.key])
 		}
-		if x.value = strconv.FormatUint(number, 10); x.key == "rule" && number >= sigma.FirstID {
+		x.value = strconv.FormatUint(number, 10)
+		if x.key == "rule" && number >= sigma.FirstID {
 			x.key = sigmaKey
 		}
 	case x.key != "decoder" && x.key != "group" && x.key != "description":

@@ -107,7 +107,8 @@ func (c *Case) run(ctx context.Context, rules *ruleset.Ruleset, o Options) (Resu
 		r.Status, r.Failures = Failed, []Failure{{c.Line, "valid messages", err.Error()}}
 		return r, nil // a malformed message fails only its own case
 	}
-	if r.Status, r.Failures = Passed, c.failures(rules, &last); r.Failures != nil {
+	r.Status, r.Failures = Passed, c.failures(rules, &last)
+	if r.Failures != nil {
 		r.Status = Failed
 	} else if !c.inverted {
 		r.tested = append(testedRules(&last.verdict, last.roots), c.testedSigma(rules.Sigma, &last)...)
@@ -178,7 +179,8 @@ func (c *Case) failures(rules *ruleset.Ruleset, last *outcome) (failures []Failu
 		if !met && x.key == "rule" && x.value != none && !slices.ContainsFunc(rules.Rules.Rules, isExpected) {
 			got += "; rule " + x.value + " isn't loaded, see 'testudo ruleset check'"
 		}
-		if all[i] = got; !met {
+		all[i] = got
+		if !met {
 			failures = append(failures, Failure{x.line, x.String(), got})
 		}
 	}

@@ -92,7 +92,8 @@ func (x *expectation) checkSigma(set *sigma.Set, last *outcome) (met bool, got s
 func (c *Case) testedSigma(set *sigma.Set, last *outcome) (ids []int) {
 	var cover func(r *sigma.Rule)
 	cover = func(r *sigma.Rule) {
-		if ids = append(ids, r.ID); r.Correlation == nil {
+		ids = append(ids, r.ID)
+		if r.Correlation == nil {
 			return
 		}
 		for _, input := range r.Correlation.Inputs {

@@ -63,7 +63,8 @@ func (u *Update) Apply(ctx context.Context, uid, gid int, begin func(context.Con
 	}
 	done := begin(ctx)
 	old, err := u.exchange(parent, staging)
-	if done(u.Dir); err == nil && old != "" {
+	done(u.Dir)
+	if err == nil && old != "" {
 		err = u.carryOver(old, uid, gid)
 	}
 	return errors.Join(err, parent.Sync())

@@ -172,7 +172,8 @@ func (r *Release) add(name string, mode fs.FileMode, open func() (io.ReadCloser,
 	if name = path.Clean(name); strings.HasPrefix(name, "/") || strings.HasPrefix(name+"/", "../") {
 		return fmt.Errorf("the path %.200q leads out of the archive; get the release from its authors", name)
 	}
-	if r.members++; r.members > maxMembers {
+	r.members++
+	if r.members > maxMembers {
 		return tooLarge(fmt.Sprint(maxMembers, " entries"))
 	}
 	elements := strings.Split(name, "/")

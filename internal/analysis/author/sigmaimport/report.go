@@ -114,7 +114,8 @@ func (r *Report) String() string {
 			fmt.Fprintf(&b, "%6d %s\n", n, text)
 		}
 	}
-	if line(r.Active, "rules are active"); r.Active == 0 {
+	line(r.Active, "rules are active")
+	if r.Active == 0 {
 		b.WriteString("     0 rules are active\n")
 	}
 	line(r.NotChosen.Level, "aren't installed because of --level")

@@ -33,7 +33,8 @@ func TestOpen_Sigma(t *testing.T) {
 		}
 		names = append(names, w.Tests...)
 		for i, name := range names {
-			if names[i] = strings.TrimPrefix(name, "etc/rules/"); w.Selected(name) {
+			names[i] = strings.TrimPrefix(name, "etc/rules/")
+			if w.Selected(name) {
 				names[i] = "*" + names[i]
 			}
 		}

@@ -155,7 +155,8 @@ func TestCheck_ChangeIsRepeatedUntilSubmitted(t *testing.T) {
 		t.Error("no error")
 	}
 	d.Submit = submit
-	if check.Must(t, d.run(t.Context())); len(d.events) != 1 {
+	check.Must(t, d.run(t.Context()))
+	if len(d.events) != 1 {
 		t.Errorf("got %q", d.events)
 	}
 }

@@ -45,7 +45,8 @@ func (j *job) interpret(ctx context.Context, output []byte) (r result, err error
 		case word == "ERROR":
 			return r, errors.New(logging.Cut(forward.Redact(text, secrets)))
 		case word == "INFO":
-			if infos++; infos <= maxInfo {
+			infos++
+			if infos <= maxInfo {
 				j.Log.Info(j.prefix() + logging.Cut(forward.Redact(text, secrets)))
 			} else {
 				j.noteCut("agentless lines not logged", "A script prints too many INFO lines; only the first 50 are logged.")

@@ -86,7 +86,8 @@ func listJournal() (l listing) {
 func (l *listing) tryFiles() {
 	for _, candidate := range l.files {
 		file, _, err := openfile.Regular(os.OpenFile, candidate.name)
-		if l.report(candidate.name, err); err == nil {
+		l.report(candidate.name, err)
+		if err == nil {
 			_ = file.Close()
 		}
 	}
@@ -133,7 +134,8 @@ func Check(f *config.LocalFile, home string) (problems []string) {
 	if absence != "" {
 		problems = append(problems, absence)
 	}
-	if o := summary(obstacles); len(obstacles) > 0 {
+	o := summary(obstacles)
+	if len(obstacles) > 0 {
 		problems = append(problems, o.detail+" "+o.remedy)
 	}
 	return problems
@@ -142,10 +144,12 @@ func Check(f *config.LocalFile, home string) (problems []string) {
 // look returns the obstacles to reading a section's log. If the log doesn't exist, absence
 // is a message that says so.
 func (s *section) look() (obstacles []obstacle, absence string) {
-	switch now := time.Now(); {
+	now := time.Now()
+	switch {
 	case s.IsFile():
 		l := s.list(now, now)
-		if l.tryFiles(); len(l.files)+len(l.obstacles) == 0 {
+		l.tryFiles()
+		if len(l.files)+len(l.obstacles) == 0 {
 			absence = fmt.Sprintf("<localfile> finds no file at %q, apart from compressed or excluded ones; the node waits for one", s.Location)
 		}
 		return l.obstacles, absence

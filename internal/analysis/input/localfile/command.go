@@ -26,7 +26,8 @@ func (s *section) repeat(ctx context.Context, to *sender) {
 	out := to.c.outlet(s.Location)
 	for to.err == nil && lifecycle.Sleep(ctx, time.Until(s.due)) {
 		next := time.Now().Add(s.Frequency)
-		if s.runCommand(ctx, to, out); ctx.Err() == nil {
+		s.runCommand(ctx, to, out)
+		if ctx.Err() == nil {
 			s.due = next
 		}
 	}
@@ -82,7 +83,8 @@ func runProgram(ctx context.Context, s *sender, dir string, limit int, use func(
 	for s.err == nil && (err == nil || errors.Is(err, bufio.ErrBufferFull)) {
 		var part []byte
 		part, err = in.ReadSlice('\n')
-		if _, _ = line.Write(part); err == nil || errors.Is(err, io.EOF) && len(line.text) > 0 && ctx.Err() == nil {
+		_, _ = line.Write(part)
+		if err == nil || errors.Is(err, io.EOF) && len(line.text) > 0 && ctx.Err() == nil {
 			use(strings.TrimRight(string(line.text), "\r\n"))
 			line.text = line.text[:0]
 		}

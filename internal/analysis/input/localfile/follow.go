@@ -164,7 +164,8 @@ func (f *follower) drain(t *tail, info fs.FileInfo, mustWait bool) (more bool, e
 	if err != nil {
 		return false, err
 	}
-	if t.active, t.Modified = time.Now(), info.ModTime(); !more {
+	t.active, t.Modified = time.Now(), info.ModTime()
+	if !more {
 		t.size = info.Size()
 	}
 	return more, nil

@@ -131,7 +131,8 @@ func TestRotation_SeveralTimesWhileDown(t *testing.T) {
 			r.stop()
 			for i := 3; i > 0; i-- {
 				name := fmt.Sprint("a.log.", i)
-				if r.write("a.log", fmt.Sprintln("line", i)); copies {
+				r.write("a.log", fmt.Sprintln("line", i))
+				if copies {
 					r.copyAndTruncate(name)
 				} else {
 					r.rename("a.log", name)
@@ -184,7 +185,8 @@ func TestRotation_InodeReusedWhileDown(t *testing.T) {
 		info, err := os.Stat(r.path("a.log.1"))
 		check.Must(r, err)
 		stale := files[slices.IndexFunc(files, func(t *tail) bool { return t.Path == r.path(owner) })]
-		if stale.ID = idOf(info); stale.Rotated {
+		stale.ID = idOf(info)
+		if stale.Rotated {
 			stale.Name = r.path("a.log.1")
 		}
 		r.expectLines("two", "three", "four")

@@ -45,7 +45,8 @@ func (t *tail) add(s *sender, line string, offset int64, after position) {
 		}
 		t.join(s, " ", line, offset, after)
 	case config.FormatLines:
-		if t.join(s, " ", line, offset, after); g.lines == t.section.Lines {
+		t.join(s, " ", line, offset, after)
+		if g.lines == t.section.Lines {
 			t.sendGroup(s)
 		}
 	case config.FormatRegex:
@@ -77,7 +78,8 @@ func (t *tail) addByPattern(s *sender, line string, offset int64, after position
 // are sent first.
 func (t *tail) join(s *sender, separator, line string, offset int64, after position) {
 	g := &t.group
-	if lines := g.lines; len(g.text) > 0 && len(t.out.prefix)+len(g.text)+len(separator)+len(line) > maxMessage {
+	if len(g.text) > 0 && len(t.out.prefix)+len(g.text)+len(separator)+len(line) > maxMessage {
+		lines := g.lines
 		s.c.note(t.out, splitGroup)
 		t.sendGroup(s)
 		g.lines = lines

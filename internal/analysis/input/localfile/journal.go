@@ -152,7 +152,8 @@ func (j *journal) read(ctx context.Context, s *sender, args ...string) error {
 			}
 			isFirst, s.source, s.position = false, journalSource, append(s.position[:0], at...)
 			sent := j.out.events.Load()
-			if j.send(s, entry); s.err == nil {
+			j.send(s, entry)
+			if s.err == nil {
 				next := &cursor{Version: formatVersion, Cursor: strings.Clone(at), spooled: j.at.Load().spooled}
 				if j.out.events.Load() > sent {
 					next.spooled = next.Cursor

@@ -91,7 +91,8 @@ func New(o Options) *Collector {
 			o.Log.Warn("A <localfile> is ignored; correct ossec.conf and run 'testudo reload'.", "error", err)
 			continue
 		}
-		if c.sections = append(c.sections, s); s.IsCommand() {
+		c.sections = append(c.sections, s)
+		if s.IsCommand() {
 			c.outlet(s.Location).title, s.due = s.Title(), o.Previous.dueTime(s)
 		}
 	}
@@ -126,7 +127,8 @@ func (c *Collector) Run(ctx context.Context) error {
 	start := func(run func(context.Context, *sender)) {
 		group.Go(func() error {
 			s := &sender{c: c, ctx: sending}
-			if run(running, s); ctx.Err() != nil {
+			run(running, s)
+			if ctx.Err() != nil {
 				return nil //nolint:nilerr // a stop isn't a failure
 			}
 			return s.err

@@ -64,7 +64,8 @@ func (r *rig) configure(sections ...string) {
 	r.Helper()
 	text := "<ossec_config><localfile>" + strings.Join(sections, "</localfile><localfile>") + "</localfile></ossec_config>"
 	c, _ := config.Load(config.LoadOptions{Home: r.dir, ConfText: []byte(strings.ReplaceAll(text, "DIR", r.dir))})
-	if r.options.Files = &c.LocalFiles; len(c.LocalFiles.List) != len(sections) {
+	r.options.Files = &c.LocalFiles
+	if len(c.LocalFiles.List) != len(sections) {
 		r.Fatalf("unusable sections: %v", c.LocalFiles.Unusable)
 	}
 }

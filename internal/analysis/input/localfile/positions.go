@@ -123,7 +123,8 @@ const positionSize = 17
 
 func (p position) appendTo(b []byte) []byte {
 	b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(b, uint64(p.Offset)), p.Sum)
-	if b = binary.BigEndian.AppendUint32(b, uint32(p.Sent)); p.InLongLine {
+	b = binary.BigEndian.AppendUint32(b, uint32(p.Sent))
+	if p.InLongLine {
 		return append(b, 1)
 	}
 	return append(b, 0)

@@ -85,7 +85,8 @@ func (f *follower) relocate(t *tail, isTruncated bool) fs.FileInfo {
 		}
 	}
 	var info fs.FileInfo
-	if f.isDirty = true; at < 0 {
+	f.isDirty = true
+	if at < 0 {
 		t.isDone, t.Rotated = true, true
 		if !old.Rotated && t.at.Offset > 0 {
 			f.c.note(t.out, notFound)

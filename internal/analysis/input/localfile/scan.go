@@ -122,7 +122,8 @@ func isAbsent(err error) bool {
 func (f *follower) scan(sections []*section) {
 	byID, byPath, named := map[fileID]*tail{}, map[string]*tail{}, map[*tail]bool{}
 	for _, t := range f.Files {
-		if byPath[t.Path] = t; t.section != nil && !t.isDone {
+		byPath[t.Path] = t
+		if t.section != nil && !t.isDone {
 			byID[t.ID] = t
 		}
 	}
@@ -139,7 +140,8 @@ func (f *follower) scan(sections []*section) {
 				if t = f.adopt(s, file); t == nil {
 					continue
 				}
-				if byID[t.ID] = t; earlier != nil && f.s != nil {
+				byID[t.ID] = t
+				if earlier != nil && f.s != nil {
 					f.s.announce("File rotated (inode changed)", file.name)
 				}
 			case f.s != nil && !named[t] && (t.Rotated || t.Path != file.name || t.section != s):

@@ -27,7 +27,8 @@ func (r *rig) useSpool(budget int) *crashingSpool {
 func (s *crashingSpool) AddAt(ctx context.Context, message []byte, source string, position []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.budget--; s.budget < 0 {
+	s.budget--
+	if s.budget < 0 {
 		return context.Canceled
 	}
 	if source != "" {
@@ -96,7 +97,8 @@ func TestSpool_Journal(t *testing.T) {
 	add("MESSAGE=two")
 	stop := r.run()
 	r.await(entryHeader + "unknown: two")
-	if stop(); len(spool.positions) > 0 {
+	stop()
+	if len(spool.positions) > 0 {
 		t.Errorf("the spool keeps %q", spool.positions)
 	}
 }

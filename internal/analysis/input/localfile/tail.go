@@ -166,7 +166,8 @@ func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
 	case t.form == nil || start == 0:
 		t.form = detectForm(t.file)
 	}
-	if t.readAt = now; t.form.isBinary && t.section.IgnoreBinaries {
+	t.readAt = now
+	if t.form.isBinary && t.section.IgnoreBinaries {
 		s.c.note(t.out, isBinary)
 		return false, nil
 	}
@@ -246,7 +247,8 @@ func (t *tail) sendWaiting(s *sender, now time.Time) {
 		if t.isDone || t.section.Format != config.FormatJSON || isObject(t.partial) {
 			s.c.note(t.out, unfinished, slog.Int64("offset", t.at.Offset))
 			t.at.Sent = len(t.partial)
-			if t.resumeAt(s, t.at); t.group.lines > 0 {
+			t.resumeAt(s, t.at)
+			if t.group.lines > 0 {
 				s.source = "" // the lines of the group haven't been sent
 			}
 			s.send(t.section, t.out, s.withoutNUL(t.out, t.partial))

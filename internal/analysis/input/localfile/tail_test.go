@@ -67,7 +67,8 @@ func TestFormats(t *testing.T) {
 			if !slices.Equal(got, test.want) {
 				t.Errorf("got  %.100q\nwant %.100q", got, test.want)
 			}
-			if r.expectFlaw(test.flaw, true); test.flaw == (flaw{}) && r.log.Len() > 0 {
+			r.expectFlaw(test.flaw, true)
+			if test.flaw == (flaw{}) && r.log.Len() > 0 {
 				t.Errorf("log: %s", &r.log)
 			}
 		})

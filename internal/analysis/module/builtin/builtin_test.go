@@ -61,7 +61,8 @@ func TestDecode_Replay(t *testing.T) {
 				e, node := moduletest.Parse(t, test.message[:2]+"[001] (web) any->syscollector"+test.message[1:]), moduletest.Node{Answers: database}
 				e.Memo = m
 				toRules, err := New(Options{Env: node.Env(), Settings: new(config.Analysis)}).Worker().Decode(t.Context(), e)
-				if check.Must(t, err); !toRules || len(e.Dynamic) == 0 {
+				check.Must(t, err)
+				if !toRules || len(e.Dynamic) == 0 {
 					t.Fatalf("the rules get nothing: %q", node.Traffic)
 				}
 				return fmt.Sprint(e.FirstSeen, e.Dynamic, e.Log)

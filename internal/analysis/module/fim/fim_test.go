@@ -63,7 +63,8 @@ func decode(t *testing.T, db *fakeDatabase, settings config.FileIntegrity, text 
 	t.Helper()
 	e := newEvent(t, text)
 	toRules, err := New(module.Env{Database: db}, settings).Decode(t.Context(), e)
-	if got.Requests = db.requests; err != nil {
+	got.Requests = db.requests
+	if err != nil {
 		got.Err = err.Error()
 	}
 	if toRules {

@@ -158,7 +158,8 @@ func BenchmarkModified(b *testing.B) {
 				if steps == 0 {
 					continue
 				}
-				if v := worker.Evaluate(e); steps == 2 {
+				v := worker.Evaluate(e)
+				if steps == 2 {
 					text, _ = renderer.AppendText(text[:0], e, &v, nil)
 					text, _ = renderer.AppendJSON(text, e, &v, nil, alert.Alert)
 				}

@@ -18,7 +18,8 @@ type database struct {
 }
 
 func (d *database) Query(_ context.Context, request string) (string, error) {
-	if d.request = request; d.answer == "" {
+	d.request = request
+	if d.answer == "" {
 		return "", errors.New("no connection")
 	}
 	return d.answer, nil

@@ -116,7 +116,8 @@ func (d *Decoder) insert(ctx context.Context, agentID string, c *check) (skipped
 	}
 	count := 0
 	for value := range c.body.Get("rules").All() {
-		if count++; count > maxRules {
+		count++
+		if count > maxRules {
 			return fmt.Errorf("check %d has more than %d rules; the rest isn't stored", c.id, maxRules)
 		}
 		rule := value.Text()
@@ -154,7 +155,8 @@ func (c *check) compliance() iter.Seq2[string, string] {
 		}
 		count := 0
 		for member := range standards.All() {
-			if count++; count > maxStandards {
+			count++
+			if count > maxStandards {
 				return
 			}
 			requirements := member.Text()

@@ -81,7 +81,8 @@ func (d *Decoder) policies(ctx context.Context, agentID string, message cjson.Va
 		if err := d.deletePolicy(ctx, agentID, id); err != nil {
 			return err
 		}
-		if deleted++; deleted == maxDeletions {
+		deleted++
+		if deleted == maxDeletions {
 			break
 		}
 	}

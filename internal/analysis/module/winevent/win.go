@@ -164,7 +164,8 @@ func (w *win) readOthers() {
 			}
 		}
 	}
-	if visit(func(_ int32, e *element) { w.otherName = e.name }); w.otherName == "" {
+	visit(func(_ int32, e *element) { w.otherName = e.name })
+	if w.otherName == "" {
 		return
 	}
 	start := len(w.names)

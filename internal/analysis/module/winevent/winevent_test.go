@@ -97,7 +97,8 @@ func TestDecode_RepeatedPrefixIsLimited(t *testing.T) {
 	e := &event.Event{Log: `{"Event":"<Event><System><` + name + strings.Repeat(" a=''", 2000) + `/></System>` +
 		`<UserData><` + name + `>` + strings.Repeat("<a>1</a>", 2000) + `</` + name + `></UserData></Event>"}`}
 	_, err := d.Decode(t.Context(), e)
-	if e.Windows.Values(); len(d.win.names)+len(d.values.buffer) > 2*event.MaxFieldBytes || e.Cut != event.CutFields || err != nil {
+	e.Windows.Values()
+	if len(d.win.names)+len(d.values.buffer) > 2*event.MaxFieldBytes || e.Cut != event.CutFields || err != nil {
 		t.Errorf("got %d and %d bytes, cut %b, %v", len(d.win.names), len(d.values.buffer), e.Cut, err)
 	}
 }

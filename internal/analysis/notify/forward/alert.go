@@ -221,7 +221,8 @@ func (a *Alert) readText() bool {
 	if strings.HasPrefix(a.Groups[0], "sigma,") {
 		a.SigmaID, a.SigmaAuthor = lastLine(rest, "\nsigma.id: "), lastLine(rest, "\nsigma.author: ")
 	}
-	if a.Details = rest; labels != "" {
+	a.Details = rest
+	if labels != "" {
 		a.Details = labels[1:] + "\n" + rest
 	}
 	return true

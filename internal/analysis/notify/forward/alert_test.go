@@ -53,7 +53,8 @@ func TestFilter_Match(t *testing.T) {
 		{config.AlertFilter{Location: "^auth"}, false},
 	} {
 		f, err := NewFilter(test.filter)
-		if check.Must(t, err); f.Match(a, a.Location) != test.want {
+		check.Must(t, err)
+		if f.Match(a, a.Location) != test.want {
 			t.Errorf("%+v matches: %t", test.filter, !test.want)
 		}
 	}

@@ -99,7 +99,8 @@ func (f *Forwarder) fill(ctx context.Context) (added int, isFull bool) {
 		if err != nil {
 			continue
 		}
-		if added++; f.oldest.IsZero() { // only this goroutine writes it
+		added++
+		if f.oldest.IsZero() { // only this goroutine writes it
 			f.setOldest(t, r.File, r.Offset)
 		}
 		if isFull {

@@ -111,7 +111,8 @@ func TestBulk_ChangesOfTheClock(t *testing.T) {
 				write := func(days string) {
 					for day := range strings.FieldsSeq(days) {
 						file := "2000/" + strings.Replace(day, "/", "/ossec-alerts-", 1)
-						if check.Must(t, os.Remove(s.path("alerts"))); os.Link(s.path(file), s.path("alerts")) != nil {
+						check.Must(t, os.Remove(s.path("alerts")))
+						if os.Link(s.path(file), s.path("alerts")) != nil {
 							s.rotate(file)
 						}
 						want = append(want, fmt.Sprint(len(want)))
@@ -134,7 +135,8 @@ func TestBulk_ChangesOfTheClock(t *testing.T) {
 				write(cmp.Or(test.last, "Feb/07"))
 				s.stop()
 				got := strings.Split(strings.Join(s.received, "+"), "+")
-				if slices.Sort(got); !slices.Equal(got, want) || s.pool.Status()[0].Unreadable > 0 {
+				slices.Sort(got)
+				if !slices.Equal(got, want) || s.pool.Status()[0].Unreadable > 0 {
 					t.Errorf("got %q, want %q; %+v", got, want, s.pool.Status())
 				}
 			})

@@ -65,10 +65,14 @@ func TestForwarder_CutAndUnconfirmedAlerts(t *testing.T) {
 		s.start(Destination{
 			Unconfirmed: func() bool { return isUnconfirmed },
 			Send: func(_ context.Context, alerts []*Alert) error {
-				if isUnconfirmed = len(alerts) > 0 || failures == 0; len(alerts) > 0 {
+				isUnconfirmed = len(alerts) > 0 || failures == 0
+				if len(alerts) > 0 {
 					alerts[0].CutTo = 1024
-				} else if failures++; isUnconfirmed {
-					return Unavailable(errors.New("down"), 0)
+				} else {
+					failures++
+					if isUnconfirmed {
+						return Unavailable(errors.New("down"), 0)
+					}
 				}
 				return nil
 			},
@@ -76,7 +80,8 @@ func TestForwarder_CutAndUnconfirmedAlerts(t *testing.T) {
 		s.alert("a")
 		s.expect(time.Minute)
 		s.expectStatus(Status{Delivered: 1, Cut: 1, Errors: 1})
-		if s.stop(); strings.Count(s.log.String(), "may have them twice") != 1 {
+		s.stop()
+		if strings.Count(s.log.String(), "may have them twice") != 1 {
 			t.Errorf("the log is:\n%s", &s.log)
 		}
 	})

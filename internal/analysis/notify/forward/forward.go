@@ -126,7 +126,8 @@ func Numbered(destinations []Destination) []Destination {
 	byName := map[string]int{}
 	for i := range destinations {
 		d := &destinations[i]
-		if byName[d.Name]++; byName[d.Name] > 1 {
+		byName[d.Name]++
+		if byName[d.Name] > 1 {
 			d.Name = fmt.Sprintf("%s #%d", d.Name, byName[d.Name])
 		}
 	}

@@ -193,7 +193,8 @@ func (s *testHome) expectStatus(want Status, conditions ...string) {
 	for _, c := range s.health.All() {
 		names = append(names, c.Name)
 	}
-	if slices.Sort(names); !slices.Equal(names, conditions) {
+	slices.Sort(names)
+	if !slices.Equal(names, conditions) {
 		s.t.Errorf("conditions are %q, want %q", names, conditions)
 	}
 }
@@ -278,7 +279,8 @@ func TestForwarder_Crash(t *testing.T) {
 					if alerts[0].Description != "c" {
 						return s.send(ctx, alerts)
 					}
-					if attempts++; attempts == 1 || test.isMarked {
+					attempts++
+					if attempts == 1 || test.isMarked {
 						MarkSending(ctx)
 					}
 					if attempts == 1 {

@@ -298,7 +298,8 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 		case isAmbiguous && f.evidence.spare > 0:
 			f.evidence.spare--
 		case retries > 0 && !IsRejected(err):
-			if retries--; err.Error() != f.evidence.refusal {
+			retries--
+			if err.Error() != f.evidence.refusal {
 				f.wait(ctx, pause)
 			}
 			continue

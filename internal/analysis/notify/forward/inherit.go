@@ -94,7 +94,8 @@ func (all forwarders) findOrphans(o Options) (orphans []*orphan, _ error) {
 		if path.Ext(old.path) == ProgramMark || slices.ContainsFunc(all, func(f *Forwarder) bool { return f.stateFile == old.path }) {
 			continue
 		}
-		if orphans = append(orphans, old); path.Ext(old.path) != stateSuffix {
+		orphans = append(orphans, old)
+		if path.Ext(old.path) != stateSuffix {
 			continue
 		}
 		old.nameHash, old.source, old.settingsID = splitStateFile(old.path)

@@ -65,7 +65,8 @@ func (d *Destination) try(ctx context.Context, sample Sample) Trial {
 		}
 		return t
 	}
-	if t.OK = true; d.Answer != nil {
+	t.OK = true
+	if d.Answer != nil {
 		t.Answer = d.Answer()
 	}
 	t.Answer = cmp.Or(t.Answer, "no answer confirms that it has arrived")

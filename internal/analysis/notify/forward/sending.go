@@ -36,7 +36,8 @@ func (f *Forwarder) sendOnce(ctx context.Context, alerts []*Alert, end position)
 		}
 	}), alerts)
 	wasMarked := f.state.UnderWay.Alerts > 0
-	if f.state.UnderWay = (underWay{}); wasMarked && err != nil { // after a success, the caller notes the new position
+	f.state.UnderWay = (underWay{})
+	if wasMarked && err != nil { // after a success, the caller notes the new position
 		f.note()
 	}
 	return err

@@ -23,7 +23,8 @@ func (f *filter) destination(perHour int) Destination {
 		f.home.mu.Unlock()
 		shown := make([]*Alert, len(alerts))
 		for i, a := range alerts {
-			if shown[i] = a; a.Withheld {
+			shown[i] = a
+			if a.Withheld {
 				shown[i] = &Alert{Description: "notice"}
 			} else if a.Description == "bad" {
 				return Rejected(errTest)

@@ -136,7 +136,8 @@ func (f *Forwarder) encodeState() ([]byte, error) {
 // enough for every delivery, and survives a crash of the process.
 func (f *Forwarder) note() {
 	data, err := f.encodeState()
-	if f.mustNote = false; err == nil && len(data) == f.savedSize {
+	f.mustNote = false
+	if err == nil && len(data) == f.savedSize {
 		if f.noting == nil {
 			f.noting, _ = f.o.Home.OpenFile(f.stateFile, os.O_WRONLY, 0) // WriteAt fails for a nil file
 		}

@@ -166,7 +166,8 @@ func (f *Forwarder) reportOutcome(o Outcome) {
 		if f.status.Fallbacks[field] == 0 && len(f.status.Fallbacks) >= maxFallbackFields {
 			field = "other"
 		}
-		if f.status.Fallbacks[field]++; f.status.Fallbacks[field] == 1 {
+		f.status.Fallbacks[field]++
+		if f.status.Fallbacks[field] == 1 {
 			f.log.Warn("A field doesn't fit the index's mapping; such alerts are indexed in a reduced form.", "field", field)
 		}
 	}

@@ -64,7 +64,8 @@ func (c *converter) cut(from, to int) {
 
 // cutString cuts out the string that was just read, given without its quotes.
 func (c *converter) cutString(raw []byte) {
-	if end := c.in.Offset(); c.in.OK() {
+	end := c.in.Offset()
+	if c.in.OK() {
 		c.cut(end-len(raw)-len(`""`), end)
 	}
 }
@@ -134,7 +135,8 @@ func isTaken(key []byte, keys [][]byte, many *map[string]bool) bool {
 func repairKey(key []byte, maxParts int) ([]byte, int) {
 	parts := bytes.SplitN(key, []byte("."), maxParts)
 	for i, part := range parts {
-		if parts[i] = bytes.ReplaceAll(part, []byte("."), []byte("_")); len(bytes.TrimFunc(part, isBlank)) == 0 {
+		parts[i] = bytes.ReplaceAll(part, []byte("."), []byte("_"))
+		if len(bytes.TrimFunc(part, isBlank)) == 0 {
 			parts[i] = append(parts[i], '_')
 		}
 	}

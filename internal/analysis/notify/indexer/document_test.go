@@ -58,7 +58,8 @@ func TestConvert_ManyKeys(t *testing.T) {
 	const keys = 20_000
 	document, err := (&converter{root: newFields("", nil)}).convert(nil, []byte(withData(`{"k":1`+strings.Repeat(`,"k":1`, keys-1)+`}`)))
 	var got struct{ Data map[string]int }
-	if check.Must(t, errors.Join(err, json.Unmarshal(document, &got))); len(got.Data) != keys {
+	check.Must(t, errors.Join(err, json.Unmarshal(document, &got)))
+	if len(got.Data) != keys {
 		t.Errorf("%d keys are left", len(got.Data))
 	}
 }

@@ -242,7 +242,8 @@ func TestSetup_ProxyPassesOnlyBulkRequests(t *testing.T) {
 func TestFlush_SendsOnlyRefusedItemsAgain(t *testing.T) {
 	mock, seen := indexertest.NewMock(t), 0
 	mock.OnItem(func(indexertest.Item) *indexertest.Failure {
-		if seen++; seen <= 3000 && seen%3 == 0 {
+		seen++
+		if seen <= 3000 && seen%3 == 0 {
 			return &indexertest.Failure{Status: 429, Type: "rejected_execution_exception"}
 		}
 		return nil
@@ -326,7 +327,8 @@ func TestSetup_MissingPermissions(t *testing.T) {
 		}
 		mock.OnRequest(nil)
 		s.setup.forget()
-		if flush(t, s); len(health.All()) > 0 {
+		flush(t, s)
+		if len(health.All()) > 0 {
 			t.Errorf("still raised: %+v", health.All())
 		}
 	}

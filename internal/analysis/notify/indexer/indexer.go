@@ -158,7 +158,8 @@ func (s *sender) indexName(f *found) string {
 	if f.suffix >= 0 {
 		name = append(name, s.suffixes[f.suffix]...)
 	}
-	switch t := f.time.UTC(); s.period {
+	t := f.time.UTC()
+	switch s.period {
 	case "week":
 		year, week := t.ISOWeek()
 		name = fmt.Appendf(name, "%d.w%02d", year, week)

@@ -46,7 +46,8 @@ func installWazuhTypes(t *testing.T, server *indexertest.Server) {
 			}
 			at = members[part].(field)
 		}
-		if at["type"] = kind; name == "timestamp" {
+		at["type"] = kind
+		if name == "timestamp" {
 			at["format"] = "date_optional_time||epoch_millis"
 		}
 	}
@@ -87,7 +88,8 @@ func TestOpenSearch_RecordedAlerts(t *testing.T) {
 			var fallbacks []string
 			check.Within(t, 8*time.Minute, func() string { // on a busy machine, updates of the mapping time out
 				outcome, err := s.Flush(t.Context())
-				if fallbacks = append(fallbacks, outcome.Fallbacks...); err != nil {
+				fallbacks = append(fallbacks, outcome.Fallbacks...)
+				if err != nil {
 					t.Log(err)
 					return err.Error()
 				}
@@ -145,7 +147,8 @@ func TestOpenSearch_CraftedAlertsArrive(t *testing.T) {
 			t.Log(err)
 		}
 	}
-	if flush(t, s); server.Count(t, testIndex) != len(records) {
+	flush(t, s)
+	if server.Count(t, testIndex) != len(records) {
 		t.Errorf("%d of %d alerts are indexed", server.Count(t, testIndex), len(records))
 	}
 }
@@ -160,7 +163,8 @@ func TestOpenSearch_FallbacksAtTheLimitOfFields(t *testing.T) {
 	}
 	var found struct{ Count int }
 	server.Count(t, testIndex)
-	if server.Do(t, http.MethodGet, "/"+testIndex+"/_count?q=message:needle", nil, &found); found.Count != 1 {
+	server.Do(t, http.MethodGet, "/"+testIndex+"/_count?q=message:needle", nil, &found)
+	if found.Count != 1 {
 		t.Error("the alert's data can't be found")
 	}
 }
@@ -208,7 +212,8 @@ func TestOpenSearch_GeoIP(t *testing.T) {
 	server.Count(t, testIndex)
 	query := `{"query":{"bool":{"filter":[{"term":{"GeoLocation.country_name":"United States"}},{"range":{"@timestamp":{"lt":"2001-01-01"}}},
 		{"geo_distance":{"distance":"3000km","GeoLocation.location":{"lat":38,"lon":-97}}},{"match":{"full_log":"log"}}]}}}`
-	if server.Do(t, http.MethodPost, "/"+testIndex+"/_count", query, &found); found.Count != 1 {
+	server.Do(t, http.MethodPost, "/"+testIndex+"/_count", query, &found)
+	if found.Count != 1 {
 		t.Errorf("no location in %s", server.Documents(t, testIndex))
 	}
 }

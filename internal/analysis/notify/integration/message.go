@@ -27,7 +27,8 @@ func newMessage(a *forward.Alert, pageURL, node string) *message {
 	m := &message{Alert: a, record: []byte(record)}
 	m.root, _ = new(cjson.Document).Parse(record) // the forwarder has parsed it before
 	if pageURL != "" {
-		if m.link = pageURL + "/page/alerts"; a.Place() != "" {
+		m.link = pageURL + "/page/alerts"
+		if a.Place() != "" {
 			m.link += "/" + url.PathEscape(node) + "/" + a.Place()
 		}
 	}

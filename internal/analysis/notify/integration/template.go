@@ -185,7 +185,8 @@ func (t *template) render(m *message) (body []byte) {
 
 // lookUp returns a placeholder's text, and its value if that is a part of the alert.
 func (m *message) lookUp(field string) (text string, value cjson.Value) {
-	switch value = m.root; field {
+	value = m.root
+	switch field {
 	case "link":
 		return m.link, cjson.Value{}
 	case "api_key":

@@ -109,7 +109,8 @@ func (w *webhook) setHeaders(set *config.Webhook) error {
 // Authorization, unless the settings have that header.
 func (w *webhook) authorise(withKey bool) {
 	var value string
-	if password, _ := w.url.User.Password(); withKey && w.apiKey != "" {
+	password, _ := w.url.User.Password()
+	if withKey && w.apiKey != "" {
 		value = cmp.Or(w.keyScheme, "Bearer") + " " + w.apiKey
 	} else if w.url.User != nil {
 		pair := base64.StdEncoding.EncodeToString([]byte(w.url.User.Username() + ":" + password))

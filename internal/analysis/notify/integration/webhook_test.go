@@ -37,7 +37,8 @@ func unstartedServer(t *testing.T, handler http.HandlerFunc) *server {
 	s := &server{requests: make(chan request, 100)}
 	s.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		if s.requests <- (request{r, string(body)}); handler != nil {
+		s.requests <- (request{r, string(body)})
+		if handler != nil {
 			handler(w, r)
 		}
 	}))
@@ -237,7 +238,8 @@ func TestWebhook_ReadsAReplacedKey(t *testing.T) {
 	})
 	c := config.Integration{Name: "hook", HookURL: config.Secret(s.URL), APIKeyFile: writeFile(t, "old"), Webhook: &config.Webhook{CAFile: ca}}
 	d := newDestination(t, c, newHome(t, nil))
-	if err := deliver(t, d, record); d.Answer() != "401 Unauthorized" {
+	err := deliver(t, d, record)
+	if d.Answer() != "401 Unauthorized" {
 		t.Fatal(err)
 	}
 	check.Must(t, os.WriteFile(c.APIKeyFile, []byte("new\n"), 0o600))

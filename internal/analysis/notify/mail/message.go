@@ -131,7 +131,8 @@ func (m *message) encode() string {
 func content(c *config.Mail, format config.MailFormat, alerts []*forward.Alert) (subject, body string) {
 	top := alerts[0]
 	if format == config.MailSMS {
-		if body = top.Log; !c.FromText { // labels would fill the short text
+		body = top.Log
+		if !c.FromText { // labels would fill the short text
 			body = logOf(top, false)
 		}
 		if top.SigmaAuthor != "" {

@@ -105,7 +105,8 @@ func startPostfix(t *testing.T) *postfix {
 	t.Cleanup(func() {
 		_ = master.Process.Signal(syscall.SIGTERM) // it passes the signal on to its children
 		_ = master.Wait()
-		if log, _ := os.ReadFile(p.dir + "/log"); t.Failed() {
+		log, _ := os.ReadFile(p.dir + "/log")
+		if t.Failed() {
 			t.Logf("Postfix's log:\n%s", log)
 		}
 	})

@@ -59,7 +59,8 @@ func sendSMTP(ctx context.Context, c *config.Mail, m *message) (answer string, e
 	case t.isSent && !c.StrictChecking && (isGarbled || isReply && reply.Code < 400):
 		return t.quote(errors.Unwrap(err).Error()), nil
 	}
-	switch err = errors.New(t.quote(err.Error()) + t.remedy); {
+	err = errors.New(t.quote(err.Error()) + t.remedy)
+	switch {
 	case !t.isSent:
 		return "", forward.Unavailable(err, 0)
 	case !isReply || reply.Code < 500:

@@ -102,7 +102,8 @@ func TestStream_ServerCloses(t *testing.T) {
 				want = "onetwo"
 			}
 			check.Must(t, s.write(t.Context(), []byte("two")))
-			if server.expect(want); s.unconfirmed() {
+			server.expect(want)
+			if s.unconfirmed() {
 				t.Error("messages wait to be repeated")
 			}
 		})
@@ -113,7 +114,8 @@ func TestStream_ServerCloses(t *testing.T) {
 			check.Must(t, s.write(t.Context(), []byte("two")), conn.Close())
 			check.Eventually(t, "the reset is noticed", s.unconfirmed)
 			check.Must(t, s.write(t.Context(), nil))
-			if server.expect("onetwo"); s.unconfirmed() {
+			server.expect("onetwo")
+			if s.unconfirmed() {
 				t.Error("messages still wait to be repeated")
 			}
 		})
@@ -140,7 +142,8 @@ func TestStream_KeepsOnlyTheLatestMessages(t *testing.T) {
 		"too many": {{half, future}, {[]byte("x"), future}, {half, future}},
 	} {
 		s.kept = kept
-		if s.review(); len(s.kept) != len(kept)-1 {
+		s.review()
+		if len(s.kept) != len(kept)-1 {
 			t.Errorf("%s: %d of %d are kept", name, len(s.kept), len(kept))
 		}
 	}
@@ -161,7 +164,8 @@ func TestStream_ServerDoesNotRead(t *testing.T) {
 		result := make(chan error, 1)
 		go func() { result <- s.write(ctx, flood) }()
 		server.expect("\x00")
-		if cancel(); <-result == nil {
+		cancel()
+		if <-result == nil {
 			t.Error("unread messages count as delivered")
 		}
 	})

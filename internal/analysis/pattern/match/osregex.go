@@ -19,7 +19,8 @@ func compileOSRegex(pattern string) (*osRegex, error) {
 	for i := range r.alternatives {
 		a := &r.alternatives[i]
 		a.compile()
-		if literals[i] = a.literal(); !a.start {
+		literals[i] = a.literal()
+		if !a.start {
 			unanchored++
 		}
 		r.maxMarks = max(r.maxMarks, a.marks)

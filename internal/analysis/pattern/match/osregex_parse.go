@@ -64,7 +64,8 @@ func parseOSRegex(pattern string) ([]alternative, error) {
 			var next item
 			switch {
 			case c == '\\':
-				if i++; i == len(pattern) {
+				i++
+				if i == len(pattern) {
 					return nil, errBackslash
 				}
 				var err error

@@ -130,7 +130,8 @@ func (s *Scanner) fill(entries []entry) {
 	for _, e := range entries {
 		word := hashOf(keyIn(e.window)) & (size - 1)
 		s.buckets[word]++
-		if s.filter[word] |= 1 << (keyIn(e.window) >> 24 % 32); keyIn(e.mask) != math.MaxUint32 {
+		s.filter[word] |= 1 << (keyIn(e.window) >> 24 % 32)
+		if keyIn(e.mask) != math.MaxUint32 {
 			s.filter[word] = math.MaxUint32
 		}
 	}

@@ -61,7 +61,8 @@ func (c *compiler) trie(alternatives [][]*node) {
 		}
 		shared = n
 	}
-	if c.sequence(first[:shared]); len(alternatives) == 1 {
+	c.sequence(first[:shared])
+	if len(alternatives) == 1 {
 		return
 	}
 	var forks []fork

@@ -127,10 +127,12 @@ func (p *parser) class() (*node, error) {
 		}
 		classes = append(classes, members...)
 	}
-	if chars = chars.sorted(); p.flags.ignoreCase {
+	chars = chars.sorted()
+	if p.flags.ignoreCase {
 		chars = chars.folded(p.utf || p.ucp)
 	}
-	if chars = chars.with(classes); negative {
+	chars = chars.with(classes)
+	if negative {
 		chars = chars.inverse()
 	}
 	return p.setNode(chars), nil

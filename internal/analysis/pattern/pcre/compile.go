@@ -92,7 +92,8 @@ type compiler struct {
 // compileProgram returns the program of a parsed pattern.
 func compileProgram(p *parser, root *node, unordered bool) (*compiler, error) {
 	c := &compiler{parser: p, limit: baseProgram + 2*len(p.pattern), slots: int32(p.groups) * 2, inLoop: -1, references: map[int]instruction{}}
-	if c.unordered = unordered; p.stateful {
+	c.unordered = unordered
+	if p.stateful {
 		c.statefulProgram(root)
 	} else {
 		c.compile(root)
@@ -133,7 +134,8 @@ func (c *compiler) emitSlot(op opcode) int32 {
 
 // compile appends the instructions of n, unless the program is full.
 func (c *compiler) compile(n *node) {
-	if c.visits++; c.isFull() || c.stateful && c.control(n) {
+	c.visits++
+	if c.isFull() || c.stateful && c.control(n) {
 		return
 	}
 	switch n.kind {
@@ -270,7 +272,8 @@ func (c *compiler) repeat(n *node) {
 	}
 	for range required {
 		before := c.here()
-		if c.compile(body); c.here() == before {
+		c.compile(body)
+		if c.here() == before {
 			break // an empty body emits nothing, so further copies would only waste time
 		}
 	}
@@ -348,7 +351,8 @@ func (n *node) alphabet() (s set) {
 	case kindChar:
 		return singleton(n.char, n.fold)
 	case kindSet:
-		if s = n.set; n.wide != nil {
+		s = n.set
+		if n.wide != nil {
 			s.addAll(continuationBytes)
 		}
 	case kindBackreference, kindCall, kindGrapheme:

@@ -81,7 +81,8 @@ func newDFA(program []instruction, anchored bool, size int) *dfa {
 		d.splitClasses(&s)
 		d.alphabet.addAll(s)
 	}
-	if d.splitClasses(new(singleton('\n', false))); d.asserts {
+	d.splitClasses(new(singleton('\n', false)))
+	if d.asserts {
 		d.splitClasses(&wordSet)
 	}
 	d.symbols = append(d.symbols, finalLineFeed, endOfText)

@@ -54,7 +54,8 @@ func (d *dfa) isFinal(s state) bool { return s < rowIdle*d.width }
 // walk moves the cursor to the end of text, or until its state is final.
 func (d *dfa) walk(c *cache, at *cursor, text string) {
 	for at.pos < len(text) && !d.isFinal(at.state) {
-		if d.walkKnown(*c.table.Load(), at, text); at.pos < len(text) {
+		d.walkKnown(*c.table.Load(), at, text)
+		if at.pos < len(text) {
 			at.state = d.step(c, at.state, state(d.class[text[at.pos]]))
 			at.pos++
 		}

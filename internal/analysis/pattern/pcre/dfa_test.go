@@ -101,7 +101,8 @@ func TestDFA_CacheIsBounded(t *testing.T) {
 					text[i] = "ab"[random.IntN(2)]
 				}
 				at := 21 + random.IntN(len(text)-21)
-				if text[at] = 'c'; r.Match(string(text)) != (text[at-21] == 'a') {
+				text[at] = 'c'
+				if r.Match(string(text)) != (text[at-21] == 'a') {
 					t.Errorf("wrong result with a c at %d", at)
 				}
 			}

@@ -57,11 +57,13 @@ func addChars(program []instruction, pc int32, s *set, left *int) bool {
 			s.addAll(singleton(in.text[0], in.op == opFoldedText))
 			return true
 		case opSet, opRun:
-			if s.addAll(*in.set); in.op == opSet || in.min > 0 {
+			s.addAll(*in.set)
+			if in.op == opSet || in.min > 0 {
 				return true
 			}
 		case opSplit, opLoop:
-			if *left--; !addChars(program, in.to, s, left) {
+			*left--
+			if !addChars(program, in.to, s, left) {
 				return false
 			}
 		case opJump, opLook:

@@ -64,7 +64,8 @@ func compareWithLibrary(t *testing.T, questions []question) {
 		}
 		if err := compareAnswers(questions[i], answers); err != nil {
 			t.Errorf("%q: %v", questions[i].pattern, err)
-			if failures++; failures == 20 {
+			failures++
+			if failures == 20 {
 				return
 			}
 		}

@@ -107,7 +107,8 @@ func (n *node) needed(members int) required {
 	case kindGroup, kindAtomic, kindScriptRun:
 		return n.subs[0].needed(members)
 	case kindRepeat:
-		switch sub := n.subs[0].needed(members); {
+		sub := n.subs[0].needed(members)
+		switch {
 		case n.min == 0:
 			return required{}
 		case n.min == 1 && n.max == 1:

@@ -115,7 +115,8 @@ func (m *matcher) allocate(s *bitset) {
 // the slots that it set and returns the end of the match. Otherwise end is -1, and ok is
 // false for a known failure and true if the state must be explored.
 func (m *matcher) recall(in *instruction, pc int32, pos int) (end int, ok bool) {
-	if m.steps++; m.failed(pc).has(m.index(pc, pos)) {
+	m.steps++
+	if m.failed(pc).has(m.index(pc, pos)) {
 		return -1, false
 	}
 	if in.loop >= 0 && int(m.slots[in.loop]) == pos {

@@ -150,7 +150,8 @@ func (p *parser) sequence() (*node, error) {
 		if p.spans > maxSpans {
 			return nil, errManySpans
 		}
-		if p.skipIgnored(); !p.quoting {
+		p.skipIgnored()
+		if !p.quoting {
 			if n, err = p.quantified(n); err != nil {
 				return nil, err
 			}
@@ -178,7 +179,8 @@ func (p *parser) skipIgnored() {
 		case p.next() == '#':
 			p.at += p.commentLength(p.pattern[p.at:])
 		default:
-			if start := p.at; !strings.ContainsRune(" \t\n\v\f\r\u0085\u200e\u200f\u2028\u2029", p.nextChar()) {
+			start := p.at
+			if !strings.ContainsRune(" \t\n\v\f\r\u0085\u200e\u200f\u2028\u2029", p.nextChar()) {
 				p.at = start
 				return
 			}
@@ -257,7 +259,8 @@ func (p *parser) quantified(n *node) (*node, error) {
 		return nil, errors.New("the numbers in {} are out of order")
 	}
 	r := &node{kind: kindRepeat, subs: []*node{n}, min: low, max: high}
-	switch p.skipIgnored(); {
+	p.skipIgnored()
+	switch {
 	case p.quoting:
 		if p.flags.ungreedy {
 			r.greed = lazy

@@ -300,7 +300,8 @@ func (m *matcher) search(w window) (end int, ok bool) {
 		if start = r.nextStart(m.text, start); start < 0 || r.anchored && start > 0 {
 			break
 		}
-		if end, ok = m.run(0, start); m.exhausted {
+		end, ok = m.run(0, start)
+		if m.exhausted {
 			return GaveUp + 1, false
 		}
 		if ok || r.anchored {

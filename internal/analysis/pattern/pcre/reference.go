@@ -149,7 +149,8 @@ func (p *parser) groupCondition(n *node, condition string) {
 	switch _, numbered := number("0" + rest); {
 	case recursive && numbered:
 		p.refer("0"+rest, 0, func(groups []int) {
-			if n.groups = groups; p.names[condition] != nil { // a group may be named R
+			n.groups = groups
+			if p.names[condition] != nil { // a group may be named R
 				n.kind, n.groups = kindIfCaptured, p.names[condition]
 			}
 		})

@@ -199,7 +199,8 @@ func (m *matcher) back(pos, count int) int {
 	}
 	m.steps += count / 16
 	for count > 0 && pos >= 0 {
-		if pos--; pos >= 0 && utf8.RuneStart(m.text[pos]) {
+		pos--
+		if pos >= 0 && utf8.RuneStart(m.text[pos]) {
 			count--
 		}
 	}
@@ -213,7 +214,8 @@ func (m *matcher) repeats(text, group string, ignoreCase bool) bool {
 	}
 	for from := 0; from < len(group); from += 64 {
 		to := min(from+64, len(group))
-		if m.steps++; text[from:to] == group[from:to] {
+		m.steps++
+		if text[from:to] == group[from:to] {
 			continue
 		}
 		if !ignoreCase || !fold.EqualFold(text[from:to], group[from:to]) {
@@ -279,7 +281,8 @@ func (m *matcher) take(in *instruction, pc int32, pos int) (int, bool) {
 		if end-pos < int(in.min) || in.wide != nil && utf8.RuneCountInString(m.text[pos:end]) < int(in.min) {
 			return 0, false
 		}
-		if pos = end; more == 0 {
+		pos = end
+		if more == 0 {
 			return pos, true
 		}
 	}
@@ -289,7 +292,8 @@ func (m *matcher) take(in *instruction, pc int32, pos int) (int, bool) {
 		}
 		return m.takeMore(in, pc, pos, min(pos+more, len(m.text)))
 	}
-	switch end := m.stretch(in, pc, pos, more); {
+	end := m.stretch(in, pc, pos, more)
+	switch {
 	case in.greed == possessive:
 		return end, true
 	case m.memoising && in.greed == greedy:
@@ -327,7 +331,8 @@ func (m *matcher) takeMore(in *instruction, pc int32, pos, limit int) (int, bool
 		if pos == limit || !in.set.has(m.text[pos]) {
 			return 0, false
 		}
-		if pos++; pos%16 == 0 {
+		pos++
+		if pos%16 == 0 {
 			m.steps++
 		}
 	}

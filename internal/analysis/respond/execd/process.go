@@ -55,7 +55,8 @@ func (s *Service) execute(ctx context.Context, program, input string, reply func
 	// Ignore write errors: a program needn't read its input.
 	_, _ = io.WriteString(stdin, input)
 	if reply != nil {
-		if <-output.ended; len(output.text) > 0 {
+		<-output.ended
+		if len(output.text) > 0 {
 			_, _ = io.WriteString(stdin, reply(string(output.text)))
 		}
 	}

@@ -32,7 +32,8 @@ func CheckRootOnly(name string) error {
 			return errWritable(shared)
 		case mode&fs.ModeSymlink != 0:
 			target, err := os.Readlink(next)
-			if links++; err != nil || links > maxLinks {
+			links++
+			if err != nil || links > maxLinks {
 				return fmt.Errorf("can't follow the link %s", next)
 			}
 			if filepath.IsAbs(target) {

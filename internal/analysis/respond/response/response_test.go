@@ -212,7 +212,8 @@ func TestRespond_UsersAndSources(t *testing.T) {
 		a.Event.Static.Set(event.SrcIP, test.source)
 		n := nodeWith()
 		r := n.responder(at(server), "198.51.100.1", "10.9.0.0/16", "2001:db8::/32", "^gateway.example$", "999.1.1.1", "any")
-		if r.Respond(t.Context(), a); r.Stats() != test.want || uint64(len(n.sent)) != test.want.Sent {
+		r.Respond(t.Context(), a)
+		if r.Stats() != test.want || uint64(len(n.sent)) != test.want.Sent {
 			t.Errorf("user %q from %q: %+v, want %+v", test.user, test.source, r.Stats(), test.want)
 		}
 	}
@@ -229,7 +230,8 @@ func TestRespond_WhiteListCoversOtherSources(t *testing.T) {
 		a := alertOf("000", "")
 		a.Event.Static, a.Event.Dynamic = event.Fields{}, []event.DynamicField{field}
 		r := nodeWith().responder(at(server), "10.9.0.0/16")
-		if r.Respond(t.Context(), a); r.Stats() != want {
+		r.Respond(t.Context(), a)
+		if r.Stats() != want {
 			t.Errorf("%v: %+v, want %+v", field, r.Stats(), want)
 		}
 	}
@@ -254,7 +256,8 @@ func TestRespond_ShortensAnAlertOfEscapes(t *testing.T) {
 		return text
 	}
 	r := n.responder(at(server))
-	if r.Respond(t.Context(), a); r.Stats() != (Stats{Sent: 1}) {
+	r.Respond(t.Context(), a)
+	if r.Stats() != (Stats{Sent: 1}) {
 		t.Errorf("counters: %+v", r.Stats())
 	}
 }
@@ -267,7 +270,8 @@ func TestRespond_ShortensAnAlertOfManyFields(t *testing.T) {
 		return text
 	}
 	r := n.responder(at(server))
-	if r.Respond(t.Context(), a); r.Stats() != (Stats{Sent: 1}) {
+	r.Respond(t.Context(), a)
+	if r.Stats() != (Stats{Sent: 1}) {
 		t.Errorf("counters: %+v", r.Stats())
 	}
 }

@@ -129,8 +129,11 @@ func (s *Store) put(t *table, h *Hit) (w *window, at int64) {
 	if w = t.windows[h.Group]; w == nil {
 		w = &window{group: h.Group, oldest: h.Time}
 		t.windows[h.Group], w.place = w, t.order.PushBack(w)
-	} else if before = w.size(); t.rule.Slides() {
-		t.order.MoveToBack(w.place)
+	} else {
+		before = w.size()
+		if t.rule.Slides() {
+			t.order.MoveToBack(w.place)
+		}
 	}
 	h.Order, at = s.nextOrder(), w.add(t.rule, h)
 	s.resize(t, w, before)
@@ -268,7 +271,8 @@ func (s *Store) Forget(o *Outcome) {
 	if t == nil || t.windows[o.Group] == nil {
 		return
 	}
-	if w := t.windows[o.Group]; t.rule.Slides() {
+	w := t.windows[o.Group]
+	if t.rule.Slides() {
 		defer s.resize(t, w, w.size())
 		w.forget(o.From, o.To)
 	} else if w.oldest <= o.To {

@@ -35,7 +35,8 @@ func TestStore_AgreesWithAList(t *testing.T) {
 			hits = slices.DeleteFunc(append(hits, h), func(old *Hit) bool { return h.Time-old.Time > int64(r.Span) })
 			values, sum, next := map[uint64]bool{}, 0, uint64(0)
 			for _, old := range hits {
-				if values[old.Value], sum = true, sum+int(old.Value); old.Value == next {
+				values[old.Value], sum = true, sum+int(old.Value)
+				if old.Value == next {
 					next++
 				}
 			}
@@ -47,7 +48,8 @@ func TestStore_AgreesWithAList(t *testing.T) {
 				hits = nil
 			}
 		}
-		if s.CloseNext(time.Unix(0, 0).Add(2*time.Hour+now), 0); s.Usage().Bytes != 0 {
+		s.CloseNext(time.Unix(0, 0).Add(2*time.Hour+now), 0)
+		if s.Usage().Bytes != 0 {
 			t.Errorf("%d bytes are left", s.Usage().Bytes)
 		}
 	})
@@ -121,7 +123,8 @@ func TestStore_Limit(t *testing.T) {
 	if u := s.Usage(); oldest || !newest || u.Bytes > u.Limit || u.Evicted == 0 || u.EvictedFrom != 7 {
 		t.Errorf("the oldest group fires: %v, the newest: %v; %+v", oldest, newest, u)
 	}
-	if s.Use(nil); s.Usage().Bytes != 0 {
+	s.Use(nil)
+	if s.Usage().Bytes != 0 {
 		t.Errorf("a removed rule keeps %d bytes", s.Usage().Bytes)
 	}
 }

@@ -167,7 +167,8 @@ func (w *window) inOrder(from, to int64) (input uint64) {
 func (w *window) percentile(rank float64) (number float64) {
 	numberOf := func(e entry) float64 { return math.Float64frombits(e.value) }
 	for _, e := range slices.SortedFunc(slices.Values(w.entries), func(a, b entry) int { return cmp.Compare(numberOf(a), numberOf(b)) }) {
-		if number, rank = numberOf(e), rank-float64(e.count); rank < 1e-9 { // tolerate rounding
+		number, rank = numberOf(e), rank-float64(e.count)
+		if rank < 1e-9 { // tolerate rounding
 			break
 		}
 	}

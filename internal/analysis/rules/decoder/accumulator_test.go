@@ -62,7 +62,8 @@ func TestAccumulator_Bounded(t *testing.T) {
 		t.Error("a long id was remembered")
 	}
 	e := withFields("h", "kept", now, nil)
-	if a.Complete(e); fields(e) != "id=kept data=x" {
+	a.Complete(e)
+	if fields(e) != "id=kept data=x" {
 		t.Errorf("the id used last was forgotten: %s", fields(e))
 	}
 	a.Complete(withFields("h", "new", now.Add(time.Hour), nil))

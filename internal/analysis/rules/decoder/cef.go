@@ -25,10 +25,12 @@ func (d *decoding) readCEF() {
 		if (!found || name == "cef.severity") && startsWithPair(value) {
 			break // the header is short, as that of UniFi OS
 		}
-		if value, rest = unescape(value, cefEscapes), after; value == "" {
+		value, rest = unescape(value, cefEscapes), after
+		if value == "" {
 			continue
 		}
-		if d.addDynamic(name, value); name == "cef.class" {
+		d.addDynamic(name, value)
+		if name == "cef.class" {
 			d.set(event.ID, value)
 		}
 	}

@@ -50,7 +50,8 @@ func (n *node) config(numbers map[string]int) *jsontext.Object {
 	if n.reader.order != nil {
 		names := make([]string, len(n.reader.order))
 		for i, t := range n.reader.order {
-			if names[i] = t.dynamic; t.dynamic == "" {
+			names[i] = t.dynamic
+			if t.dynamic == "" {
 				names[i] = t.static.Name()
 			}
 		}

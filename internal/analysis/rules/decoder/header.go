@@ -81,7 +81,8 @@ func (w *Worker) addParameters(e *event.Event, h *event.Header) {
 		switch {
 		case !isRepeated:
 			i = len(e.Dynamic)
-			if budget.Add(e, name, value); i < len(e.Dynamic) {
+			budget.Add(e, name, value)
+			if i < len(e.Dynamic) {
 				w.params[name] = i
 			}
 		case repeated == nil:

@@ -84,7 +84,8 @@ func (d *decoding) setAddress(text string, ip, port event.Field) {
 		if text[i] != '.' {
 			continue
 		}
-		if dots++; dots == 4 {
+		dots++
+		if dots == 4 {
 			d.set(ip, text[:i])
 			d.set(port, text[i+1:])
 			return
@@ -102,7 +103,8 @@ func (d *decoding) readSymantec() {
 	for ok {
 		item, _, _ := strings.Cut(rest, ",")
 		equals := strings.IndexByte(item, '=') + 1
-		switch value := item[equals:]; item[:equals] {
+		value := item[equals:]
+		switch item[:equals] {
 		case "10=":
 			d.setFirst(event.DstUser, value, 128)
 		case "11=":

@@ -56,7 +56,8 @@ func TestDecodeLine(t *testing.T) {
 		{"own decoder keeps its line", "1 2026-03-03T08:15:02Z shop1 till 7 M1 - bell 2", "bell", "id=2"},
 	} {
 		e, name := parsed(t, test.line), ""
-		if h.DecodeLine(e, h.scanner, &h.found); e.Decoder != nil {
+		h.DecodeLine(e, h.scanner, &h.found)
+		if e.Decoder != nil {
 			name = e.Decoder.Name
 		}
 		if name != test.decoder || fields(e) != test.fields {

@@ -77,7 +77,8 @@ func (l *lastLogs) replace(e *event.Event, id int) (before string, found bool, e
 	if err != nil {
 		return "", false, err
 	}
-	if before, found = e.SettleFound("diff", stored, isStored); isStored && stored == e.Log {
+	before, found = e.SettleFound("diff", stored, isStored)
+	if isStored && stored == e.Log {
 		return before, found, nil
 	}
 	if !isStored {

@@ -46,7 +46,8 @@ func (w *Worker) Explain(e *event.Event) (v event.Verdict, x *Explanation) {
 	} else {
 		x = w.recorded(func() { decoders = w.decoders.Explain(e, func() { v = w.Process(e) }) })
 	}
-	if x.Decoders = decoders; !v.Dropped {
+	x.Decoders = decoders
+	if !v.Dropped {
 		x.Category = w.category()
 	}
 	return v, x

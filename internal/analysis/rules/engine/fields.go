@@ -38,7 +38,8 @@ type scanned struct {
 // to, in lower case. The event's names are compared ignoring case, and the first field
 // of each name wins.
 func (t *texts) reset(e *event.Event, names []string) {
-	if t.sequence++; t.sequence == 0 || t.literals == nil {
+	t.sequence++
+	if t.sequence == 0 || t.literals == nil {
 		*t = newTexts(names)
 	}
 	for i, field := range e.Dynamic {

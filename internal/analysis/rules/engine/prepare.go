@@ -32,7 +32,8 @@ func (w *Worker) Prepare(e *event.Event, p *Prepared) {
 		w.begin(e)
 		w.prepared = p
 		p.fired = w.walk()
-		if w.prepared, p.parent = nil, w.parent; !p.isDecided {
+		w.prepared, p.parent = nil, w.parent
+		if !p.isDecided {
 			e.GaveUp = gaveUp // Finish may take another way through the rules
 		}
 	}
@@ -54,7 +55,8 @@ func (w *Worker) postpones() bool {
 // Sigma would have returned.
 func (w *Worker) Finish(e *event.Event, p *Prepared) (v event.Verdict, findings []Finding) {
 	p.found, w.found, w.scanned = w.found, p.found, p.scanned
-	switch w.accumulate(e); {
+	w.accumulate(e)
+	switch {
 	case w.drops(e):
 		v.Dropped = true
 	case p.isDecided:

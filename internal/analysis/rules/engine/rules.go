@@ -97,7 +97,8 @@ func (r *rules) inherit(before *rules) {
 		}
 	}
 	for i, old := range before.sigma.Rules {
-		if t, same := before.sigma.tallies[i], r.sigma.byKey[old.Key]; same != nil {
+		t, same := before.sigma.tallies[i], r.sigma.byKey[old.Key]
+		if same != nil {
 			r.sigma.tallies[same.Index] = t
 		} else {
 			r.removed = append(r.removed, removed{old.Rule, t})

@@ -223,7 +223,8 @@ func (r *restorer) apply(records []byte) error {
 			r.mark(r.number(), r.number())
 		case ignoreChange:
 			rules := r.engine.rules.Load()
-			if rule, since, late := rules.byID[r.number()], int64(r.number()), int64(r.number()); rule != nil {
+			rule, since, late := rules.byID[r.number()], int64(r.number()), int64(r.number())
+			if rule != nil {
 				t := rules.tallies[rule.Index]
 				t.ignoring.Store(max(t.ignoring.Load(), since))
 				t.ignoringLate.Store(late)
@@ -284,7 +285,8 @@ func (r *restorer) event() {
 			r.places = append(r.places, p)
 		}
 	}
-	switch e.Text = r.text(); {
+	e.Text = r.text()
+	switch {
 	case r.err != nil:
 	case store == sharedStore:
 		r.engine.memories.global.Add(e, r.places)

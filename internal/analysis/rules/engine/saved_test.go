@@ -42,7 +42,8 @@ func (r *restarting) restart(workers int) {
 func (r *restarting) send(agent, second int, log string) string {
 	w := r.workers[WorkerOf(fmt.Sprintf("%03d", agent), len(r.workers))]
 	v := send(r.t, w, agent, second, log)
-	if r.saved = append(r.saved, slices.Clone(w.Changes())); v.Rule == nil {
+	r.saved = append(r.saved, slices.Clone(w.Changes()))
+	if v.Rule == nil {
 		return "-"
 	}
 	return fmt.Sprint(v.Rule.ID, v.Earlier)

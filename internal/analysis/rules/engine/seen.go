@@ -115,7 +115,8 @@ func (s *seen) add(e *event.Event, key string, ids bool) (bool, error) {
 	if isKnown && !e.IsReplay {
 		return false, nil // a replay would find the key too
 	}
-	if _, wasKnown := e.SettleFound("fts", "", isKnown); isKnown {
+	_, wasKnown := e.SettleFound("fts", "", isKnown)
+	if isKnown {
 		return !wasKnown, nil
 	}
 	if ids {

@@ -111,13 +111,15 @@ func (w *Worker) correlate(k counting, matches []sigmaMatch) {
 	slices.SortStableFunc(all, func(a, b pending) int { return b.feed.Input - a.feed.Input })
 	for _, p := range all {
 		slides := p.feed.To.Correlation.Slides()
-		if p.hit.Time = k.at; slides {
+		p.hit.Time = k.at
+		if slides {
 			p.hit.Evidence = strings.Clone(k.event.Full)
 		} else { // the alert comes later, and needs the whole event
 			p.hit.Evidence = string((&sighting{Event: k.event, Sigma: []sigmaMatch{p.match}}).appendTo(nil))
 		}
 		outcome, ended := w.engine.windows.Add(&p.hit)
-		switch w.changes.hit(&p.hit); {
+		w.changes.hit(&p.hit)
+		switch {
 		case ended && slides:
 			w.changes.outcome(&outcome)
 			a := outcome.Alerts[0]
@@ -154,7 +156,8 @@ func (w *Worker) hitOf(feed *sigma.Feed, fields []event.DynamicField) (hit corre
 		hit.Value, ok = hash(feed.Fields)
 	case correlate.Sum, correlate.Average, correlate.Percentile:
 		text, _ := fieldOf(fields, feed.Fields[0])
-		if hit.Sum, ok = sigma.ParseNumber(text); c.Kind == correlate.Percentile {
+		hit.Sum, ok = sigma.ParseNumber(text)
+		if c.Kind == correlate.Percentile {
 			hit.Value = math.Float64bits(hit.Sum)
 		}
 	}

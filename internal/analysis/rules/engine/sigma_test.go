@@ -81,7 +81,8 @@ func play(t *testing.T, events string, analyse func(*event.Event) []Finding, clo
 	note := func(second int, findings []Finding) {
 		for _, f := range findings {
 			text := fmt.Sprint(second, " ", f.Verdict.Description)
-			if n := len(f.Event.Dynamic); f.Rule.Correlation != nil {
+			n := len(f.Event.Dynamic)
+			if f.Rule.Correlation != nil {
 				text += " " + f.Event.Dynamic[n-2].Value + " " + f.Event.Dynamic[n-1].Value
 			}
 			if !f.Rule.NoLog {

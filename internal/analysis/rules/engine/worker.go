@@ -70,7 +70,8 @@ func (w *Worker) Update() {
 	w.rules, w.decoders, w.texts = newest, newest.decoders.Worker(), texts{}
 	w.decoders.HasRule = func(id int) bool { return newest.byID[id] != nil }
 	newest.frequencies.update(w.memory)
-	if w.matcher, w.findings = nil, nil; newest.sigma.Rules != nil {
+	w.matcher, w.findings = nil, nil
+	if newest.sigma.Rules != nil {
 		w.matcher = newest.sigma.Matcher()
 	}
 }
@@ -116,7 +117,8 @@ func (w *Worker) accumulate(e *event.Event) {
 // literals only on demand, because the rules for modules' messages mostly test fields, not
 // the log.
 func (w *Worker) Evaluate(e *event.Event) event.Verdict {
-	if w.scanned = false; w.recorder != nil {
+	w.scanned = false
+	if w.recorder != nil {
 		e.BuildText() // an explanation shows it
 	}
 	return w.evaluate(e)

@@ -66,7 +66,8 @@ func (m *Memory) drop(w *window, c *chain) {
 // counts towards m's size until no chain holds it.
 func (m *Memory) release(w *window, r *record) {
 	w.bytes -= r.size()
-	if r.chains--; r.chains == 0 {
+	r.chains--
+	if r.chains == 0 {
 		m.bytes -= r.size()
 	}
 }

@@ -49,7 +49,8 @@ func (l *List) warnOfLines(text string, warn func(line int, text string)) {
 	for line := range strings.SplitSeq(text, "\n") {
 		number++
 		if d := l.doubt(line); d != "" {
-			if count[d]++; count[d] == 1 {
+			count[d]++
+			if count[d] == 1 {
 				doubts, first[d] = append(doubts, d), number
 			}
 		}

@@ -173,7 +173,8 @@ func (f *file) description(d *draft, name string, e *rulexml.Element) error {
 		if len(e.Text) > wazuhText+1 || len(d.groups) > wazuhText+1 {
 			f.Differs("The rule's groups have more than %d bytes, so a 4.7.5 node refuses the file; for such nodes, remove some.", wazuhText+1)
 		}
-		if d.groups += e.Text; f.options.JoinGroups {
+		d.groups += e.Text
+		if f.options.JoinGroups {
 			d.groups = strings.ReplaceAll(d.groups, "\n", "")
 		}
 	case "cve":

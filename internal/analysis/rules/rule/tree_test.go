@@ -115,7 +115,8 @@ func TestTree_Counters(t *testing.T) {
 			c := by.Counts
 			got = append(got, fmt.Sprintf("%d: %d in %d s, global %t, same %v, different %v", c.Rule.ID, c.Earlier+1, c.Timeframe, c.Global, names(c.Same), names(c.Different)))
 		}
-		if slices.Sort(got); !slices.Equal(got, want) {
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
 			t.Errorf("rule %d is counted by %q, want %q", tree.Rules[index].ID, got, want)
 		}
 	}

@@ -106,7 +106,8 @@ func TestLoad_LineBreaksInGroups(t *testing.T) {
 func TestStamp_FollowsTheDialect(t *testing.T) {
 	home, current := t.TempDir(), release.NewCurrent(release.Baseline)
 	before := NewStamp(home, Settings{Release: current})
-	if current.Set(release.Release{Major: 4, Minor: 9}); !NewStamp(home, Settings{Release: current}).Equal(before) {
+	current.Set(release.Release{Major: 4, Minor: 9})
+	if !NewStamp(home, Settings{Release: current}).Equal(before) {
 		t.Error("a release with the same dialect changes the stamp")
 	}
 	current.Set(release.Newest)

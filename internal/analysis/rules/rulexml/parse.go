@@ -266,9 +266,11 @@ func (p *parser) tagName(blankEnds bool) (name string, end byte, err error) {
 	for p.pos < len(p.text) && p.pos-start < maxText-1 && p.text[p.pos] > '>' { // fast path over bytes above '>', which include all letters
 		p.pos++
 	}
-	if name := p.text[start:p.pos]; p.accept('>') {
+	name = p.text[start:p.pos]
+	if p.accept('>') {
 		return name, '>', nil
-	} else if blankEnds && p.accept(' ') {
+	}
+	if blankEnds && p.accept(' ') {
 		return name, ' ', nil
 	}
 	p.buffer = append(p.buffer[:0], p.text[start:p.pos]...)

@@ -98,7 +98,8 @@ func (v *variables) replace(text string) (string, error) {
 	var parts []string // joined only once their size is known to be within the limit
 	for {
 		before, rest, found := strings.Cut(text, "$")
-		if v.replaced += len(before); !found {
+		v.replaced += len(before)
+		if !found {
 			return strings.Join(append(parts, before), ""), nil
 		}
 		name := rest

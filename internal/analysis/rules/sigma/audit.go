@@ -72,7 +72,8 @@ func (m *Matcher) readAuditEvent() {
 			m.add(f.name, f.value)
 		}
 	}
-	if m.add("User", user); arguments != nil {
+	m.add("User", user)
+	if arguments != nil {
 		command := strings.Join(arguments, " ")
 		m.add("CommandLine", command)
 		m.put(keywordsField, command)

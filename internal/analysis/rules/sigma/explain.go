@@ -32,7 +32,8 @@ func (m *Matcher) Explain(e *event.Event, r *Rule) (matched bool, reasons []stri
 	q := &inquiry{rule: r}
 	m.event, m.inquiry = e, q
 	defer func() { m.inquiry = nil }()
-	if m.read(); q.reasons == nil {
+	m.read()
+	if q.reasons == nil {
 		return false, []string{fmt.Sprintf("no source delivers this event as the logsource %s", r.Logsource)}
 	}
 	return q.matched, q.reasons[:min(len(q.reasons), maxReasons)]
@@ -89,13 +90,15 @@ func (q *inquiry) look(m *Matcher, g *group) {
 
 // explain adds the tests that give n its result. within names the selection or filter around n.
 func (q *inquiry) explain(m *Matcher, n *node, result bool, within string) {
-	switch within = cmp.Or(within, n.selection); n.op {
+	within = cmp.Or(within, n.selection)
+	switch n.op {
 	case opNot:
 		q.explain(m, n.children[0], !result, within)
 	case opAnd, opOr:
 		for _, child := range n.children {
 			if m.holds(child) == result && len(q.reasons) < maxReasons {
-				if q.explain(m, child, result, within); result == (n.op == opOr) {
+				q.explain(m, child, result, within)
+				if result == (n.op == opOr) {
 					return // this child alone decides
 				}
 			}
@@ -105,7 +108,8 @@ func (q *inquiry) explain(m *Matcher, n *node, result bool, within string) {
 		if result {
 			verdict = "matches"
 		}
-		if value, ok := m.joined(n.field); n.field == keywordsField {
+		value, ok := m.joined(n.field)
+		if n.field == keywordsField {
 			found = "the whole event was searched"
 		} else if ok {
 			found = fmt.Sprintf("the value is %.*q", maxShown, value)

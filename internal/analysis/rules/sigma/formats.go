@@ -71,7 +71,8 @@ func (m *Matcher) readWindows(values []event.DynamicField) {
 		if isSysmon && v.Name == "Message" { // it only repeats the values
 			continue
 		}
-		if m.joinedValues = append(append(m.joinedValues, v.Value...), '\n'); m.set.hasAnchoredKeywords {
+		m.joinedValues = append(append(m.joinedValues, v.Value...), '\n')
+		if m.set.hasAnchoredKeywords {
 			m.put(keywordsField, v.Value)
 		}
 	}
@@ -214,7 +215,8 @@ func (m *Matcher) readAccess(url string) {
 	_, rest = cutQuoted(rest)
 	numbers, rest, ok := strings.Cut(rest, `"`)
 	_, size, _ := strings.Cut(strings.TrimSpace(numbers), " ")
-	if m.add("http.bytes", size); !ok {
+	m.add("http.bytes", size)
+	if !ok {
 		return
 	}
 	referrer, rest := cutQuoted(rest)
@@ -260,7 +262,8 @@ func (m *Matcher) readURL(url string) {
 	}
 	m.add("http.url", url)
 	stem, query, hasQuery := strings.Cut(url, "?")
-	if m.add("http.query", url); hasQuery { // rules look for paths there too
+	m.add("http.query", url)
+	if hasQuery { // rules look for paths there too
 		m.add("http.query", query)
 	}
 	if !strings.HasPrefix(stem, "/") { // a request to a proxy

@@ -178,7 +178,8 @@ func (x *indexer) addTerm(test *node, p position, text string, mark int32) {
 	t := x.terms[key]
 	if t == nil {
 		t = &term{text: text, position: p}
-		switch x.terms[key] = t; {
+		x.terms[key] = t
+		switch {
 		case p == whole:
 			f.whole[text] = t
 		case len(text) < minIndexed:

@@ -101,7 +101,8 @@ func (m *Matcher) offer(f format) {
 // use switches to the fields of a source, and clears all marks.
 func (m *Matcher) use(s *source) {
 	m.source = s
-	if m.stamp++; m.stamp == 0 {
+	m.stamp++
+	if m.stamp == 0 {
 		clear(m.marks)
 		clear(m.triggered)
 		m.stamp++

@@ -61,7 +61,8 @@ func TestPublicRules_AreActiveOrListed(t *testing.T) {
 	set := publicSet(t)
 	causes := map[sigma.Cause]int{}
 	for _, o := range set.LeftOut {
-		if causes[o.Cause]++; o.Cause != sigma.Unmapped && o.Cause != sigma.Placeholder {
+		causes[o.Cause]++
+		if o.Cause != sigma.Unmapped && o.Cause != sigma.Placeholder {
 			t.Error(o.Problem())
 		}
 	}
@@ -82,7 +83,8 @@ func TestPublicRules_MatchTheRecordedEvents(t *testing.T) {
 		for _, match := range m.Match(e) {
 			got = append(got, match.Rule.Sigma.UUID)
 		}
-		if slices.Sort(got); !slices.Equal(got, slices.Sorted(slices.Values(c.Matches))) {
+		slices.Sort(got)
+		if !slices.Equal(got, slices.Sorted(slices.Values(c.Matches))) {
 			t.Errorf("%s:\n got %v\nwant %v", c.Rule, got, c.Matches)
 		}
 	}

@@ -138,7 +138,8 @@ func (l *loader) bindSources() {
 		if s.groups == nil {
 			continue
 		}
-		if s.names = plain; s.roots != nil || len(s.fields) > 0 {
+		s.names = plain
+		if s.roots != nil || len(s.fields) > 0 {
 			s.names = l.bind(s, fields)
 		}
 		l.sources[s.format] = append(l.sources[s.format], s)

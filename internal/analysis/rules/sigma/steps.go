@@ -35,7 +35,8 @@ func (s *Set) addSteps(n *node, ifTrue, ifFalse int32, isAdded map[*node]bool) (
 		return s.addSteps(n.children[0], ifFalse, ifTrue, isAdded)
 	}
 	for _, child := range slices.Backward(n.children) {
-		if first = s.addSteps(child, ifTrue, ifFalse, isAdded); n.op == opAnd {
+		first = s.addSteps(child, ifTrue, ifFalse, isAdded)
+		if n.op == opAnd {
 			ifTrue = first
 		} else {
 			ifFalse = first
@@ -49,7 +50,8 @@ func (m *Matcher) run(at int32) bool {
 	for at >= 0 {
 		s := &m.set.steps[at]
 		isKnown := s.mark >= 0 && m.marks[s.fieldMark] == m.stamp
-		if at = s.ifFalse; isKnown && m.marks[s.mark] == m.stamp || !isKnown && m.holds(s.node) {
+		at = s.ifFalse
+		if isKnown && m.marks[s.mark] == m.stamp || !isKnown && m.holds(s.node) {
 			at = s.ifTrue
 		}
 	}

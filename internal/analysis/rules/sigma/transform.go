@@ -128,7 +128,8 @@ func (l *loader) expand(item *yaml.Node, isPattern bool) ([]string, error) {
 			}
 			values = slices.Clone(listed)
 			for i, v := range values {
-				if values[i] = strings.ToValidUTF8(v, "?"); isPattern {
+				values[i] = strings.ToValidUTF8(v, "?")
+				if isPattern {
 					values[i] = regexp.QuoteMeta(values[i])
 				}
 			}

@@ -50,7 +50,8 @@ func (c *counters[K]) left(key K, now time.Time) int {
 
 // finish ends a running attempt, and reports whether it caused key to be blocked.
 func (c *counters[K]) finish(key K, failed bool, period time.Duration) bool {
-	if c.running[key]--; c.running[key] == 0 {
+	c.running[key]--
+	if c.running[key] == 0 {
 		delete(c.running, key)
 	}
 	if !failed {

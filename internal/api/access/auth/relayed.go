@@ -102,7 +102,8 @@ func (s *Service) mayHaveToken(c *dapi.Call, args newTokenArgs) bool {
 // AuditRelayed records what a restricted worker has asked for, because that worker's own
 // audit log can't be trusted. A master without an audit log uses the node's log.
 func (s *Service) AuditRelayed(via dapi.Via, e audit.Entry) {
-	if e.Via = via.Node; s.cfg.Audit != nil {
+	e.Via = via.Node
+	if s.cfg.Audit != nil {
 		s.cfg.Audit.Record(e)
 		return
 	}

@@ -120,7 +120,8 @@ func TestCheckToken_FilesChangedByHand(t *testing.T) {
 		inWorld(t, func(w *world) {
 			token := w.login(w.master, "wazuh")
 			w.accepts(w.master, token)
-			if path := filepath.Join(w.home, file); content == "" {
+			path := filepath.Join(w.home, file)
+			if content == "" {
 				check.Must(w.t, os.Remove(path))
 			} else {
 				check.Must(w.t, os.WriteFile(path, []byte(content), 0o600))

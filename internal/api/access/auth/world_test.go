@@ -225,7 +225,8 @@ func (l *link) Call(ctx context.Context, sent *dapi.Request) dapi.Answer {
 		return dapi.Answer{Outcome: result.Outcome{Err: l.refusal}}
 	}
 	var o result.Outcome
-	if run := func() { o = l.run(context.Background(), sent) }; l.around != nil {
+	run := func() { o = l.run(context.Background(), sent) }
+	if l.around != nil {
 		l.around(run)
 	} else {
 		run()

@@ -79,7 +79,8 @@ func TestAdopt_NextMasterHasEverything(t *testing.T) {
 	next := successor(t, &l)
 	commits := l.Commits()
 	got := *read(t, next)
-	if got.Version = want.Version; !reflect.DeepEqual(got, want) {
+	got.Version = want.Version
+	if !reflect.DeepEqual(got, want) {
 		t.Errorf("the next master has\n%v\nwant\n%v", got.records(), want.records())
 	}
 	if l.Commits() != commits {

@@ -225,7 +225,8 @@ func TestStore_LeavesCorruptFileAlone(t *testing.T) {
 			t.Errorf("%s: the file was changed", name)
 		}
 		write(good)(s.path(File))
-		if read(t, s); len(s.cfg.Health.All()) > 0 {
+		read(t, s)
+		if len(s.cfg.Health.All()) > 0 {
 			t.Errorf("%s: the condition stays after a restore", name)
 		}
 	}

@@ -42,7 +42,8 @@ func TestRead_OnlyAMasterAddsUninstall(t *testing.T) {
 	s := storeOf(t, release.Baseline)
 	read(t, s)
 	s.cfg.Release.Set(release.Newest)
-	if s.cfg.Presented = nil; allowsUninstall(read(t, s)) {
+	s.cfg.Presented = nil
+	if allowsUninstall(read(t, s)) {
 		t.Error("the policy has changed")
 	}
 }

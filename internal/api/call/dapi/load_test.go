@@ -111,7 +111,8 @@ func TestSlowFunctionDelaysNobody(t *testing.T) {
 		synctest.Wait()
 		began := time.Now()
 		answer, err := w.Ask(t.Context(), "7", ask{function: "wazuh.cluster.get_node_wrapper"}.JSON())
-		if items(t, mustAsk(t, answer, err)); time.Since(began) != 0 {
+		items(t, mustAsk(t, answer, err))
+		if time.Since(began) != 0 {
 			t.Errorf("took %v", time.Since(began))
 		}
 		time.Sleep(time.Hour)
@@ -134,7 +135,8 @@ func TestUsersOfOneWorkerTakeTurns(t *testing.T) {
 		synctest.Wait()
 		began := time.Now()
 		answer, err := sleepAs("ada", "0")
-		if items(t, mustAsk(t, answer, err)); time.Since(began) > 2*time.Second {
+		items(t, mustAsk(t, answer, err))
+		if time.Since(began) > 2*time.Second {
 			t.Errorf("took %v", time.Since(began))
 		}
 		time.Sleep(time.Hour)

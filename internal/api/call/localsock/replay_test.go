@@ -190,7 +190,8 @@ func TestRecording_NodeToOurClient(t *testing.T) {
 		r.playNode(t, conn)
 		got := <-done
 		want, wantErr := r.result()
-		switch raised, ok := errors.AsType[*fault.Error](got.err); {
+		raised, ok := errors.AsType[*fault.Error](got.err)
+		switch {
 		case strings.HasPrefix(want, `{"__wazuh_exception__"`):
 			if !ok || string(raised.JSON()) != want {
 				t.Errorf("%v, recorded %s", got.err, want)

@@ -60,7 +60,8 @@ func (l *recordedList) run(t *testing.T, rows []json.RawMessage) map[string]any 
 	list := []any{}
 	for _, raw := range page {
 		var item map[string]any
-		if decodeInto(t, raw, &item); member != "" {
+		decodeInto(t, raw, &item)
+		if member != "" {
 			list = append(list, item[member])
 		} else {
 			list = append(list, item)
@@ -92,7 +93,8 @@ func TestItems_AsRecorded(t *testing.T) {
 		}
 		checked++
 		got := l.run(t, sets[l.Data])
-		if code := got["error"]; l.Better != "" {
+		code := got["error"]
+		if l.Better != "" {
 			if code != nil && code != float64(fault.BadQuery) && code != float64(fault.BadOperator) {
 				t.Errorf("line %d: error %v, want an answer or an error about the query", i+1, code)
 			}

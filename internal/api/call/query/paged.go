@@ -62,7 +62,8 @@ func EachRow(ctx context.Context, db SQLQuerier, s Statement, each func(values [
 				return err
 			}
 		}
-		if offset += len(rows); len(rows) < limit {
+		offset += len(rows)
+		if len(rows) < limit {
 			return nil
 		}
 	}

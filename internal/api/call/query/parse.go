@@ -124,7 +124,8 @@ func (p *parser) clause(depth int) (Node, error) {
 		}
 		return n, err
 	}
-	if p.clauses++; p.clauses > maxClauses {
+	p.clauses++
+	if p.clauses > maxClauses {
 		return Node{}, p.syntaxError()
 	}
 	var c Clause

@@ -104,7 +104,8 @@ func source(n Node) string {
 	}
 	parts := make([]string, len(n.Parts))
 	for i, p := range n.Parts {
-		if parts[i] = source(p); p.Clause == nil {
+		parts[i] = source(p)
+		if p.Clause == nil {
 			parts[i] = "(" + parts[i] + ")"
 		}
 	}

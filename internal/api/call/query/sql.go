@@ -194,7 +194,8 @@ func CheckForChange(text string) error {
 	}
 	for _, c := range n.Clauses() {
 		field := clip(c.Field)
-		switch written := "'" + field + string(c.Op) + c.Value + "'"; {
+		written := "'" + field + string(c.Op) + c.Value + "'"
+		switch {
 		case c.Op == Equal:
 		case c.Value == Null:
 			return fault.New(fault.BadQuery, written+" would mean '"+field+"=null'. To select those that have a value, write '"+field+"!=-', or '"+field+">1970-01-01' for a date")

@@ -38,7 +38,8 @@ func (w *Where) Search(s *Search) {
 		term += "instr(lower(" + w.t.concat(others) + "), lower(?)) > 0"
 		w.args = append(w.args, s.Value)
 	}
-	if term = "(" + term + ")"; s.Negated {
+	term = "(" + term + ")"
+	if s.Negated {
 		term = "(NOT " + term + ")"
 	}
 	w.terms = append(w.terms, term)

@@ -132,7 +132,8 @@ func YAMLLines(text string) []string {
 			if isComment && unicode.IsUpper(rune(line[at[2]])) {
 				break // a sentence
 			}
-			if hide, start = !slices.Contains(known, line[at[2]:at[3]]), at[1]; hide {
+			hide, start = !slices.Contains(known, line[at[2]:at[3]]), at[1]
+			if hide {
 				break
 			}
 		}
@@ -181,14 +182,16 @@ func JSON(data []byte) []byte {
 	names := []string{""} // for each open object or array, the member that is being read
 	for len(data) > 0 {
 		n := 1
-		switch last := len(names) - 1; data[0] {
+		last := len(names) - 1
+		switch data[0] {
 		case '{', '[':
 			names = append(names, "")
 		case '}', ']':
 			names = names[:max(last, 1)]
 		case '"':
 			for n < len(data) && data[n] != '"' {
-				if n++; data[n-1] == '\\' {
+				n++
+				if data[n-1] == '\\' {
 					n++
 				}
 			}

@@ -86,7 +86,8 @@ func Restore(uploaded, stored string, hide func(string) string) (string, error) 
 		for _, v := range e.values {
 			key := valueKey{v.option, v.masked, v.commented}
 			same, candidates := sentValues[key], keptValues[key]
-			if key.commented = !key.commented; len(candidates) == 0 && v.isCredential && len(sentValues[key]) == 0 {
+			key.commented = !key.commented
+			if len(candidates) == 0 && v.isCredential && len(sentValues[key]) == 0 {
 				candidates = keptValues[key] // the user has commented the value out, or uncommented it
 			}
 			if len(candidates) == len(same) {
@@ -129,7 +130,8 @@ func entriesOf(tokens []token, mask func(token) string) (entries []*element) {
 		case t.kind == endToken && at.closedBy(t.name) != nil:
 			at = at.closedBy(t.name).parent
 		case (t.kind == startToken || t.kind == emptyToken) && at.depth < maxDepth && (t.name != comment || !at.commented):
-			if child := at.add(t.name, masked); t.kind == startToken {
+			child := at.add(t.name, masked)
+			if t.kind == startToken {
 				at = child
 			}
 		case t.kind == secretToken:

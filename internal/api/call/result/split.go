@@ -66,7 +66,8 @@ func lookUp(item json.RawMessage, path []string) json.RawMessage {
 		var found json.RawMessage
 		s := jsontext.NewScanner([]byte(item), jsontext.Shallow)
 		for s.Enter('{'); s.More('}'); {
-			if name, value := s.Key(), s.Value(anyDepth); string(name) == step {
+			name, value := s.Key(), s.Value(anyDepth)
+			if string(name) == step {
 				found = slices.Clip(value)
 			}
 		}

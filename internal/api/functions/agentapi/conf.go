@@ -163,7 +163,8 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 	if !raw && args.Name == "merged.mg" && len(args.Type) == 0 && a.cfg.Release.Get().HasRawGroupFiles() {
 		return dataResult(splitMerged(string(text))) // unmasked, because masking would change the parts' sizes; dapi masks them later
 	}
-	if text = visibleText(c, args.Groups[0], text); raw {
+	text = visibleText(c, args.Groups[0], text)
+	if raw {
 		return dataResult(string(text))
 	}
 	switch kind {

@@ -102,7 +102,8 @@ func (a *API) agentItems(ctx context.Context, ids []agent.ID, fields []*query.Fi
 func statusesOf(sum *agentdb.Summary) *statusCounts {
 	s := &statusCounts{connection: map[agent.Status]int{}}
 	for _, c := range sum.States {
-		if s.connection[c.Value.Status] += c.Agents; c.Value.ConfigSynced {
+		s.connection[c.Value.Status] += c.Agents
+		if c.Value.ConfigSynced {
 			s.synced += c.Agents
 		} else {
 			s.notSynced += c.Agents

@@ -93,7 +93,8 @@ func (x *Changes) deleteEach(ctx context.Context, r *result.Affected, ids []agen
 			return
 		}
 		failure, refused := x.deleteOne(ctx, ids[i], purge)
-		if failures[i] = failure; failure != nil && !refused {
+		failures[i] = failure
+		if failure != nil && !refused {
 			silent.CompareAndSwap(nil, &failure)
 		}
 	}

@@ -113,13 +113,15 @@ func (a addArgs) check() (n enrolment.Arguments, err error) {
 		reason := fmt.Sprintf("argument %q is not a valid %s", argument, meaning)
 		return enrolment.Arguments{}, &fault.Error{Code: fault.RegisterFailed, Class: fault.ClassBadRequest, Extra: reason}
 	}
-	switch n.Name = a.Name; {
+	n.Name = a.Name
+	switch {
 	case len(a.Name) > maxAgentName:
 		return n, fault.New(fault.AgentNameLong, nil)
 	case !agentName.MatchString(a.Name), agent.CheckName(a.Name) != nil:
 		return wrong("name", "agent name")
 	}
-	if n.IP = enrolment.AnyAddress; a.IP != nil {
+	n.IP = enrolment.AnyAddress
+	if a.IP != nil {
 		n.IP = *a.IP
 	}
 	if _, err := enrolment.ParseAddress(n.IP); err != nil {

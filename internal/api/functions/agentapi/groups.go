@@ -125,7 +125,8 @@ func (a *API) wantedGroups(c *dapi.Call, named []string, r *result.Affected) (fu
 	}
 	allowed := make(map[string]bool, len(v.Allowed))
 	for _, name := range v.Allowed {
-		if allowed[name] = true; named != nil && !groups.Exists(a.cfg.Home, name) {
+		allowed[name] = true
+		if named != nil && !groups.Exists(a.cfg.Home, name) {
 			r.Fail(fault.New(fault.GroupAbsent, nil), fault.TextID(name))
 		}
 	}

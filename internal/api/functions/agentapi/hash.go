@@ -87,7 +87,8 @@ func (a *API) fileHash(ctx context.Context, name string, sum sumFunc) (string, e
 		}
 		_, err = io.CopyN(h, f, hashChunkBytes)
 	}
-	if closed := f.Close(); errors.Is(err, io.EOF) {
+	closed := f.Close()
+	if errors.Is(err, io.EOF) {
 		err = closed
 	}
 	if err != nil {

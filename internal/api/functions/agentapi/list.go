@@ -125,7 +125,8 @@ func (d rowReader) page(ctx context.Context, t *query.Table, w *query.Where, req
 	}
 	var keys []int64
 	err = d.Rows(ctx, s, func(r Row) error {
-		if total++; total > req.Offset && (req.Limit == 0 || len(keys) < req.Limit) {
+		total++
+		if total > req.Offset && (req.Limit == 0 || len(keys) < req.Limit) {
 			keys = append(keys, r.Int64(0))
 		}
 		return nil

@@ -174,7 +174,8 @@ func (a *API) grouped(ctx context.Context, p *permit, req *query.Request, names 
 		}
 		if counts, ok := a.countBy(&sum, fields); ok {
 			items = counts.items()
-			if items = items[min(req.Offset, len(items)):]; req.Limit > 0 {
+			items = items[min(req.Offset, len(items)):]
+			if req.Limit > 0 {
 				items = items[:min(req.Limit, len(items))]
 			}
 			return items, statusesOf(&sum).total(), nil

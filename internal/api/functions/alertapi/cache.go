@@ -76,7 +76,8 @@ func (c *cache[V]) find(key string) (r *cached[V], isNew bool) {
 func (c *cache[V]) fill(ctx context.Context, r *cached[V], compute func(context.Context) (V, error)) (V, error) {
 	defer func() {
 		c.mu.Lock()
-		if r.expires = time.Now(); r.err == nil {
+		r.expires = time.Now()
+		if r.err == nil {
 			r.expires = r.expires.Add(c.keep)
 		}
 		c.mu.Unlock()

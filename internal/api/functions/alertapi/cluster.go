@@ -102,7 +102,8 @@ func (c *Cluster) Finish(ctx context.Context, who User, q Query, progress func(*
 		if err != nil || found.Done {
 			return found, err
 		}
-		if q.Now = found.Now; progress != nil {
+		q.Now = found.Now
+		if progress != nil {
 			progress(found)
 		}
 	}
@@ -136,7 +137,8 @@ func (c *Cluster) search(ctx context.Context, who User, q Query) *Result {
 		found.Done, found.Progress, found.Older = false, 0.99, ""
 		return c.cfg.Indexer.flights.start(ctx, string(key), found, f.finish)
 	}
-	if r.Wanted = more; found.Done && !more.isEmpty() {
+	r.Wanted = more
+	if found.Done && !more.isEmpty() {
 		r.askAgain(ctx)
 		found, _ = merge(r.request, r.parts, r.unknown)
 	}
@@ -149,7 +151,8 @@ func (r *round) askFirst(ctx context.Context) bool {
 	nodes, r.unknown = r.cluster.listNodes(ctx, r.who)
 	r.IsShared = len(nodes) > 1 || r.Handover
 	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
-	if first, last := since, r.Now; r.Bars > 0 || r.Groups > 0 {
+	first, last := since, r.Now
+	if r.Bars > 0 || r.Groups > 0 {
 		if !until.IsZero() {
 			last = until.Add(-time.Millisecond)
 		}

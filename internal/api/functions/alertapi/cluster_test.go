@@ -98,7 +98,8 @@ func TestOpenPagesShareOneSearch(t *testing.T) {
 					}
 				})
 			}
-			if pages.Wait(); w.searches != want {
+			pages.Wait()
+			if w.searches != want {
 				t.Errorf("the node has searched %d times, want %d", w.searches, want)
 			}
 		}

@@ -44,8 +44,11 @@ func (f *fallback) finish(ctx context.Context) *Result {
 	var oldest time.Time
 	if err != nil {
 		f.blame(explain(err))
-	} else if f.account(s); s != nil {
-		f.parts, oldest = append(f.parts, part{reply: indexed}), f.first()
+	} else {
+		f.account(s)
+		if s != nil {
+			f.parts, oldest = append(f.parts, part{reply: indexed}), f.first()
+		}
 	}
 	found, _ := merge(f.request, f.parts, f.unknown)
 	found.Notes, found.Gaps, found.Took = append(found.Notes, f.notes...), append(found.Gaps, f.gaps...), found.Took+time.Since(started)

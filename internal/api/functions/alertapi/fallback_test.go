@@ -120,7 +120,8 @@ func TestIndexerFailuresAreGaps(t *testing.T) {
 		settings.Client = config.IndexerClient{Hosts: []string{url}} // as after a reload
 		r := w.ask(admin, Query{Since: "24h", Rows: 10})
 		wantNames(t, r, c.names)
-		if wantGaps(t, r, c.gap); r.Gaps[0].Node != "dead" || r.Gaps[0].Partial != (c.names != "own") {
+		wantGaps(t, r, c.gap)
+		if r.Gaps[0].Node != "dead" || r.Gaps[0].Partial != (c.names != "own") {
 			t.Errorf("got the gap %+v", r.Gaps[0])
 		}
 	}
@@ -153,7 +154,8 @@ func TestSlowIndexerIsAskedOnceAndCancelled(t *testing.T) {
 	q := Query{Since: "24h", Rows: 10}
 	r, err := w.Search(t.Context(), admin, q)
 	check.Must(t, err)
-	if wantNames(t, r, "own"); r.Done {
+	wantNames(t, r, "own")
+	if r.Done {
 		t.Error("the search is done before the indexer has answered")
 	}
 	q.Now = r.Now
@@ -162,7 +164,8 @@ func TestSlowIndexerIsAskedOnceAndCancelled(t *testing.T) {
 	if _, err = w.Search(ctx, admin, q); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("the repeat gives %v", err)
 	}
-	if <-cancelled; requests.Load() != 1 {
+	<-cancelled
+	if requests.Load() != 1 {
 		t.Errorf("the indexer got %d requests", requests.Load())
 	}
 }
@@ -188,7 +191,8 @@ func TestSearchesInTheIndexerAreBounded(t *testing.T) {
 		}
 		leave()
 	}
-	if all.close(); started.Load() != maxFlights {
+	all.close()
+	if started.Load() != maxFlights {
 		t.Errorf("%d searches have started", started.Load())
 	}
 }

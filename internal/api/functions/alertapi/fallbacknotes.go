@@ -51,7 +51,8 @@ func (f *fallback) account(s *indexerSearch) {
 	for i := range f.parts {
 		if p := &f.parts[i]; f.lacks(*p) {
 			_, isSupplied := f.before[p.node.Name]
-			if f.accountFor(p); trouble(isSupplied) != "" {
+			f.accountFor(p)
+			if trouble(isSupplied) != "" {
 				p.fails(trouble(isSupplied))
 			}
 		}
@@ -70,7 +71,8 @@ func (f *fallback) accountFor(p *part) {
 	name, held, wasPruned := p.node.Name, f.census.nodes[p.node.Name], p.Pruned
 	limit, isSupplied := f.before[name]
 	beginsLate := !f.since.IsZero() && f.since.Before(held.first)
-	switch p.Pruned = false; {
+	p.Pruned = false
+	switch {
 	case !isSupplied && p.err != nil:
 		p.fails("The indexer has none of its alerts of this period.")
 	case !isSupplied && wasPruned:
@@ -78,7 +80,8 @@ func (f *fallback) accountFor(p *part) {
 	case !isSupplied:
 	case p.err != nil:
 		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s come from the indexer. %v The newest one there is of %s; later ones that it hasn’t delivered are missing.", name, p.err, minute(held.last)))
-		if *p = (part{node: p.node, reply: reply{Done: true, Progress: 1}}); beginsLate {
+		*p = (part{node: p.node, reply: reply{Done: true, Progress: 1}})
+		if beginsLate {
 			p.fails(fmt.Sprintf("The indexer has none of its alerts before %s.", minute(held.first)))
 		}
 	case limit.IsZero():

@@ -48,7 +48,8 @@ func (all *flights) start(ctx context.Context, key string, sofar *Result, finish
 		f.lease, all.byKey[key] = time.AfterFunc(flightLease, func() { all.drop(key, f) }), f
 		all.running.Go(func() {
 			defer close(f.done)
-			if f.whole = finish(ctx); ctx.Err() != nil {
+			f.whole = finish(ctx)
+			if ctx.Err() != nil {
 				f.whole = sofar
 			}
 		})

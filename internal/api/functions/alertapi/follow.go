@@ -60,7 +60,8 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 	}
 	since, _, _ := alertquery.Period(cmp.Or(q.Since, "now"), "", orNow(time.Time{})) // the query is valid
 	places, atEnd := followCursor{Start: since, Nodes: map[string]followPlace{}}, cursor == "" && q.Since == ""
-	if q.Since = ""; cursor != "" {
+	q.Since = ""
+	if cursor != "" {
 		text, err := base64.RawURLEncoding.DecodeString(cursor)
 		if len(cursor) > maxFollowCursor || err != nil || json.Unmarshal(text, &places) != nil || places.Nodes == nil {
 			return nil, ErrCursor
@@ -103,7 +104,8 @@ func (f *Feed) add(node string, from followPlace, r *followReply) followPlace {
 	if len(r.Problems) > 0 {
 		f.Gaps = append(f.Gaps, Gap{Node: node, Partial: true, Reason: strings.Join(r.Problems, " ")})
 	}
-	if f.More = f.More || r.More; !r.More {
+	f.More = f.More || r.More
+	if !r.More {
 		from.Since = time.Time{}
 	}
 	return followPlace{r.Next, from.Since}
@@ -138,7 +140,8 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 	for len(files) > 0 && isOfTheFuture(selected.dir, files[len(files)-1]) {
 		files = files[:len(files)-1]
 	}
-	switch f.scan.listing.Files = files; {
+	f.scan.listing.Files = files
+	switch {
 	case r.AtEnd:
 		files = files[max(len(files)-1, 0):]
 	case f.Next == Position{}:
@@ -224,14 +227,16 @@ func (f *follower) readFile(ctx context.Context, id dayfile.ID) error {
 
 func (f *follower) readBlock(ctx context.Context, file *alertindex.File, e alertindex.Extent, hasText bool, since *time.Time) {
 	from, s := f.Next.Offset, f.scanner
-	if f.Next.Offset = e.End(); f.request.AtEnd || !hasText && !s.overlaps(&e) {
+	f.Next.Offset = e.End()
+	if f.request.AtEnd || !hasText && !s.overlaps(&e) {
 		return
 	}
 	err := s.match(file, e, hasText)
 	if err == nil && len(s.rows) > 0 {
 		err = s.readText()
 	}
-	if f.scan.check(s, err); err != nil {
+	f.scan.check(s, err)
+	if err != nil {
 		return
 	}
 	for _, row := range slices.Backward(s.rows) {

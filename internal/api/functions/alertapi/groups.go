@@ -71,7 +71,8 @@ func (c *groupCounter) add(s *scanner, a axis) {
 		perKind[kind]++
 	}
 	for kind, n := range perKind {
-		if rule, _ := b.Rule(kind); n > 0 {
+		rule, _ := b.Rule(kind)
+		if n > 0 {
 			c.rules[max(rule, 0)] += n
 		}
 	}

@@ -53,7 +53,8 @@ func (s *Store) history(ctx context.Context, r *request) *history {
 			mu.Lock()
 			defer mu.Unlock()
 			for _, row := range s.rows {
-				if rule, _ := s.block.Rule(s.block.Kind(row)); len(h.pairs) <= maxPastGroups {
+				rule, _ := s.block.Rule(s.block.Kind(row))
+				if len(h.pairs) <= maxPastGroups {
 					h.pairs[groupKey{int32(max(rule, 0)), s.block.Agent(s.block.Source(row))}] = struct{}{}
 				}
 			}
@@ -62,7 +63,8 @@ func (s *Store) history(ctx context.Context, r *request) *history {
 		if _, unindexed := scan.size(ctx); unindexed > maxUnindexed {
 			return nil, errNotIndexed
 		}
-		if scan.run(ctx); len(h.pairs) > maxPastGroups || len(scan.all()) > 0 || ctx.Err() != nil {
+		scan.run(ctx)
+		if len(h.pairs) > maxPastGroups || len(scan.all()) > 0 || ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 		return h, nil

@@ -33,7 +33,8 @@ func (s *indexerSearch) addCounts(ctx context.Context, r *reply) error {
 	found, err := s.aggregate(ctx, &s.problems, s.match, aggs)
 	for _, b := range found.buckets("levels") {
 		level := int(b.number("key"))
-		if r.AnyLevel.count(level, b.count()); level >= s.Level {
+		r.AnyLevel.count(level, b.count())
+		if level >= s.Level {
 			r.Counts.count(level, b.count())
 		}
 	}

@@ -50,7 +50,8 @@ func (s *Store) newJob(user string, r *request, f *filter) *job {
 	if c := j.tally.cursor; c != nil && (f.until.IsZero() || c.Time.Before(f.until)) {
 		f.until = c.Time.Add(time.Millisecond)
 	}
-	if j.scan.wait = j.waitWhilePaused; s.onJob != nil {
+	j.scan.wait = j.waitWhilePaused
+	if s.onJob != nil {
 		s.onJob(j)
 	}
 	return j
@@ -96,7 +97,8 @@ func (j *job) isLeft() bool { return j.waiters == 0 && !time.Now().Before(j.leas
 func (j *job) join() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.waiters++; j.resumed != nil {
+	j.waiters++
+	if j.resumed != nil {
 		close(j.resumed)
 		j.started, j.resumed = j.started.Add(time.Since(j.paused)), nil
 	}
@@ -106,7 +108,8 @@ func (j *job) join() {
 func (j *job) leave(ctx context.Context) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.waiters, j.lease = j.waiters-1, time.Now(); ctx.Err() == nil {
+	j.waiters, j.lease = j.waiters-1, time.Now()
+	if ctx.Err() == nil {
 		j.lease = j.lease.Add(leaseTime)
 	}
 }
@@ -125,7 +128,8 @@ func (j *job) reply(ctx context.Context, w wanted) *reply {
 	r := &reply{Done: j.isDone(), Progress: 1}
 	j.mu.Lock()
 	past := j.past
-	if r.Took, r.Oldest, r.Pruned = j.took, j.oldest, j.pruned; !r.Done {
+	r.Took, r.Oldest, r.Pruned = j.took, j.oldest, j.pruned
+	if !r.Done {
 		r.Took = time.Since(j.started)
 	}
 	j.mu.Unlock()

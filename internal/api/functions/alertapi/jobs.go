@@ -94,7 +94,8 @@ func (all *jobs) find(key, user string, fresh *job) (j *job, hasRoom bool) {
 	running, ofUser := 0, 0
 	for _, other := range all.byKey {
 		if _, isIdle := other.idleSince(); !isIdle && !other.isDone() {
-			if running++; other.user == user {
+			running++
+			if other.user == user {
 				ofUser++
 			}
 		}
@@ -139,7 +140,8 @@ func (all *jobs) sweep() {
 		all.sweeper = time.AfterFunc(keepTime/4, func() {
 			all.mu.Lock()
 			defer all.mu.Unlock()
-			if all.sweeper = nil; len(all.byKey) > 0 && all.ctx.Err() == nil {
+			all.sweeper = nil
+			if len(all.byKey) > 0 && all.ctx.Err() == nil {
 				all.sweep()
 			}
 		})
@@ -161,7 +163,8 @@ func (j *job) weight() int {
 
 func (all *jobs) close() {
 	all.mu.Lock()
-	if all.cancel(); all.sweeper != nil {
+	all.cancel()
+	if all.sweeper != nil {
 		all.sweeper.Stop()
 	}
 	all.mu.Unlock()

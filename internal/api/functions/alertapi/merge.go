@@ -67,7 +67,8 @@ func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
 func mayMatchOn(query *alertquery.Expr, node string) bool {
 	m := alertquery.NewMatcher(query)
 	return m.Rows(1, func(test int, rows []alertquery.Truth) {
-		if rows[0] = alertquery.Maybe; m.Tests[test].Op == alertquery.OnNode {
+		rows[0] = alertquery.Maybe
+		if m.Tests[test].Op == alertquery.OnNode {
 			rows[0] = alertquery.Known(m.Tests[test].Parts[0] == node)
 		}
 	})[0] != alertquery.No

@@ -151,7 +151,8 @@ func TestOpenSearch_EveryQueryAgreesWithAPlainScan(t *testing.T) {
 		}
 		compared++
 	})
-	if t.Logf("%d queries were compared", compared); compared < 20 {
+	t.Logf("%d queries were compared", compared)
+	if compared < 20 {
 		t.Error("too few queries have an exact answer")
 	}
 }
@@ -210,7 +211,8 @@ func TestOpenSearch_WazuhTemplate(t *testing.T) {
 			if members == nil {
 				members = object{}
 			}
-			if at["properties"] = members; members[member] == nil {
+			at["properties"] = members
+			if members[member] == nil {
 				members[member] = object{}
 			}
 			at = members[member].(object)
@@ -229,7 +231,8 @@ func TestOpenSearch_WazuhTemplate(t *testing.T) {
 	} {
 		r := w.ask(admin, Query{Text: text, Rows: 10, Top: []string{"data.aws.srcaddr"}, Values: 1})
 		wantNames(t, r, want)
-		if wantGaps(t, r); want == "windows" {
+		wantGaps(t, r)
+		if want == "windows" {
 			wantNote(t, r, "Name a field to search any other")
 		} else if v := r.Top[0].Values; len(v) != 1 || v[0].Value != "10.1.2.3" {
 			t.Errorf("%s gives the values %v", text, v)
@@ -243,7 +246,8 @@ func TestOpenSearch_WazuhTemplate(t *testing.T) {
 		many[i] = agent.ID(len(many) - 1 - i).String()
 	}
 	found, err := w.cfg.Indexer.indices(false).search(t.Context(), &problems{}, oneOf("agent.id", many, ""), object{})
-	if check.Must(t, err); len(found.Hits.Hits) != 2 {
+	check.Must(t, err)
+	if len(found.Hits.Hits) != 2 {
 		t.Errorf("a long list of agents finds %d alerts", len(found.Hits.Hits))
 	}
 }
@@ -293,7 +297,8 @@ func TestOpenSearch_PagesShowEveryAlertOnce(t *testing.T) {
 
 	w.nodes[0].failure = fault.New(fault.NotConnected, nil) // the master, so that the others are unknown
 	r := w.ask(admin, Query{Count: true})
-	if wantNote(t, r, "The alerts of a, c, former come from the indexer"); r.Counts.Total() != len(want)+1 || !r.Complete() {
+	wantNote(t, r, "The alerts of a, c, former come from the indexer")
+	if r.Counts.Total() != len(want)+1 || !r.Complete() {
 		t.Errorf("without the master, got %d alerts and the gaps %v", r.Counts.Total(), r.Gaps)
 	}
 }

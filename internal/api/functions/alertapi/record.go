@@ -35,7 +35,8 @@ func (r *lineReader) each(ctx context.Context, d alertindex.Dir, id dayfile.ID, 
 	}
 	defer f.Close()
 	if f.Compressed {
-		if f.ReadIndex(); !isPatient && f.Rest(false).Left() > maxUnindexed {
+		f.ReadIndex()
+		if !isPatient && f.Rest(false).Left() > maxUnindexed {
 			return errNotIndexed
 		}
 	}
@@ -73,7 +74,8 @@ func (r *lineReader) row(line []byte, at Position, withJSON bool) (row Row, ok b
 	})
 	rec := &r.record
 	row.Position, row.Time, row.Level, row.Rule = at, time.UnixMilli(rec.Time).UTC(), max(rec.Level, 0), max(rec.Rule, 0)
-	if row.Agent, row.AgentName = rec.Agent, shorten(rec.Name, maxDescription); withJSON {
+	row.Agent, row.AgentName = rec.Agent, shorten(rec.Name, maxDescription)
+	if withJSON {
 		row.JSON = string(bytes.TrimSpace(line))
 	}
 	return row, ok

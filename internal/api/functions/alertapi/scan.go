@@ -143,10 +143,12 @@ func (b *fileBlocks) next(r *alertindex.Reader) (e alertindex.Extent, hasText, o
 	if b.rest != nil {
 		before := b.rest.Left()
 		e, err := b.rest.Next(r)
-		if b.done.Add(before - b.rest.Left()); err == nil {
+		b.done.Add(before - b.rest.Left())
+		if err == nil {
 			return e, true, true
 		}
-		if b.rest = nil; !errors.Is(err, io.EOF) {
+		b.rest = nil
+		if !errors.Is(err, io.EOF) {
 			b.cantRead(b.filter.dir, b.file.ID, err)
 		}
 	}
@@ -155,7 +157,8 @@ func (b *fileBlocks) next(r *alertindex.Reader) (e alertindex.Extent, hasText, o
 		if !b.filter.overlaps(&e) {
 			continue
 		}
-		if b.done.Add(int64(e.Size)); e.Newest >= b.floor.Load() || e.Newest == math.MinInt64 {
+		b.done.Add(int64(e.Size))
+		if e.Newest >= b.floor.Load() || e.Newest == math.MinInt64 {
 			return e, false, true
 		}
 	}

@@ -308,7 +308,8 @@ func FuzzLine(f *testing.F) {
 				continue // such as a field without a name
 			}
 			m := alertquery.NewMatcher(query)
-			if m.Rows(1, func(_ int, rows []alertquery.Truth) { rows[0] = alertquery.Maybe }); !m.Line(0, line) {
+			m.Rows(1, func(_ int, rows []alertquery.Truth) { rows[0] = alertquery.Maybe })
+			if !m.Line(0, line) {
 				t.Errorf("the alert doesn't match its own field %q", field)
 			}
 		}

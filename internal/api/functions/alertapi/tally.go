@@ -59,9 +59,11 @@ func (t *tally) add(s *scanner) (floor int64, err error) {
 	for _, row := range s.rows {
 		ms := b.Time(row)
 		_, level := b.Rule(b.Kind(row))
-		if counts.count(level, 1); len(t.bars) > 0 {
+		counts.count(level, 1)
+		if len(t.bars) > 0 {
 			bar := &t.bars[t.Chart.index(ms)]
-			if bar.All++; level >= High {
+			bar.All++
+			if level >= High {
 				bar.High++
 			}
 		}

@@ -126,19 +126,24 @@ func (c *topCounter) add(s *scanner, read blockValues) {
 		c.entry([]byte(s.node)).count += len(s.rows)
 	case field == alertquery.RuleID || field == alertquery.RuleLevel:
 		c.eachKey(s, s.block.Kinds(), s.block.Kind, func(kind, row, n int) {
-			if text := s.kindText(field, kind); text == nil {
+			text := s.kindText(field, kind)
+			if text == nil {
 				c.missing += n
-			} else if v := c.entry(text); field == alertquery.RuleLevel {
-				v.count += n
-			} else if v.count += n; v.latest == nil || s.block.Time(row) > v.latest.time {
+				return
+			}
+			v := c.entry(text)
+			v.count += n
+			if field == alertquery.RuleID && (v.latest == nil || s.block.Time(row) > v.latest.time) {
 				v.latest = new(s.hit(row))
 			}
 		})
 	default:
 		c.eachKey(s, s.block.Sources(), s.block.Source, func(source, _, n int) {
-			if name := s.block.Name(source); field == alertquery.AgentID {
+			name := s.block.Name(source)
+			if field == alertquery.AgentID {
 				v := c.entry([]byte(s.block.Agent(source).String()))
-				if v.count += n; v.label == "" {
+				v.count += n
+				if v.label == "" {
 					v.label = shorten(name, maxDescription)
 				}
 			} else if len(name) == 0 {
@@ -172,7 +177,8 @@ func (c *topCounter) addRead(read blockValues) {
 	start, hasValue := 0, false
 	for _, end := range read.ends {
 		if end == endOfAlert {
-			if c.alerts++; !hasValue {
+			c.alerts++
+			if !hasValue {
 				c.missing++
 			}
 			hasValue = false
@@ -237,7 +243,8 @@ func (c *topCounter) report(limit int, wanted []string) nodeTop {
 		}
 		out := nodeValue{Value: v}
 		if known := c.values[v.Value]; known != nil {
-			if out.Count, out.Label = known.count, known.label; known.latest != nil && (i < limit || v.Count == 0) {
+			out.Count, out.Label = known.count, known.label
+			if known.latest != nil && (i < limit || v.Count == 0) {
 				out.example = new(known.latest.row())
 			}
 		}
@@ -278,7 +285,8 @@ func mergeTop(field string, limit int, parts []nodeTop) (top Top, wanted []strin
 	for i, s := range slices.SortedFunc(maps.Values(totals), func(a, b *sum) int { return compareValues(a.Value, b.Value) }) {
 		isListed := i < limit && s.Count > 0
 		if isListed {
-			if top.Values, top.Uncertain = append(top.Values, s.Value), max(top.Uncertain, s.doubt); i == limit-1 {
+			top.Values, top.Uncertain = append(top.Values, s.Value), max(top.Uncertain, s.doubt)
+			if i == limit-1 {
 				lowest = s.Count
 			}
 		} else {

@@ -139,7 +139,8 @@ func (n *testNode) index() {
 	x := alertindex.Indexer{Home: n.cfg.Home, Pacer: &alertindex.Pacer{}}
 	for {
 		isDone, err := x.Round(n.t.Context())
-		if check.Must(n.t, err); isDone {
+		check.Must(n.t, err)
+		if isDone {
 			return
 		}
 	}
@@ -224,7 +225,8 @@ func (w *world) allPages(who User, q Query) (all []string) {
 	w.t.Helper()
 	for {
 		r := w.ask(who, q)
-		if all, q.Cursor = append(all, names(r)...), r.Older; q.Cursor == "" {
+		all, q.Cursor = append(all, names(r)...), r.Older
+		if q.Cursor == "" {
 			return all
 		}
 	}

@@ -97,7 +97,8 @@ func newAnswer(gaps []alertapi.Gap, notes []string) *Answer {
 func (r *Request) answer(found *alertapi.Result) *Answer {
 	a := newAnswer(found.Gaps, slices.Concat(found.Notes, found.Hints))
 	a.Search = &Search{found.Done, found.Progress, found.Now.Format(time.RFC3339Nano), found.Since, found.Until, found.Oldest}
-	if a.Complete = found.Complete(); !found.Done {
+	a.Complete = found.Complete()
+	if !found.Done {
 		return a
 	}
 	if r.Operation == List {

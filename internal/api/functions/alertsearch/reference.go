@@ -77,7 +77,8 @@ func (s *Service) getByID(ctx context.Context, who alertapi.User, r *Request, ra
 		return nil, err
 	}
 	a := s.withUnasked(newAnswer(found.Gaps, found.Notes))
-	if q.Archives = true; !r.Archives && len(found.Rows) <= 1 { // an event without an alert can share the id of the next alert
+	q.Archives = true
+	if !r.Archives && len(found.Rows) <= 1 { // an event without an alert can share the id of the next alert
 		events, err := s.cluster.Finish(ctx, who, q, nil)
 		if err != nil {
 			return nil, err

@@ -69,7 +69,8 @@ func (r *Request) query() (q alertapi.Query, err error) {
 	case Counts:
 		q.Count, q.Bars = true, r.Intervals
 	case Top:
-		if q.Top, q.Values = r.Fields, r.Limit; len(q.Top) == 0 {
+		q.Top, q.Values = r.Fields, r.Limit
+		if len(q.Top) == 0 {
 			q.Top = []string{"rule"}
 		}
 	case Groups:
@@ -110,7 +111,8 @@ func (r *Request) continued() (now time.Time, after string, err error) {
 			return now, "", fmt.Errorf("now: %.60q isn't a time; copy the member now of an answer", r.Now)
 		}
 	}
-	if now = now.UTC().Truncate(time.Millisecond); r.Cursor == "" {
+	now = now.UTC().Truncate(time.Millisecond)
+	if r.Cursor == "" {
 		return now, "", nil
 	}
 	content, err := r.openCursor()

@@ -79,7 +79,8 @@ func (s *Service) follow(ctx context.Context, who alertapi.User, r *Request, q a
 				skipped = append(skipped, gap)
 			}
 		}
-		if cursor = feed.Cursor; len(feed.Rows) > 0 || !time.Now().Before(end) {
+		cursor = feed.Cursor
+		if len(feed.Rows) > 0 || !time.Now().Before(end) {
 			a := newAnswer(append(absent, skipped...), nil)
 			a.Items, a.Cursor, a.More = itemsOf(feed.Rows), r.sealCursor(cursor), feed.More
 			return s.withUnasked(a), nil

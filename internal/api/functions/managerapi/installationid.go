@@ -37,8 +37,10 @@ func (a *API) AdoptID(ctx context.Context, lease ledger.Lease) error {
 	defer a.idLock.Unlock()
 	own, _ := a.readID() // an unreadable file is replaced below
 	record, committed := lease.Get(ledger.Cluster, idKey)
-	if a.electedID = string(record.Value); !committed {
-		if a.electedID = own; own == "" {
+	a.electedID = string(record.Value)
+	if !committed {
+		a.electedID = own
+		if own == "" {
 			a.electedID = uuid.NewString()
 		}
 		if err := lease.Commit(ctx, ledger.Put(ledger.Cluster, idKey, []byte(a.electedID))); err != nil {
@@ -67,7 +69,8 @@ func (a *API) installationID(c *dapi.Call, create bool) *string {
 		id = uuid.NewString()
 		err = a.writeID(id)
 	}
-	if a.logID(err); id == "" || err != nil {
+	a.logID(err)
+	if id == "" || err != nil {
 		return nil
 	}
 	return &id

@@ -31,7 +31,8 @@ func ask(t *testing.T, a *API, p rbac.Permissions, call string) (summary, messag
 		return fmt.Sprint("error ", int(fault.From(err).Code)), ""
 	}
 	r := answer.(*result.Affected)
-	if message = r.AllMsg; r.Total == 0 {
+	message = r.AllMsg
+	if r.Total == 0 {
 		message = r.NoneMsg
 	}
 	return strings.NewReplacer(`": `, ":", `"`, "").Replace(fmt.Sprintf("%s of %d", r.Items, r.Total)), message

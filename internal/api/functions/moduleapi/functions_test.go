@@ -174,7 +174,8 @@ func TestLargePage(t *testing.T) {
 	}
 	for i, item := range r.Items {
 		var file struct{ Size int }
-		if check.Must(t, json.Unmarshal(item, &file)); file.Size != 3400-i {
+		check.Must(t, json.Unmarshal(item, &file))
+		if file.Size != 3400-i {
 			t.Fatalf("item %d has size %d", i, file.Size)
 		}
 	}
@@ -222,7 +223,8 @@ func TestRecorded(t *testing.T) {
 			want, err := result.Decode(part.Reply, result.Limits{})
 			check.Must(t, err)
 			got := f.run(&dapi.Call{Node: "w3", Permissions: rbac.All()}, strings.TrimPrefix(x.Function, "wazuh."), string(part.Request.Args))
-			if compared++; string(got.JSON()) != string(want.JSON()) {
+			compared++
+			if string(got.JSON()) != string(want.JSON()) {
 				t.Errorf("%s %s\ngives %s\nwant  %s", x.Function, part.Request.Args, got.JSON(), want.JSON())
 			}
 		}

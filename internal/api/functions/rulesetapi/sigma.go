@@ -40,7 +40,8 @@ func (a *API) eachSigmaFile(folders []string, add func(string)) error {
 			case entry.IsDir() && isHidden:
 				return fs.SkipDir
 			case !entry.IsDir() && !isHidden && ruleset.IsSigma(name):
-				if found++; found > limit {
+				found++
+				if found > limit {
 					return tooManyFiles(folder, limit)
 				}
 				add(name)
@@ -104,7 +105,8 @@ func (a *API) loadRules(ctx context.Context, d disk, files []file) ([]rule, []*p
 		a.compileSigma(texts, lists)
 		a.rules.forgetDecoded()
 	}
-	if c.texts = texts; len(c.rules) > 0 {
+	c.texts = texts
+	if len(c.rules) > 0 {
 		rules = slices.Concat(rules, c.rules)
 		orderRules(rules)
 	}
@@ -136,7 +138,8 @@ func (a *API) compileSigma(texts []sigmaText, lists []string) {
 	var source ruleset.Source
 	for _, t := range texts {
 		f := ruleset.File{Name: t.file.path(), Text: t.text}
-		if byPath[f.Name] = t.file; !t.file.disabled {
+		byPath[f.Name] = t.file
+		if !t.file.disabled {
 			source.Sigma = append(source.Sigma, f)
 			continue
 		}

@@ -61,13 +61,16 @@ func TestSigma_Rules(t *testing.T) {
 	}
 	enabled()
 	compiled := &w.api.sigma.rules[0]
-	if enabled(); compiled != &w.api.sigma.rules[0] {
+	enabled()
+	if compiled != &w.api.sigma.rules[0] {
 		t.Error("unchanged files were compiled again")
 	}
-	if w.write("etc/lists/admins", "root:\n"); len(enabled()) != 2 {
+	w.write("etc/lists/admins", "root:\n")
+	if len(enabled()) != 2 {
 		t.Errorf("with the placeholder's list: %s", enabled())
 	}
-	if w.setPermissions(`{"rbac_mode":"white","rules:read":{"rule:file:admins.yml":"allow"}}`); len(enabled()) != 1 {
+	w.setPermissions(`{"rbac_mode":"white","rules:read":{"rule:file:admins.yml":"allow"}}`)
+	if len(enabled()) != 1 {
 		t.Errorf("with the permission for one file: %s", enabled())
 	}
 }

@@ -70,7 +70,8 @@ func (f *File) addLag(r filestate.Row) {
 		f.Behind = append(f.Behind, Lag{Node: r.Node, Since: r.Since})
 	}
 	lag := &f.Behind[len(f.Behind)-1]
-	if lag.Reason = cmp.Or(lag.Reason, r.Reason); r.Since.Before(lag.Since) {
+	lag.Reason = cmp.Or(lag.Reason, r.Reason)
+	if r.Since.Before(lag.Since) {
 		lag.Since = r.Since
 	}
 	if f.Path != r.File {
@@ -218,7 +219,8 @@ func (s *Service) collect(ctx context.Context, q FileQuery, set *fileSet) error 
 	return s.walk(ctx, s.cfg.Node, q.Prefixes, func(r filestate.Row) error {
 		f, err := set.add(r.File)
 		if err == nil && f.Path != r.File {
-			if f.Files++; r.Since.After(f.Changed) {
+			f.Files++
+			if r.Since.After(f.Changed) {
 				f.Changed = r.Since
 			}
 		}

@@ -116,7 +116,8 @@ func TestCluster_MasterAsksOnlyTestudoWorkers(t *testing.T) {
 				t.Error(diff)
 			}
 		}
-		if slices.Sort(nodes.asked); !slices.Equal(nodes.asked, []string{"frozen", "old", "w1"}) || time.Since(now) != workerTimeout {
+		slices.Sort(nodes.asked)
+		if !slices.Equal(nodes.asked, []string{"frozen", "old", "w1"}) || time.Since(now) != workerTimeout {
 			t.Errorf("asked %q in %v", nodes.asked, time.Since(now))
 		}
 	})
@@ -174,7 +175,8 @@ func TestRun_MeasuresAnHourOfEvents(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		go func() { _ = s.Run(ctx) }()
-		if synctest.Wait(); s.vitals().Measured {
+		synctest.Wait()
+		if s.vitals().Measured {
 			t.Error("a rate from one sample")
 		}
 		time.Sleep(2*time.Hour + time.Second)

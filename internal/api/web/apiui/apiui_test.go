@@ -87,7 +87,8 @@ func TestErrorNumbersHaveTexts(t *testing.T) {
 			}
 		}
 	}
-	if slices.Sort(unknown); unknown != nil {
+	slices.Sort(unknown)
+	if unknown != nil {
 		t.Errorf("package fault doesn't define %v", slices.Compact(unknown))
 	}
 }

@@ -42,7 +42,8 @@ func (g *Guard) checkResponse(r *dapi.Request) error {
 		return fault.RunOnMasterOrLogIn(g.cfg.Node)
 	}
 	id, err := agent.ParseID(agents[0])
-	if c.Agent, c.Alert = int(id), r.Args.Get("alert"); err != nil || !g.cfg.Relays(c) {
+	c.Agent, c.Alert = int(id), r.Args.Get("alert")
+	if err != nil || !g.cfg.Relays(c) {
 		return fault.RunOnMasterOrLogIn(g.cfg.Node)
 	}
 	own, err := ResponseRequest(c)

@@ -125,7 +125,8 @@ type connection struct {
 func (c *connection) begin() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.operations++; c.operations == 1 {
+	c.operations++
+	if c.operations == 1 {
 		c.table.table.MarkBusy(c)
 	}
 }
@@ -133,7 +134,8 @@ func (c *connection) begin() {
 func (c *connection) end() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.operations--; c.operations == 0 {
+	c.operations--
+	if c.operations == 0 {
 		c.table.table.MarkIdle(c)
 	}
 }

@@ -111,7 +111,8 @@ func TestEventsPerMinute(t *testing.T) {
 		for range eventsPerMinute {
 			c.do("POST /events", nil, asAnn).want(t, 200, "")
 		}
-		if r := c.do("POST /events/", nil, asAnn).want(t, want, ""); want != http.StatusOK {
+		r := c.do("POST /events/", nil, asAnn).want(t, want, "")
+		if want != http.StatusOK {
 			r.want(t, want, `"error": 6005`)
 		}
 		c.do("GET /agents", nil, asAnn).want(t, 200, "")

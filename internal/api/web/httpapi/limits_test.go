@@ -337,7 +337,8 @@ func TestCounter(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Minute)
-		if c.take(-1); len(c.windows) != 1 {
+		c.take(-1)
+		if len(c.windows) != 1 {
 			t.Errorf("%d windows are left after a minute", len(c.windows))
 		}
 	})

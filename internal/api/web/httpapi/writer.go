@@ -123,7 +123,8 @@ func (w *writer) FlushError() error {
 
 // resume starts the write deadline, or continues it after FlushError.
 func (w *writer) resume() {
-	if w.WriteHeader(http.StatusOK); !w.paused.IsZero() {
+	w.WriteHeader(http.StatusOK)
+	if !w.paused.IsZero() {
 		w.start, w.paused = w.start.Add(time.Since(w.paused)), time.Time{}
 		w.renew()
 	}

@@ -172,7 +172,8 @@ const maxEvents = 100
 func checkEventCount(_ *binder, args *result.Object) error {
 	count := 0
 	for range items(args.Get("events")) {
-		if count++; count > maxEvents {
+		count++
+		if count > maxEvents {
 			return &refusal{http.StatusBadRequest, "Events bulk size exceeded", "The size of the events bulk is exceeding the limit"}
 		}
 	}

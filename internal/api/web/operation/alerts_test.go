@@ -47,7 +47,8 @@ func TestAlerts_UseEveryParameter(t *testing.T) {
 			}
 			s := sample.Of(op, testHome, true)
 			full := sent(s)
-			if s.Query.Del(p.Name); reflect.DeepEqual(sent(s), full) {
+			s.Query.Del(p.Name)
+			if reflect.DeepEqual(sent(s), full) {
 				t.Errorf("%s ignores %s", op, p.Name)
 			}
 		}

@@ -95,7 +95,8 @@ func TestEveryOperation_UsesItsParameters(t *testing.T) {
 				continue
 			}
 			s := sample.Of(op, testHome, true)
-			if s.Query.Del(p.Name); bytes.Equal(sent(s), full) {
+			s.Query.Del(p.Name)
+			if bytes.Equal(sent(s), full) {
 				t.Errorf("%s ignores %s", op, p.Name)
 			}
 		}

@@ -117,7 +117,8 @@ func TestRun_Routing(t *testing.T) {
 
 func TestRun_PassesTheTimeout(t *testing.T) {
 	c := newFakeCluster(func(cfg *Config) { cfg.Timeout = 3 * time.Second })
-	if c.ask(t, admin, "GET /agents", ""); c.requests[0].Timeout != 3*time.Second {
+	c.ask(t, admin, "GET /agents", "")
+	if c.requests[0].Timeout != 3*time.Second {
 		t.Errorf("the timeout is %v", c.requests[0].Timeout)
 	}
 }

@@ -67,7 +67,8 @@ func (p *printer) indent(text []byte) {
 		case ' ', '\t', '\r', '\n':
 			continue
 		case '}', ']':
-			if p.depth--; !p.opened {
+			p.depth--
+			if !p.opened {
 				p.newLine()
 			}
 		default:
@@ -89,7 +90,8 @@ func (p *printer) indent(text []byte) {
 			p.depth++
 			p.opened = true
 		case ',':
-			if p.newLine(); len(p.buf) >= pieceSize {
+			p.newLine()
+			if len(p.buf) >= pieceSize {
 				p.buf = p.drain(p.buf)
 			}
 		case ':':

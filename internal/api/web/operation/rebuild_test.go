@@ -39,7 +39,8 @@ func TestRebuild_AcceptsEveryOperation(t *testing.T) {
 						t.Errorf("%s: arguments %s, want %s", op, got.Args.JSON(), sent.Args.JSON())
 					}
 				}
-				if got.Args, got.Permissions = sent.Args, sent.Permissions; !bytes.Equal(got.JSON(), sent.JSON()) {
+				got.Args, got.Permissions = sent.Args, sent.Permissions
+				if !bytes.Equal(got.JSON(), sent.JSON()) {
 					t.Errorf("%s:\ngot  %s\nwant %s", op, got.JSON(), sent.JSON())
 				}
 			}

@@ -178,7 +178,8 @@ func clip(text string) string {
 // unquote returns the content of a JSON string, or "" if v is anything else.
 func unquote(v json.RawMessage) string {
 	s := jsontext.NewScanner([]byte(v), jsontext.Strict)
-	if text := s.String(); s.OK() {
+	text := s.String()
+	if s.OK() {
 		return string(text)
 	}
 	return ""

@@ -109,7 +109,8 @@ func (w *world) open(names ...string) {
 func (w *world) serve(name string, l net.Listener, announcer *Announcer) *node {
 	n := w.nodes[name]
 	var exchanges []member.Exchange
-	if n.Announcer = announcer; announcer != nil {
+	n.Announcer = announcer
+	if announcer != nil {
 		exchanges = append(exchanges, announcer)
 	}
 	master := member.NewMaster(member.MasterConfig{

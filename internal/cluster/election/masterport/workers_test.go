@@ -31,7 +31,8 @@ func TestWorkersReachTheMaster(t *testing.T) {
 					w.Errorf("the master has %+v", members)
 				}
 				worker.Close()
-				if synctest.Wait(); len(master.Members()) != 0 {
+				synctest.Wait()
+				if len(master.Members()) != 0 {
 					w.Error("the master didn't notice that the worker left")
 				}
 			})

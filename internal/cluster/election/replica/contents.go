@@ -86,8 +86,11 @@ func (in *instance) spread(ctx context.Context, digests []digest, voters []serve
 	for range others {
 		if err := <-results; err != nil {
 			failures = errors.Join(failures, err)
-		} else if needed--; needed == 0 {
-			cancel()
+		} else {
+			needed--
+			if needed == 0 {
+				cancel()
+			}
 		}
 	}
 	if needed > 0 {

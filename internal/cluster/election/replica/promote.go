@@ -66,7 +66,8 @@ func (a answers) survivors(base lineage) survivors {
 		}
 		if peer.Lineage.exists() && peer.Lineage == s.lineage {
 			s.others = append(s.others, server{ID: peer.ID, Address: address})
-			if peer.Address = address; peer.hasNewerLog(s.newest) {
+			peer.Address = address
+			if peer.hasNewerLog(s.newest) {
 				s.newest = peer
 			} else if peer.hasUnreadLog() {
 				s.unread = peer

@@ -155,7 +155,8 @@ func (r *Replica) reportSilentMembers(now *shown, l *leadership) {
 			r.cfg.Log.Warn("Can't replicate to " + name + "; 'testudo ctl masters' shows its state")
 		}
 	}
-	if now.down = down; len(down) > 0 {
+	now.down = down
+	if len(down) > 0 {
 		board.Raise(ConditionMemberDown, status.Warning, "The master can't replicate to "+strings.Join(down, ", ")+".",
 			"Start or repair these members; 'testudo ctl masters' shows their state.")
 	} else {

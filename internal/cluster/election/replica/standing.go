@@ -200,7 +200,8 @@ func (l *leadership) checkAwake() error {
 		}
 		defer l.waking.release()
 		if absent := gap(); absent > frozenTime {
-			if l.in.askPeers(absent); l.ctx.Err() != nil {
+			l.in.askPeers(absent)
+			if l.ctx.Err() != nil {
 				return ledger.ErrDeposed
 			}
 			l.awake.Store(new(time.Now()))

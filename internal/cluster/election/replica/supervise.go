@@ -156,7 +156,8 @@ func (r *Replica) updateIdentity() {
 func (r *Replica) do(ctx context.Context, job func(identity) error) error {
 	result := make(chan error, 1)
 	run := func() {
-		if id, _ := r.current(); r.disbanded.Load() {
+		id, _ := r.current()
+		if r.disbanded.Load() {
 			result <- ErrClosed
 		} else {
 			result <- job(id)

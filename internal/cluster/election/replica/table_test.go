@@ -44,7 +44,8 @@ func TestTable_AndItsClonesActLikeMaps(t *testing.T) {
 			c.Value, c.Delete = fmt.Appendf(nil, "%050d", step), random.IntN(3) == 0
 		}
 		p.table.change(c)
-		if p.model[c.Key] = c.Record; c.Delete {
+		p.model[c.Key] = c.Record
+		if c.Delete {
 			delete(p.model, c.Key)
 		}
 		if got, ok := p.table.get(c.Key); ok == c.Delete || !reflect.DeepEqual(got, p.model[c.Key]) {

@@ -268,7 +268,8 @@ func readTables(r io.Reader) (*tables, error) {
 	scanner := bufio.NewScanner(r)
 	scanner.Buffer(make([]byte, 64<<10), ledger.MaxCommit)
 	scanner.Split(func(data []byte, atEOF bool) (int, []byte, error) {
-		if d.rest, d.failed = data, false; begun {
+		d.rest, d.failed = data, false
+		if begun {
 			c = d.change()
 		} else if string(d.take(uint64(len(tablesMagic)))) == tablesMagic {
 			t.lineage, t.index = d.number(), d.number()

@@ -152,7 +152,8 @@ func TestAdaptiveTimeout(t *testing.T) {
 			if got := timeout.get(); got != tt.want {
 				t.Errorf("%s: got %v, want %v", name, got, tt.want)
 			}
-			if timeout.notePeer(time.Hour); timeout.get() != maxTimeout {
+			timeout.notePeer(time.Hour)
+			if timeout.get() != maxTimeout {
 				t.Errorf("%s: a peer has set the timeout to %v", name, timeout.get())
 			}
 		})

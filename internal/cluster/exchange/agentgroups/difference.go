@@ -76,7 +76,8 @@ func (d *difference) note(id agent.ID, was, is string) {
 }
 
 func (d *difference) name(id agent.ID, was, is string) {
-	if d.count++; d.count <= maxNamed {
+	d.count++
+	if d.count <= maxNamed {
 		d.named = append(d.named, fmt.Sprintf("%s (%s, is %s)", id, was, list(is)))
 	}
 }

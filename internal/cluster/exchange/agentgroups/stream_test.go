@@ -163,11 +163,13 @@ func TestStream_KeepsTheGroupsUntilTheyAreRescued(t *testing.T) {
 		}}, worker)
 		m, _ := runMaster(t, master, early)
 		pairtest.Connect(t, "w1", false, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
-		if pairtest.Quiet(time.Minute); worker.MembershipSums().Total() != before {
+		pairtest.Quiet(time.Minute)
+		if worker.MembershipSums().Total() != before {
 			t.Error("the groups have changed before the rescue")
 		}
 		rescued.Store(true)
-		if pairtest.Quiet(3 * recheckPause); worker.MembershipSums().Total() != 0 {
+		pairtest.Quiet(3 * recheckPause)
+		if worker.MembershipSums().Total() != 0 {
 			t.Error("the groups stay after the rescue")
 		}
 	})

@@ -106,7 +106,8 @@ func (c *workerLink) serve(ctx, unsubscribed context.Context) {
 	before, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(unsubscribed, cancel)()
-	if c.run(before); ctx.Err() == nil {
+	c.run(before)
+	if ctx.Err() == nil {
 		c.stream(ctx)
 	}
 }
@@ -137,7 +138,8 @@ func (c *workerLink) stream(ctx context.Context) {
 			lifecycle.Sleep(ctx, recheckPause)
 			continue
 		}
-		if c.failed.Recovered(log, "Groups reach the worker again."); p.repaired {
+		c.failed.Recovered(log, "Groups reach the worker again.")
+		if p.repaired {
 			continue
 		}
 		var again <-chan time.Time
@@ -179,11 +181,13 @@ func (c *workerLink) sendBatch(ctx context.Context, log *slog.Logger, p *positio
 	c.mu.Lock()
 	c.last = sent
 	c.mu.Unlock()
-	if p.repaired = false; total == b.total {
+	p.repaired = false
+	if total == b.total {
 		p.number, p.mismatches = b.number, 0
 		return nil
 	}
-	if p.mismatches++; p.mismatches == 1 {
+	p.mismatches++
+	if p.mismatches == 1 {
 		p.differs = sent.Started
 	}
 	if b.complete && (time.Since(p.differs) < recheckPause || time.Since(p.lastRepair) < c.m.cfg.Interval) {

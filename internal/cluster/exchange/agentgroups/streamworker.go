@@ -74,7 +74,8 @@ func (c *masterLink) storeBatch(ctx context.Context, b membership.Batch) (total 
 	if total == b.Total || b.Scope != nil && isLast {
 		w.complete.Store(true)
 	}
-	if c.transfer.Chunks++; !isLast {
+	c.transfer.Chunks++
+	if !isLast {
 		return total, nil
 	}
 	if c.repaired.count > 0 {

@@ -42,7 +42,8 @@ func (m *scripted) as(e *pairtest.End) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.uploads = append(m.uploads, string(text))
-		if command, result := m.command, m.result; command != "" {
+		command, result := m.command, m.result
+		if command != "" {
 			s.Go(func(ctx context.Context) { _, _ = s.Request(ctx, command, []byte(result)) })
 		}
 		return session.OK(id), err

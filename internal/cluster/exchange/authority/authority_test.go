@@ -41,7 +41,8 @@ func TestJoin_NamesTheCauseOfARefusal(t *testing.T) {
 		{valid, "a", "taken by the master"}, {valid, "taken", "is taken"}, {valid, "old", "is taken"}, {valid, "../b", "another --name"},
 	} {
 		n := newNode(t, c.name)
-		if wantError(t, n.join(c.token), c.want); n.own.Has() {
+		wantError(t, n.join(c.token), c.want)
+		if n.own.Has() {
 			t.Errorf("%s: the node has an identity", c.want)
 		}
 	}
@@ -159,7 +160,8 @@ func TestMaster_RotationCutsOffNobody(t *testing.T) {
 	late := newNode(t, "late")
 	check.Must(t, late.join(token))
 	for _, n := range []*node{w.node, away, late} {
-		if n.connected(next); n.trusted() != report.Authority {
+		n.connected(next)
+		if n.trusted() != report.Authority {
 			t.Errorf("%s trusts %s", n.name, n.trusted())
 		}
 	}
@@ -187,7 +189,8 @@ func TestMaster_KeepsNodesThatAreNewerThanItsBackup(t *testing.T) {
 	m.stop()
 	check.Must(t, err, a.home.WriteFile(ledger.StorePath(ledger.Identity), backup, 0o600))
 	m = a.lead(nil)
-	if w.connected(m); !m.HasJoined("w") {
+	w.connected(m)
+	if !m.HasJoined("w") {
 		t.Error("the worker isn't registered again")
 	}
 	claimsVote.connected(m)
@@ -236,7 +239,8 @@ func TestMaster_Migrates(t *testing.T) {
 	_, err := ask(t.Context(), m.Handle, Request{Op: OpMigrate})
 	wantError(t, err, "nothing was changed, because the master-eligible node b")
 	_, err = ask(t.Context(), m.Handle, Request{Op: OpInvite, Role: identity.Worker, Uses: 1, Valid: time.Hour})
-	if wantError(t, err, "testudo ctl migrate"); m.HasAuthority() {
+	wantError(t, err, "testudo ctl migrate")
+	if m.HasAuthority() {
 		t.Error("a refused command has made an authority")
 	}
 

@@ -30,11 +30,13 @@ func (m *Master) invite(ctx context.Context, i *invitation, valid time.Duration,
 		if err := m.ensureAuthority(r); err != nil {
 			return err
 		}
-		if r.prune(i.Created); len(r.invitations) >= maxInvitations {
+		r.prune(i.Created)
+		if len(r.invitations) >= maxInvitations {
 			return fmt.Errorf("the cluster has %d invitations that haven't expired; revoke some", maxInvitations)
 		}
 		token.Authority = r.root.Trust.Authority
-		if r.invitations[hash] = i; i.For != "" && i.Role == identity.Witness {
+		r.invitations[hash] = i
+		if i.For != "" && i.Role == identity.Witness {
 			i.Token = token.Reveal()
 		}
 		return nil

@@ -87,7 +87,8 @@ func (m *Master) join(ctx context.Context, q identity.JoinRequest, key ed25519.P
 		if i, err = m.checkJoin(r, q); err != nil {
 			return err
 		}
-		if r.prune(time.Now()); len(r.nodes) >= maxNodes {
+		r.prune(time.Now())
+		if len(r.nodes) >= maxNodes {
 			return fmt.Errorf("the cluster has %d identities; forget the nodes that are gone, and run 'testudo ctl rotate authority'", maxNodes)
 		}
 		for _, other := range r.nodes {
@@ -95,7 +96,8 @@ func (m *Master) join(ctx context.Context, q identity.JoinRequest, key ed25519.P
 				return errors.New("the node's key has been used before")
 			}
 		}
-		if i.Tries++; !r.isRepeating(q.Name, i) {
+		i.Tries++
+		if !r.isRepeating(q.Name, i) {
 			i.UsedBy = append(i.UsedBy, q.Name)
 		}
 		n = &record{Peer: identity.Peer{Name: q.Name, Role: i.Role}, PublicKey: key, Invitation: i.ID, Candidate: i.Role.Votes() && i.For == ""}

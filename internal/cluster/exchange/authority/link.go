@@ -120,7 +120,8 @@ func (m *Master) confirm(ctx context.Context, l *link, peer identity.Peer) error
 			l.session.Log().Warn(fmt.Sprintf("Registering an unknown key with a valid certificate as a plain worker. Unless the master was restored from a backup, "+
 				"a former voter has signed it: run 'testudo ctl rotate authority', and then 'testudo ctl forget %s'.", peer.Name))
 		}
-		switch n.Confirmed = true; {
+		n.Confirmed = true
+		switch {
 		case n.Forgotten:
 			return errRevoked
 		case r.isDue(n, m.cfg.Lifetime):

@@ -62,7 +62,8 @@ func (m *Master) describe(report *Report) {
 		}
 	}
 	for _, n := range r.nodes {
-		if l := m.links[n.Name]; !n.Forgotten {
+		l := m.links[n.Name]
+		if !n.Forgotten {
 			current := n.Issuer == report.Authority && (l == nil || m.isCurrent(l))
 			report.Nodes = append(report.Nodes, Node{Peer: n.Peer, Connected: present[n.Name], Current: current, Unfinished: !n.Confirmed})
 		}

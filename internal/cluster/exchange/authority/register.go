@@ -112,7 +112,8 @@ func (r *register) changesFrom(stored map[string][]byte) map[string][]byte {
 	}
 	put := func(key string, value any) {
 		text, _ := json.Marshal(value) // can't fail for these types
-		if changes[key] = text; bytes.Equal(text, stored[key]) {
+		changes[key] = text
+		if bytes.Equal(text, stored[key]) {
 			delete(changes, key)
 		}
 	}

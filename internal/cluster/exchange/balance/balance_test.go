@@ -41,7 +41,8 @@ func leastConnections(m *model, _ int, _ bool) (int, time.Duration) {
 }
 
 func roundRobin(m *model, from int, refused bool) (int, time.Duration) {
-	if m.turn++; refused && m.turn%len(m.nodes) == from {
+	m.turn++
+	if refused && m.turn%len(m.nodes) == from {
 		m.turn++
 	}
 	return m.turn % len(m.nodes), 0
@@ -75,7 +76,8 @@ func (m *model) apply(i int, o Order) State {
 	defer m.mu.Unlock()
 	s := &m.nodes[i]
 	if o.Drained != nil {
-		if s.Drained, s.Closed = *o.Drained, ""; s.Drained {
+		s.Drained, s.Closed = *o.Drained, ""
+		if s.Drained {
 			s.Closed = "it is drained"
 		}
 	}
@@ -85,7 +87,8 @@ func (m *model) apply(i int, o Order) State {
 	if o.Shed == 0 { // so that a test can read the counts while the master goes on asking
 		return *s
 	}
-	if s.Agents, m.moved = s.Agents-o.Shed, m.moved+o.Shed; o.Refuse {
+	s.Agents, m.moved = s.Agents-o.Shed, m.moved+o.Shed
+	if o.Refuse {
 		m.refused += o.Shed
 	}
 	for range o.Shed {
@@ -119,7 +122,8 @@ func newModel(t *testing.T, agents []int, configure func(*MasterConfig)) *model 
 	m.master = NewMaster(cfg)
 	for i, n := range agents {
 		name := fmt.Sprint(i)
-		if m.nodes = append(m.nodes, State{Node: name, Agents: n}); i == 0 {
+		m.nodes = append(m.nodes, State{Node: name, Agents: n})
+		if i == 0 {
 			continue
 		}
 		m.ends[i] = &Worker{Name: name, Node: node(i)}
@@ -284,7 +288,8 @@ func TestRecall_ANodeThatKeepsAsking(t *testing.T) {
 			time.Sleep(2 * time.Minute)
 		}
 		// Each recall asks the agents once, and then refuses them.
-		if _, p := m.outcome(); m.refused != maxRecalls*10 || m.moved != 2*m.refused {
+		_, p := m.outcome()
+		if m.refused != maxRecalls*10 || m.moved != 2*m.refused {
 			t.Errorf("moved %d agents, refused %d; %+v", m.moved, m.refused, p)
 		}
 	})

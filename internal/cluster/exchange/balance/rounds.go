@@ -86,7 +86,8 @@ func (m *Master) countRecall(nodes map[string]Order) (allowed bool) {
 		m.recalls, m.recallsSince = map[string]int{}, time.Now()
 	}
 	for name := range nodes {
-		if m.recalls[name]++; m.recalls[name] == maxRecalls+1 {
+		m.recalls[name]++
+		if m.recalls[name] == maxRecalls+1 {
 			m.cfg.Log.Warn("A node keeps losing its agents, so the master stops bringing them back for up to an hour. 'testudo ctl rebalance' still does.", slog.String("node", name))
 		}
 		allowed = allowed || m.recalls[name] <= maxRecalls

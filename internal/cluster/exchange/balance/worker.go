@@ -46,7 +46,8 @@ func (w *Worker) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 		order.Drained = &r.Drained
 	}
 	s := w.Node(order)
-	if s.Node = w.Name; order.Drained != nil {
+	s.Node = w.Name
+	if order.Drained != nil {
 		if err := s.failure(*order.Drained); err != nil {
 			return nil, err
 		}

@@ -119,7 +119,8 @@ type Groups struct {
 func ParseGroups(chunk []byte) (Groups, error) {
 	var out Groups
 	s := jsontext.NewScanner(chunk, jsontext.Shallow)
-	if s.Enter('['); s.More(']') {
+	s.Enter('[')
+	if s.More(']') {
 		out.read(&s)
 		for s.More(']') {
 			s.Skip(maxDepth - 1)

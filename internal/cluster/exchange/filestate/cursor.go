@@ -52,7 +52,8 @@ func (k *cursor) readPage(c *sqlitedb.Conn) error {
 	if k.own, err = k.readRows(c, k.own[:0], k.filter.Node, state); err != nil {
 		return err
 	}
-	if k.base = k.base[:0]; source != "" {
+	k.base = k.base[:0]
+	if source != "" {
 		if k.base, err = k.readRows(c, k.base, source, Synchronized); err != nil {
 			return err
 		}
@@ -81,7 +82,8 @@ func (k *cursor) mergePage(batches map[int64]time.Time) {
 		if len(base) > 0 && base[0].File == r.File {
 			base = base[1:]
 		}
-		if k.after = r.File; found && (k.filter.State == "" || k.filter.State == r.State) {
+		k.after = r.File
+		if found && (k.filter.State == "" || k.filter.State == r.State) {
 			k.merged = append(k.merged, r)
 		}
 	}

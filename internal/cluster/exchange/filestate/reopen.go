@@ -94,7 +94,8 @@ func (s *Store) rewriteNodes(ctx context.Context) error {
 	err := s.database().Write(ctx, func(c *sqlitedb.Conn) error {
 		err := sqlitedb.ExecAll(c, "DELETE FROM inherited", "DELETE FROM file_state", "DELETE FROM file_count", "DELETE FROM node_state")
 		for _, k := range s.nodes {
-			if k.merged = false; err == nil {
+			k.merged = false
+			if err == nil {
 				err = writeNode(c, k.state, k.touched)
 			}
 		}

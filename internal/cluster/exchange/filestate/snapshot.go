@@ -127,7 +127,8 @@ func (s *Store) mergeChanges(ctx context.Context, k *nodeRecord, next *indexedSn
 		compactWith = "" // that compaction reads all rows
 	}
 	err = s.database().Write(ctx, func(c *sqlitedb.Conn) (err error) {
-		if done = true; base != k {
+		done = true
+		if base != k {
 			done, err = inheritAll(c, master, node, now)
 		}
 		if !done || err != nil {

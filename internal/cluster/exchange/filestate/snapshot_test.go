@@ -27,7 +27,8 @@ func TestSet_ManifestsMatchModel(t *testing.T) {
 			node, edits, others := rapid.SampledFrom(nodes).Draw(rt, "node"), manifest.Edits{}, []Row(nil)
 			for range rapid.SampledFrom([]int{0, 0, 1, 1, 5}).Draw(rt, "changes") {
 				file, content := rapid.StringMatching(`[a-h]`).Draw(rt, "file"), rapid.StringMatching(`[xyz]?`).Draw(rt, "content")
-				if edits[file] = nil; content != "" {
+				edits[file] = nil
+				if content != "" {
 					edits[file] = &manifest.Entry{Path: file, Digest: digest(content)}
 				}
 			}

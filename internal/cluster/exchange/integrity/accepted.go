@@ -38,7 +38,8 @@ func (m *Master) Subscribe(wake chan<- struct{}) (cancel func()) { return m.loca
 // Rescan scans the given files and directories at once; no paths means all. It returns when
 // Accepted shows the result or ctx ends.
 func (m *Master) Rescan(ctx context.Context, paths ...string) {
-	if m.local.tree.Invalidate(paths...); len(paths) == 0 {
+	m.local.tree.Invalidate(paths...)
+	if len(paths) == 0 {
 		m.local.tree.InvalidateAll()
 	}
 	m.local.rescan(ctx)

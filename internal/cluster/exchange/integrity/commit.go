@@ -197,7 +197,8 @@ func (c *committer) run(ctx context.Context) error {
 		for _, asker := range askers {
 			asker <- outcome
 		}
-		if work, retry = c.work, nil; outcome.err != nil {
+		work, retry = c.work, nil
+		if outcome.err != nil {
 			work, retry = nil, time.After(commitPause)
 		}
 	}

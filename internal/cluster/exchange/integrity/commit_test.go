@@ -118,7 +118,8 @@ func TestCommit_KeysCostNoCommit(t *testing.T) {
 		var failing atomic.Bool
 		c.ChangeMaster = func(cfg *integrity.MasterConfig) {
 			cfg.KeysChanged = func(context.Context) error {
-				if calls.Add(1); failing.Load() {
+				calls.Add(1)
+				if failing.Load() {
 					return errors.New("no room")
 				}
 				return nil

@@ -106,7 +106,8 @@ func (g *gate) inspect(ctx context.Context, files *manifest.Manifest, paths []st
 		if c.Err != nil {
 			in.broken[c.Path] = c.Err.Error()
 		}
-		if v := in.versions[c.Path]; !bytes.Equal(c.Content, originals[i]) {
+		v := in.versions[c.Path]
+		if !bytes.Equal(c.Content, originals[i]) {
 			v.Digest, v.Size = manifest.DigestOf(c.Content), int64(len(c.Content))
 			in.versions[c.Path] = v
 		}
@@ -185,7 +186,8 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 		scan = withKeys(scan, &keys) // so that nothing seems to have changed
 	}
 	paths := g.toInspect(scan)
-	if paths = slices.DeleteFunc(paths, func(path string) bool { return path == layout.Keys }); !g.skipsKeys {
+	paths = slices.DeleteFunc(paths, func(path string) bool { return path == layout.Keys })
+	if !g.skipsKeys {
 		paths = append(paths, layout.Keys)
 	}
 	in := g.inspect(ctx, scan.Manifest, paths)

@@ -66,7 +66,8 @@ func TestGate_BrokenFile(t *testing.T) {
 		master.Stop()
 		c.StartMaster()
 		fresh := c.StartWorker("2")
-		if settles(t, fresh, whileHeld); !fresh.Worker.Ready() {
+		settles(t, fresh, whileHeld)
+		if !fresh.Worker.Ready() {
 			t.Error("the new worker isn't ready")
 		}
 		master.Remove("queue/db/testudo-released")
@@ -105,7 +106,8 @@ func TestGate_TruncatedBeforeABrokenWrite(t *testing.T) {
 		settles(t, worker, map[string]string{ruleA: "good"})
 
 		master.Write(ruleA, "")
-		if time.Sleep(inStep); worker.Read(ruleA) != "" {
+		time.Sleep(inStep)
+		if worker.Read(ruleA) != "" {
 			t.Error("a file that stays empty hasn't arrived")
 		}
 	})
@@ -159,7 +161,8 @@ func TestGate_OnlyFileOfADirectory(t *testing.T) {
 		settles(t, worker, map[string]string{ruleA: ""})
 
 		master.Remove(ruleB)
-		if settles(t, worker, nil); master.Health.Worst() != status.Warning {
+		settles(t, worker, nil)
+		if master.Health.Worst() != status.Warning {
 			t.Errorf("conditions: %v", master.Health.All())
 		}
 		master.Write(ruleA, "later")

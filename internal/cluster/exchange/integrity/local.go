@@ -187,7 +187,8 @@ func (l *localTree) recalculate(ctx context.Context, level slog.Level) *filetree
 	if next == nil {
 		return nil
 	}
-	if next.at = began; l.gate.skipsKeys {
+	next.at = began
+	if l.gate.skipsKeys {
 		scan = withKeys(scan, &keysPlaceholder)
 	}
 	if l.committer != nil {
@@ -231,7 +232,8 @@ func (l *localTree) accept(next *generation) *generation {
 		}
 		next.number = old.number + 1
 	}
-	if l.current = next; l.keys != nil {
+	l.current = next
+	if l.keys != nil {
 		next.streamed = next.withoutKeys()
 	}
 	l.cfg.States.Set(l.cfg.Node, next.manifest, otherRows(next, manifest.Difference{}, nil))

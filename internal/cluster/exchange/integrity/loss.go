@@ -100,7 +100,8 @@ func tallies(before, now *manifest.Manifest, ratio float64) map[string]tally {
 			emptied = 1
 		}
 		for _, dir := range []string{old.ItemKey, groupOf(old.Path)} {
-			if t := byDir[dir]; dir != "" && gone+emptied > 0 {
+			t := byDir[dir]
+			if dir != "" && gone+emptied > 0 {
 				byDir[dir] = tally{0, t.gone + gone, t.emptied + emptied}
 			}
 		}
@@ -110,7 +111,8 @@ func tallies(before, now *manifest.Manifest, ratio float64) map[string]tally {
 			if !IsUserFile(e.Path) || e.ItemKey != dir && groupOf(e.Path) != dir {
 				continue
 			}
-			if t.files++; float64(t.gone+t.emptied) <= ratio*float64(t.files) {
+			t.files++
+			if float64(t.gone+t.emptied) <= ratio*float64(t.files) {
 				break
 			}
 		}

@@ -39,7 +39,8 @@ func (c *workerSession) acceptMismatches(log *slog.Logger, stage *filetree.Stage
 			}
 			now[e.Path] = true
 			if before[e.Path] {
-				if taken++; taken == 1 {
+				taken++
+				if taken == 1 {
 					c.w.mismatches.Fail(log, slog.LevelWarn, "The master has outdated digests for some files and sends them in every round. Save these files again on the master.",
 						slog.String("first", e.Path))
 				}

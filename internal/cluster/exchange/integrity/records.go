@@ -125,7 +125,8 @@ func (f *committedFiles) after(p *proposal) *committedFiles {
 	next := &committedFiles{manifest: f.manifest.With(p.edits), inline: f.inline, recent: map[string][]byte{}, contents: f.contents}
 	maps.Copy(next.recent, f.recent)
 	for _, c := range p.changes {
-		if next.recent[c.Key] = nil; !c.Delete && c.Content.IsZero() {
+		next.recent[c.Key] = nil
+		if !c.Delete && c.Content.IsZero() {
 			next.recent[c.Key] = c.Value[1+recordHeader:]
 		}
 	}

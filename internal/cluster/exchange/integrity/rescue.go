@@ -132,7 +132,8 @@ func (w *Worker) assess(own *manifest.Manifest, stage *filetree.Stage, diff mani
 		case !had:
 		case e.Path == layout.Keys && (first || stage.Size(layout.Keys) < old.Size/2):
 			lost, all := w.lostKeys(stage)
-			if d.keys, d.most = lost, lost > all/2; lost > 0 {
+			d.keys, d.most = lost, lost > all/2
+			if lost > 0 {
 				doomed[e.Path] = &old
 			}
 		case IsUserFile(e.Path):

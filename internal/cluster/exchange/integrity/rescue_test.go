@@ -45,7 +45,8 @@ func TestRescue(t *testing.T) {
 			master.Stop()
 			master.Remove("queue/db/testudo-accepted.json")
 			for path, content := range files {
-				if master.Write(path, content); content == "" {
+				master.Write(path, content)
+				if content == "" {
 					master.Remove(path)
 				}
 			}
@@ -85,7 +86,8 @@ func TestRescue(t *testing.T) {
 			t.Errorf("conditions: %s", got)
 		}
 		worker.Remove("backup")
-		if settles(t, worker, nil); len(worker.Health.All()) > 0 {
+		settles(t, worker, nil)
+		if len(worker.Health.All()) > 0 {
 			t.Errorf("conditions without an archive: %v", worker.Health.All())
 		}
 	})

@@ -43,7 +43,8 @@ func (w *Worker) reviewFiles(ctx context.Context, log *slog.Logger) {
 		}
 		next.good[e.Path] = e.Digest
 	}
-	if w.cfg.Checker.Check(ctx, changes); ctx.Err() != nil {
+	w.cfg.Checker.Check(ctx, changes)
+	if ctx.Err() != nil {
 		return
 	}
 	for _, c := range changes {

@@ -40,7 +40,8 @@ func (u undoer) save(found localEdits, master string) {
 	master = cmp.Or(logging.Quote(master), "which 'testudo ctl masters' names")
 	lines := 0
 	report := func(file, outcome string) {
-		if lines++; lines <= maxUndoneLines {
+		lines++
+		if lines <= maxUndoneLines {
 			u.log.Warn(fmt.Sprintf("Undoing a local change to %s; %s. Make the change on the master, %s.", logging.Quote(file), outcome, master))
 		}
 	}

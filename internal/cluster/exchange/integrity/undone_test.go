@@ -38,7 +38,8 @@ func TestUndoer_SavesLargeKeysWhole(t *testing.T) {
 		t.Fatalf("copies: %q", copies)
 	}
 	info, err := home.Stat(copies[0])
-	if check.Must(t, err); info.Size() != size {
+	check.Must(t, err)
+	if info.Size() != size {
 		t.Errorf("the copy has %d of %d bytes", info.Size(), size)
 	}
 }

@@ -275,7 +275,8 @@ func TestAwait_LeavesTheKeyToTheCallerOnlyWithoutTheFeature(t *testing.T) {
 		}
 		p.stop()
 		pairtest.Connect(t, "w", false, pairtest.Of(), pairtest.Of(p.w.Offer))
-		if synctest.Wait(); p.w.Await(3, secret) {
+		synctest.Wait()
+		if p.w.Await(3, secret) {
 			t.Error("the caller isn't to add the key under an older master")
 		}
 	})
@@ -319,7 +320,8 @@ func TestMaster_BoundsAWorkersRequests(t *testing.T) {
 			})
 			synctest.Wait()
 		}
-		if asking.Wait(); time.Since(began) != maxWait {
+		asking.Wait()
+		if time.Since(began) != maxWait {
 			t.Errorf("answered after %v", time.Since(began))
 		}
 	})

@@ -137,7 +137,8 @@ type workerSession struct {
 }
 
 func (c *workerSession) run(ctx context.Context) {
-	if c.active.Store(c.s.PeerHas(Feature)); !c.active.Load() {
+	c.active.Store(c.s.PeerHas(Feature))
+	if !c.active.Load() {
 		return
 	}
 	c.log = c.s.Log().With(logging.Task("Agents' keys"))

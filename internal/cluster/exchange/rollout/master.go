@@ -110,7 +110,8 @@ func (m *Master) states(ctx context.Context, workers map[string]*session.Session
 	for i, name := range slices.Sorted(maps.Keys(workers)) {
 		asking.Go(func() {
 			s := ask(ctx, workers[name], Request{})
-			if s.Behind, s.Arriving = "", false; s.Run != "" && !s.Own {
+			s.Behind, s.Arriving = "", false
+			if s.Run != "" && !s.Own {
 				s.Behind, s.Arriving = m.cfg.Settings.Behind(name, s.Edition)
 			}
 			s.Own, s.Edition = s.Own && publishes, ""
@@ -118,7 +119,8 @@ func (m *Master) states(ctx context.Context, workers map[string]*session.Session
 		})
 	}
 	states[0] = m.cfg.Node.State()
-	if states[0].Node = m.cfg.Name; m.cfg.Settings.Applies() {
+	states[0].Node = m.cfg.Name
+	if m.cfg.Settings.Applies() {
 		states[0].Unread = nil
 	}
 	asking.Wait()
@@ -169,7 +171,8 @@ func keepsMajority(members []replica.Member, name string) (wait string) {
 		if !m.Voter {
 			continue
 		}
-		if voters++; m.Name == name {
+		voters++
+		if m.Name == name {
 			isVoter = true
 		} else if m.Reachable && m.Problem == "" && m.State != "" && m.State != replica.StateJoining { // Reachable lags behind a stop; State doesn't
 			healthy++

@@ -144,7 +144,8 @@ func TestLossOfRulesetNeedsTheOperator(t *testing.T) {
 		aWhile()
 		a.wantCondition(condHeld, "only 1 of its 4 files")
 		b.wantFile("ruleset/rules/0.xml", "group")
-		if a.start(); a.keeper.CheckLoss() == nil {
+		a.start()
+		if a.keeper.CheckLoss() == nil {
 			t.Error("after a restart the analysis may load the remains")
 		}
 		a.lead(nil)

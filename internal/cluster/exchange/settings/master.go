@@ -187,7 +187,8 @@ func (m *Master) sync(ctx context.Context) (pause time.Duration) {
 func (m *Master) accept(ctx context.Context, overruled bool) error {
 	local, err := m.readNamed()
 	named, outside := m.credentials(local)
-	if m.watch.credentials = slices.Concat(named, secretFiles(m.installedFiles())); err != nil {
+	m.watch.credentials = slices.Concat(named, secretFiles(m.installedFiles()))
+	if err != nil {
 		return err
 	}
 	if err := m.checkChange(local); err != nil && (!overruled || !isSoft(err)) {
@@ -275,7 +276,8 @@ func (m *Master) reportHeld(ctx context.Context, err error) {
 		return
 	}
 	reason := ""
-	if m.held = err; err == nil {
+	m.held = err
+	if err == nil {
 		m.log.Info("The settings are no longer held back.")
 		m.cfg.Health.Clear(condHeld)
 	} else {

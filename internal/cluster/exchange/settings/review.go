@@ -61,10 +61,12 @@ func (m *Master) reviewOwn() {
 	}
 	r := *cmp.Or(m.Review(), &Review{})
 	local, err := m.readNamed(secretFiles(r.Accepted)...)
-	if m.ownWatch.scheduleRetry(err); err == nil {
+	m.ownWatch.scheduleRetry(err)
+	if err == nil {
 		_, err = m.check(local, nil)
 	}
-	if r.Held = err; err == nil {
+	r.Held = err
+	if err == nil {
 		r.Accepted, r.local, m.ownWatch.credentials = m.shareAll(local), local, secretFiles(local)
 	}
 	if r.Accepted != nil {
@@ -74,7 +76,8 @@ func (m *Master) reviewOwn() {
 
 // setReview fills in r.Edited and r.Unread, makes r the result of Review, and wakes the subscriber.
 func (m *Master) setReview(r Review) {
-	if r.Edited, r.Unread = nil, ""; r.Held != nil {
+	r.Edited, r.Unread = nil, ""
+	if r.Held != nil {
 		r.Edited = m.editsSince(&r)
 	}
 	if unread, ok := errors.AsType[readError](r.Held); ok && len(r.Edited) == 0 {

@@ -94,7 +94,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 			return session.Reply{}, session.PlainError("invalid report on settings")
 		}
 		m.setProblem(s, r.Problem[:min(len(r.Problem), maxProblem)])
-		if wakeup.Notify(asked); r.Follows && !m.hasFollowers.Swap(true) {
+		wakeup.Notify(asked)
+		if r.Follows && !m.hasFollowers.Swap(true) {
 			wakeup.Notify(m.wake)
 		}
 		reply := offer{Master: m.name, Faults: int(m.faultCount.Load())}
@@ -137,7 +138,8 @@ func (m *Master) setProblem(s *session.Session, problem string) {
 		return
 	}
 	const remedy = "Run 'testudo doctor' on that node."
-	if m.problems[s] = problem; problem == "" {
+	m.problems[s] = problem
+	if problem == "" {
 		delete(m.problems, s)
 	} else {
 		m.problemLog.Fail(m.log, slog.LevelWarn, "A node can't follow the settings. "+remedy, slog.String("problem", logging.Quote(s.Name())+": "+problem))

@@ -116,7 +116,8 @@ func TestRescanWaitsForACopy(t *testing.T) {
 			t.Error("half of the copy is accepted")
 		}
 		a.write("ruleset/rules/5.xml", "<group/>")
-		if rescan.Wait(); a.master.Review().Accepted["ruleset/rules/5.xml"] == nil {
+		rescan.Wait()
+		if a.master.Review().Accepted["ruleset/rules/5.xml"] == nil {
 			t.Error("Rescan has returned before the copy was accepted")
 		}
 	})
@@ -187,7 +188,8 @@ func TestReplacedCommentsAreSaved(t *testing.T) {
 
 		a.edit(">7<", ">8<")
 		aSecond()
-		if b.wantLevel(8); b.log.Count("Undoing") != 1 {
+		b.wantLevel(8)
+		if b.log.Count("Undoing") != 1 {
 			t.Errorf("an unedited file counts as edited:\n%s", b.log)
 		}
 	})
@@ -338,7 +340,8 @@ func TestUpload(t *testing.T) {
 		}
 		commits := l.Commits()
 		check.Must(t, upload(a, a.master.Upload, ">3<", ">7<"))
-		if a.wantLevel(7); l.Commits() != commits+1 {
+		a.wantLevel(7)
+		if l.Commits() != commits+1 {
 			t.Error("the upload was answered before its commit")
 		}
 		if err := upload(a, a.master.Upload, "<alerts>", fmt.Sprintf(webhook, "etc/absent")+"<alerts>"); !errors.Is(err, ErrRefused) {

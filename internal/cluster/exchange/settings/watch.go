@@ -96,7 +96,8 @@ func nextPoll(pause time.Duration) <-chan time.Time {
 // scheduleRetry makes isDue true again after retryTime if err isn't nil, and otherwise cancels the
 // retry.
 func (w *watch) scheduleRetry(err error) {
-	if w.retryAt = (time.Time{}); err != nil {
+	w.retryAt = (time.Time{})
+	if err != nil {
 		w.retryAt = time.Now().Add(retryTime)
 	}
 }

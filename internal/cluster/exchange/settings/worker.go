@@ -99,12 +99,14 @@ func (w *Worker) sync(ctx context.Context) {
 	} else if err = w.install(w.offered, w.masterName()); err == nil {
 		local = w.lastGood
 	}
-	if w.watch.credentials = secretFiles(w.installedFiles()); err == nil {
+	w.watch.credentials = secretFiles(w.installedFiles())
+	if err == nil {
 		if err = w.apply(ctx, local); err != nil {
 			err = fmt.Errorf("%w: %w", errNotApplied, err)
 		}
 	}
-	if w.watch.scheduleRetry(err); ctx.Err() == nil {
+	w.watch.scheduleRetry(err)
+	if ctx.Err() == nil {
 		w.reportProblem(err)
 	}
 	if w.offered != nil && err == nil {

@@ -38,7 +38,8 @@ func (h *home) replace(local, next Set, edited []string) (savedIn string, err er
 	}
 	before := Set{}
 	for file := range changes {
-		if before[file] = local[file]; string(now[file]) != string(local[file]) {
+		before[file] = local[file]
+		if string(now[file]) != string(local[file]) {
 			return "", fmt.Errorf("%s is being edited", file)
 		}
 	}
@@ -144,7 +145,8 @@ func (h *home) save(prefix string, local Set, files []string) (dir string, err e
 			}
 		}
 	}
-	if all, _ := fs.Glob(h.root.FS(), prefix+"*"); dir != "" { // the pattern is valid
+	all, _ := fs.Glob(h.root.FS(), prefix+"*")
+	if dir != "" { // the pattern is valid
 		for _, old := range all[:max(0, len(all)-maxUndone)] {
 			_ = h.root.RemoveAll(old) // the next call tries again
 		}

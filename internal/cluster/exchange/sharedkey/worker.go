@@ -63,7 +63,8 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		}
 		s.GoRespond(respond, func(context.Context) (session.Reply, error) { // the lock's holder may be waiting for other requests
 			err := w.Holder.save(key)
-			if busy.Store(false); err != nil {
+			busy.Store(false)
+			if err != nil {
 				w.failures.Fail(s.Log(), slog.LevelError, "Can't store the cluster's new key; keeping the previous one.", slog.Any("error", err))
 				return session.OK(err.Error()), nil
 			}

@@ -96,7 +96,8 @@ func (w *Worker) Drain() [][]byte {
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context) {
 	return func(ctx context.Context) {
-		if w.isRefused.Store(!s.PeerHas(feature)); w.IsRefused() {
+		w.isRefused.Store(!s.PeerHas(feature))
+		if w.IsRefused() {
 			w.fail("the master doesn't offer it", "Set correlation.cluster in etc/testudo.yaml of the master too. It has to be a Testudo node that analyses events itself.")
 			return
 		}

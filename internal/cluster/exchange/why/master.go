@@ -226,7 +226,8 @@ func (m *Master) addStrangers(r *Report, registry Registry, address string) {
 		if address != "" && s.Address != address {
 			continue
 		}
-		if n++; n > maxStrangers {
+		n++
+		if n > maxStrangers {
 			return
 		}
 		code, advice := codeAndAdvice(s.Fault)

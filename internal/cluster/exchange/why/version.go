@@ -50,7 +50,8 @@ func (s VersionSnapshot) findings() (list []Finding) {
 		list = append(list, f)
 	}
 	// Don't mention a refusal here: the finding about the connection already reports it.
-	if c.Refused = false; c.RefusedName == c.Worker {
+	c.Refused = false
+	if c.RefusedName == c.Worker {
 		c.Worker = ""
 	}
 	for _, m := range c.Misfits() {

@@ -26,14 +26,16 @@ func TestHostile_Row03_ConnectionsAreBounded(t *testing.T) {
 		})
 		for i := range 8 {
 			g := w.dial("192.0.2.1")
-			if synctest.Wait(); i >= 3 {
+			synctest.Wait()
+			if i >= 3 {
 				g.WantClosed()
 			}
 		}
 		for i := range 8 {
 			g := w.dial("192.0.2.2")
 			g.Try(1, "hello", fmt.Sprintf("w%d wazuh worker 4.7.5", i))
-			if synctest.Wait(); i >= 6 {
+			synctest.Wait()
+			if i >= 6 {
 				g.WantClosed()
 			}
 		}

@@ -188,7 +188,8 @@ func TestKeepAlive_OvertakesATransfer(t *testing.T) {
 				g.Send(f.Counter, "ok-m", "keepalive")
 				continue
 			}
-			if behind++; asked > 0 && behind > 200 {
+			behind++
+			if asked > 0 && behind > 200 {
 				t.Fatalf("%d bulk requests without a keep-alive", behind)
 			}
 			time.Sleep(time.Second) // a slow master

@@ -123,7 +123,8 @@ func (c tlsConn) Write(b []byte) (int, error) {
 	}
 	_ = c.below.hold(true) // there is nothing to flush, and an earlier error is returned again below
 	n, err := c.Conn.Write(b)
-	if flushed := c.below.hold(false); err == nil {
+	flushed := c.below.hold(false)
+	if err == nil {
 		err = flushed
 	}
 	return n, err

@@ -255,7 +255,8 @@ func TestTLS_JoinAndStalledHandshakes(t *testing.T) {
 		_, err = slow.Write([]byte("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03"))
 		check.Must(t, err, idle.Handshake())
 		for _, conn := range []net.Conn{slow, idle} {
-			if _, _ = io.Copy(io.Discard, conn); time.Since(began) != session.DefaultLimits().HelloTimeout {
+			_, _ = io.Copy(io.Discard, conn)
+			if time.Since(began) != session.DefaultLimits().HelloTimeout {
 				t.Errorf("closed after %v", time.Since(began))
 			}
 		}

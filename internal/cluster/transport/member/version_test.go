@@ -64,7 +64,8 @@ func (w *world) wantVersions(want string) {
 	for _, m := range w.Members() {
 		list = append(list, m.Name+"="+m.Version)
 	}
-	if slices.Sort(list); strings.Join(list, " ") != want {
+	slices.Sort(list)
+	if strings.Join(list, " ") != want {
 		w.t.Errorf("the master lists %v, want %s", list, want)
 	}
 }
@@ -312,7 +313,8 @@ func (m *strictMaster) serve(g *peertest.Peer) {
 		case f.Command == "hello":
 			version := strings.Fields(string(f.Payload))[3]
 			m.open, m.hellos = g, append(m.hellos, version)
-			if reply = session.OK("Client added"); strings.Contains(strings.Fields(string(f.Payload))[0], ".") {
+			reply = session.OK("Client added")
+			if strings.Contains(strings.Fields(string(f.Payload))[0], ".") {
 				reply = session.ErrorReply(fault.New(fault.InvalidNodeName, nil))
 			} else if version != m.version {
 				reply = session.ErrorReply(fault.New(fault.WrongVersion, nil))
@@ -414,7 +416,8 @@ func TestWorker_SaysWhichVersionTheMasterHas(t *testing.T) {
 				t.Errorf("tried %v", tried)
 			}
 			m.become("4.7.5")
-			if pass(time.Minute); c.Choice().Refused {
+			pass(time.Minute)
+			if c.Choice().Refused {
 				t.Error("the refusal is still on record")
 			}
 		})

@@ -264,7 +264,8 @@ func (f *outgoing) settle(ctx context.Context, n int) error {
 		case !isTimeout(err):
 			return err
 		default:
-			if f.timeouts++; f.timeouts >= maxUnanswered {
+			f.timeouts++
+			if f.timeouts >= maxUnanswered {
 				return fmt.Errorf("%d chunks without an answer: %w", f.timeouts, err)
 			}
 		}

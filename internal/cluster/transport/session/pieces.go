@@ -37,7 +37,8 @@ func (r *PiecesReader) Fill(dst []byte) []byte {
 		piece := r.left[0][r.at:]
 		n := min(len(piece), cap(dst)-len(dst))
 		dst = append(dst, piece[:n]...)
-		if r.at += n; n == len(piece) {
+		r.at += n
+		if n == len(piece) {
 			r.left, r.at = r.left[1:], 0
 		}
 	}

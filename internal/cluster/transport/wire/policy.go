@@ -71,7 +71,8 @@ func (d *Decoder) openToken(buf []byte) (clear []byte, reason string, err error)
 		d.key = d.others[0]
 		clear, err = d.key.Open(buf[:0], buf)
 	}
-	if d.others = nil; err != nil {
+	d.others = nil
+	if err != nil {
 		return clear, ReasonToken, err
 	}
 	d.lead.Store(int64(time.Until(stamp.at.Add(time.Second / 2)))) // add half a second because the timestamp is truncated to seconds

@@ -200,7 +200,8 @@ func (s *Store) Collect(keep func(Digest) bool) error {
 	s.mu.Unlock()
 	var first error
 	for _, digest := range digests {
-		if err := s.collect(digest, keep(digest)); first == nil {
+		err := s.collect(digest, keep(digest))
+		if first == nil {
 			first = err
 		}
 	}

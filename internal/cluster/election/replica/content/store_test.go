@@ -115,7 +115,8 @@ func TestOpen_DropsADamagedFile(t *testing.T) {
 		s := open(t, t.TempDir(), Options{NoSync: true})
 		digest := put(t, s, "rules")[0]
 		check.Must(t, os.WriteFile(s.path(digest, false), []byte(damaged), 0o600))
-		if r, err := s.Open(digest); damaged == "" {
+		r, err := s.Open(digest)
+		if damaged == "" {
 			wantError(t, err, ErrMissing)
 		} else {
 			// Read exactly the file's size: the damage must be reported even to a caller
