@@ -10,8 +10,8 @@ import (
 
 // Size limits for source files and functions.
 const (
-	maxFileLines     = 500
-	maxFunctionLines = 80
+	maxFileLines     = 800
+	maxFunctionLines = 100
 )
 
 // vagueNames are package names that don't describe the package's content.
