@@ -26,6 +26,7 @@ import (
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sdnotify"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/status/export"
 )
 
 // witnessCmd implements "testudo witness" (docs/failover.md).
@@ -173,7 +174,7 @@ func (c *witnessCmd) runOnce(e *env, logs logging.Options) (err error) {
 	status.Publish(cfg.Metrics, "conditions", cfg.Health.All)
 	tasks, ctx := errgroup.WithContext(e.ctx)
 	if c.Metrics != "" {
-		server := &status.Server{Registry: cfg.Metrics, Health: cfg.Health, Log: cfg.Log}
+		server := &export.Server{Registry: cfg.Metrics, Health: cfg.Health, Log: cfg.Log}
 		// The witness is ready once it has joined, that is, once it knows the members. Like
 		// a node, it stays ready while there is no master.
 		server.Ready = func() bool {

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/status/export"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/long"
@@ -101,7 +102,7 @@ func connect(t *testing.T, n *Node, secret string) (a *fakeagent.Agent, connecte
 // "testudo_".
 func metricValues(n *Node) map[string]string {
 	answer := httptest.NewRecorder()
-	n.metrics.Handler().ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	export.Metrics(n.metrics).ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	values := make(map[string]string)
 	for line := range strings.Lines(answer.Body.String()) {
 		if name, ok := strings.CutPrefix(strings.TrimSpace(line), "testudo_"); ok {

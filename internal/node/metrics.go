@@ -35,6 +35,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/status/export"
 )
 
 var (
@@ -77,9 +78,9 @@ func newMetrics(ctx context.Context, b *base, files *files, election *election, 
 	if address == "" {
 		return s
 	}
-	server := &status.Server{Registry: b.metrics, Health: b.health, Ready: ready, Election: election.viewOrNil, Log: b.log}
+	server := &export.Server{Registry: b.metrics, Health: b.health, Ready: ready, Election: election.viewOrNil, Log: b.log}
 	server.Profiles = func() bool { return b.current().Testudo.Metrics.Profiles }
-	server.Conns = b.budget.Claim("metrics", descriptors.Medium, status.MaxConns).Limit()
+	server.Conns = b.budget.Claim("metrics", descriptors.Medium, export.MaxConns).Limit()
 	listener, err := server.Listen(ctx, address)
 	if err != nil {
 		b.health.Raise("metrics-unserved", status.Warning, err.Error(), "set metrics.address in etc/testudo.yaml to a free loopback port")

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/node/report"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/status/export"
 )
 
 // statusPage is the part of /status that the tests read.
@@ -59,7 +60,7 @@ func TestNewRegistry_MetricsExistFromTheStart(t *testing.T) {
 
 func TestNewRegistry_NamesFollowTheRule(t *testing.T) {
 	page := httptest.NewRecorder()
-	NewRegistry("m", "master").Handler().ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	export.Metrics(NewRegistry("m", "master")).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	valid := regexp.MustCompile(`^(testudo|go|process|promhttp)_[a-z_]+ \S`)
 	seen := 0
 	for line := range strings.Lines(page.Body.String()) {

@@ -1,5 +1,5 @@
-// Package status collects the metrics, state and health of a process's components and
-// serves them over HTTP. A component has four ways to report:
+// Package status collects the metrics, state and health of a process's components.
+// A component has four ways to report:
 //
 //   - It declares metrics in a [MetricSet] and records events in a [Registry].
 //   - It publishes a snapshot of its state with [Publish]. The snapshot is read on demand
@@ -7,8 +7,5 @@
 //   - It raises a [Condition] on a [Board] while something needs an operator's attention.
 //   - It counts consecutive failures of an operation in a [Tracker].
 //
-// [Server] serves metrics, snapshots and conditions over HTTP.
-//
-// Names and wording belong to the components. No other package imports the Prometheus
-// library.
+// Names and wording belong to the components. Package export serves the reports over HTTP.
 package status

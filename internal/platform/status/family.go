@@ -4,8 +4,6 @@ import (
 	"maps"
 	"strings"
 	"sync"
-
-	"github.com/prometheus/client_golang/prometheus"
 )
 
 // overflowValue is recorded in place of a new label value once the label has its
@@ -16,23 +14,20 @@ type labelValues [maxLabels]string
 
 // family holds the series of one metric in one Registry.
 type family struct {
-	labels []Label
-	vec    *prometheus.MetricVec
+	*metric
 
 	mu     sync.RWMutex
 	values [maxLabels]map[string]bool // the distinct values of each label, excluding overflowValue
-	series map[labelValues]prometheus.Metric
+	series map[labelValues]*series
 }
 
 // newFamily creates the family for m, including the series that are exported before
 // anything is recorded.
-func newFamily(namespace string, m *metric) *family {
-	f := &family{labels: m.labels, series: make(map[labelValues]prometheus.Metric)}
-	names := make([]string, len(m.labels))
-	for i, l := range m.labels {
-		names[i], f.values[i] = l.name, make(map[string]bool)
+func newFamily(m *metric) *family {
+	f := &family{metric: m, series: make(map[labelValues]*series)}
+	for i := range m.labels {
+		f.values[i] = make(map[string]bool)
 	}
-	f.vec = m.newVec(prometheus.Opts{Namespace: namespace, Name: m.name, Help: m.help}, names)
 	switch len(m.labels) {
 	case 0:
 		f.get(nil)
@@ -45,19 +40,19 @@ func newFamily(namespace string, m *metric) *family {
 }
 
 // get returns the series with the label values, and creates it if necessary.
-func (f *family) get(values []string) prometheus.Metric {
+func (f *family) get(values []string) *series {
 	var key labelValues
 	copy(key[:len(f.labels)], values)
 	f.mu.RLock()
-	series := f.series[key]
+	s := f.series[key]
 	f.mu.RUnlock()
-	if series != nil {
-		return series
+	if s != nil {
+		return s
 	}
 	return f.create(key)
 }
 
-func (f *family) create(key labelValues) prometheus.Metric {
+func (f *family) create(key labelValues) *series {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for i, l := range f.labels {
@@ -68,8 +63,9 @@ func (f *family) create(key labelValues) prometheus.Metric {
 			key[i] = overflowValue
 		}
 	}
-	// Ignore the error: it occurs only for invalid UTF-8 or a wrong number of values.
-	f.series[key], _ = f.vec.GetMetricWithLabelValues(key[:len(f.labels)]...)
+	if f.series[key] == nil {
+		f.series[key] = newSeries(f.kind)
+	}
 	return f.series[key]
 }
 
@@ -79,19 +75,33 @@ func (f *family) delete(value string) {
 	defer f.mu.Unlock()
 	if f.values[0][value] {
 		delete(f.values[0], value)
-		maps.DeleteFunc(f.series, func(key labelValues, _ prometheus.Metric) bool { return key[0] == value })
-		f.vec.DeletePartialMatch(prometheus.Labels{f.labels[0].name: value})
+		maps.DeleteFunc(f.series, func(key labelValues, _ *series) bool { return key[0] == value })
 	}
 }
 
 // resetGauges sets all series to zero if they are gauges.
 func (f *family) resetGauges() {
+	if f.kind != KindGauge {
+		return
+	}
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	for _, series := range f.series {
-		if gauge, ok := series.(prometheus.Gauge); ok {
-			gauge.Set(0)
+	for _, s := range f.series {
+		s.value.store(0)
+	}
+}
+
+// measure reports the current value of each series.
+func (f *family) measure(out Samples) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	for key, s := range f.series {
+		sample := Sample{Name: f.name, Help: f.help, Kind: f.kind, Labels: make(map[string]string)}
+		for i, l := range f.labels {
+			sample.Labels[l.name] = key[i]
 		}
+		s.read(&sample)
+		out.report(sample)
 	}
 }
 

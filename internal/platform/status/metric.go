@@ -1,7 +1,5 @@
 package status
 
-import "github.com/prometheus/client_golang/prometheus"
-
 const (
 	// maxLabels is the maximum number of labels of a declared metric.
 	maxLabels = 2
@@ -9,9 +7,6 @@ const (
 	// [Label.Max] changes it.
 	defaultMaxValues = 64
 )
-
-// buckets are the upper bounds of every histogram, in seconds.
-var buckets = []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 120}
 
 // MetricSet declares the metrics of one component. It holds names and help texts only; the
 // values are in a Registry. Fill it in a package's variable declarations:
@@ -35,29 +30,22 @@ type (
 type metric struct {
 	name, help string
 	labels     []Label
-	newVec     func(opts prometheus.Opts, labels []string) *prometheus.MetricVec
+	kind       Kind
 }
 
 // Counter declares a counter with at most two labels.
 func (s *MetricSet) Counter(name, help string, labels ...Label) Counter {
-	return Counter{s.add(&metric{name, help, labels, func(o prometheus.Opts, labels []string) *prometheus.MetricVec {
-		return prometheus.NewCounterVec(prometheus.CounterOpts(o), labels).MetricVec
-	}})}
+	return Counter{s.add(&metric{name, help, labels, KindCounter})}
 }
 
 // Gauge declares a gauge with at most two labels.
 func (s *MetricSet) Gauge(name, help string, labels ...Label) Gauge {
-	return Gauge{s.add(&metric{name, help, labels, func(o prometheus.Opts, labels []string) *prometheus.MetricVec {
-		return prometheus.NewGaugeVec(prometheus.GaugeOpts(o), labels).MetricVec
-	}})}
+	return Gauge{s.add(&metric{name, help, labels, KindGauge})}
 }
 
 // Histogram declares a histogram without labels.
 func (s *MetricSet) Histogram(name, help string) Histogram {
-	return Histogram{s.add(&metric{name, help, nil, func(o prometheus.Opts, labels []string) *prometheus.MetricVec {
-		opts := prometheus.HistogramOpts{Namespace: o.Namespace, Name: o.Name, Help: o.Help, Buckets: buckets}
-		return prometheus.NewHistogramVec(opts, labels).MetricVec
-	}})}
+	return Histogram{s.add(&metric{name, help, nil, KindHistogram})}
 }
 
 func (s *MetricSet) add(m *metric) *metric {

@@ -1,13 +1,8 @@
 package status
 
 import (
-	"net/http"
 	"sync"
 	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
 // Registry holds the values of metrics, and the components that were added with
@@ -15,20 +10,16 @@ import (
 // recorded in it.
 type Registry struct {
 	namespace string
-	gatherer  *prometheus.Registry
 	families  sync.Map // maps *metric to *family
 
-	mu         sync.Mutex // guards components and additions to families
+	mu         sync.Mutex // guards the fields below, and additions to families
+	byName     map[string]*family
 	components []component
 }
 
 // NewRegistry returns a registry whose metric names begin with namespace and an underscore.
-// It also has the standard metrics of the Go runtime and the process.
 func NewRegistry(namespace string) *Registry {
-	r := &Registry{namespace: namespace, gatherer: prometheus.NewRegistry()}
-	r.gatherer.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		snapshotCollector{r})
-	return r
+	return &Registry{namespace: namespace, byName: make(map[string]*family)}
 }
 
 // Declare exports the metrics of the given sets with the value zero. An undeclared
@@ -42,25 +33,23 @@ func (r *Registry) Declare(sets ...*MetricSet) {
 	}
 }
 
+// family returns the family of m, and creates it if necessary.
 func (r *Registry) family(m *metric) *family {
-	f, ok := r.families.Load(m)
-	if !ok {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		if f, ok = r.families.Load(m); !ok {
-			created := newFamily(r.namespace, m)
-			r.gatherer.MustRegister(created.vec)
-			r.families.Store(m, created)
-			return created
-		}
+	if f, ok := r.families.Load(m); ok {
+		return f.(*family)
 	}
-	return f.(*family)
-}
-
-// series returns the series of m that has the given label values. T must match the kind
-// of m; the types Counter, Gauge and Histogram ensure that.
-func series[T any](r *Registry, m *metric, labels []string) T {
-	return r.family(m).get(labels).(T)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	f := r.byName[m.name]
+	if f == nil {
+		f = newFamily(m)
+		r.byName[m.name] = f
+		r.families.Store(m, f)
+	}
+	if f.metric != m {
+		panic("two metrics are named " + m.name)
+	}
+	return f
 }
 
 // Inc adds one to a counter. Here and below, labels are the values of the metric's labels.
@@ -69,28 +58,28 @@ func (r *Registry) Inc(c Counter, labels ...string) { r.Add(c, 1, labels...) }
 // Add adds n to a counter. It does nothing unless n is positive.
 func (r *Registry) Add(c Counter, n int64, labels ...string) {
 	if r != nil && n > 0 {
-		series[prometheus.Counter](r, c.metric, labels).Add(float64(n))
+		r.family(c.metric).get(labels).count.Add(uint64(n))
 	}
 }
 
 // Set sets a gauge.
 func (r *Registry) Set(g Gauge, value float64, labels ...string) {
 	if r != nil {
-		series[prometheus.Gauge](r, g.metric, labels).Set(value)
+		r.family(g.metric).get(labels).value.store(value)
 	}
 }
 
 // Adjust adds delta, which may be negative, to a gauge without labels.
 func (r *Registry) Adjust(g Gauge, delta float64) {
 	if r != nil {
-		series[prometheus.Gauge](r, g.metric, nil).Add(delta)
+		r.family(g.metric).get(nil).value.add(delta)
 	}
 }
 
 // Observe adds a duration to a histogram.
 func (r *Registry) Observe(h Histogram, d time.Duration) {
 	if r != nil {
-		series[prometheus.Observer](r, h.metric, nil).Observe(d.Seconds())
+		r.family(h.metric).get(nil).observe(d.Seconds())
 	}
 }
 
@@ -112,11 +101,6 @@ func (r *Registry) ResetGauges(sets ...*MetricSet) {
 			r.family(m).resetGauges()
 		}
 	}
-}
-
-// Handler returns a handler that serves the metrics in the formats of Prometheus.
-func (r *Registry) Handler() http.Handler {
-	return promhttp.HandlerFor(r.gatherer, promhttp.HandlerOpts{Registry: r.gatherer})
 }
 
 // Bool returns the value of a gauge for b: 1 or 0.

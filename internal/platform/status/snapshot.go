@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
-
-	"github.com/prometheus/client_golang/prometheus"
 )
 
 type component struct {
@@ -71,57 +69,4 @@ func (r *Registry) MarshalJSON() ([]byte, error) {
 		}
 	}
 	return append(object, '}'), nil
-}
-
-// Measurer is implemented by a snapshot that provides metrics. They are read at each
-// scrape, so a component that already keeps its own counters has no extra cost on its
-// hot path.
-type Measurer interface {
-	Measure(Samples)
-}
-
-// Samples receives the metrics of a snapshot. Its methods take labels as alternating
-// names and values. The caller must limit the number of distinct label values.
-type Samples struct {
-	namespace string
-	out       chan<- prometheus.Metric
-}
-
-// Gauge reports a current value.
-func (s Samples) Gauge(name, help string, value float64, labels ...string) {
-	s.add(prometheus.GaugeValue, name, help, value, labels)
-}
-
-// Counter reports a cumulative total.
-func (s Samples) Counter(name, help string, value float64, labels ...string) {
-	s.add(prometheus.CounterValue, name, help, value, labels)
-}
-
-// Counters reports a total for each value of one label.
-func (s Samples) Counters(name, help, label string, totals map[string]uint64) {
-	for value, total := range totals {
-		s.Counter(name, help, float64(total), label, value)
-	}
-}
-
-func (s Samples) add(kind prometheus.ValueType, name, help string, value float64, pairs []string) {
-	labels := make(prometheus.Labels)
-	for i := 0; i+1 < len(pairs); i += 2 {
-		labels[pairs[i]] = validUTF8(pairs[i+1])
-	}
-	s.out <- prometheus.MustNewConstMetric(prometheus.NewDesc(s.namespace+"_"+name, help, nil, labels), kind, value)
-}
-
-// snapshotCollector passes the metrics of snapshots to Prometheus.
-type snapshotCollector struct{ r *Registry }
-
-// Describe implements prometheus.Collector. It describes nothing, because the metrics
-// aren't known in advance.
-func (snapshotCollector) Describe(chan<- *prometheus.Desc) {}
-
-// Collect implements prometheus.Collector.
-func (c snapshotCollector) Collect(out chan<- prometheus.Metric) {
-	for _, s := range Snapshots[Measurer](c.r) {
-		s.Measure(Samples{c.r.namespace, out})
-	}
 }

@@ -21,6 +21,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/status/export"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -286,7 +287,7 @@ func TestCounts_InMetrics(t *testing.T) {
 	scrape := func() string {
 		c.count(t.Context())
 		w := httptest.NewRecorder()
-		set.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+		export.Metrics(set).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 		return w.Body.String()
 	}
 	got := scrape()

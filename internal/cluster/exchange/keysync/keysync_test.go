@@ -19,6 +19,7 @@ import (
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/status/export"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/pairtest"
 )
@@ -98,7 +99,7 @@ func newPair(t *testing.T, masters, workers string) *pair {
 // fetched returns the number of bytes that repairs have fetched.
 func (p *pair) fetched() (size float64) {
 	page := httptest.NewRecorder()
-	p.w.cfg.Metrics.Handler().ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	export.Metrics(p.w.cfg.Metrics).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	_, value, _ := strings.Cut(page.Body.String(), "\ntestudo_key_repair_bytes_total ")
 	_, err := fmt.Sscan(value, &size)
 	check.Must(p.master.t, err)

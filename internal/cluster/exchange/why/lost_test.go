@@ -10,6 +10,7 @@ import (
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/status/export"
 )
 
 func TestMaster_LostNodesComeFirst(t *testing.T) {
@@ -67,7 +68,7 @@ func TestLostSnapshot_Metrics(t *testing.T) {
 	r := status.NewRegistry("testudo")
 	status.Publish(r, "", func() LostSnapshot { return LostNodes(w) })
 	page := httptest.NewRecorder()
-	r.Handler().ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	export.Metrics(r).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	for kind, n := range map[string]int{"absent": 2, "undecryptable": 1, "refused": 0} {
 		if line := fmt.Sprintf("testudo_lost_nodes{kind=%q} %d\n", kind, n); !strings.Contains(page.Body.String(), line) {
 			t.Errorf("no line %s", line)

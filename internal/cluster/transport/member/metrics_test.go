@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/status/export"
 )
 
 // The metrics count sessions, frames and refusals with their reasons.
@@ -42,7 +43,7 @@ func TestMaster_Metrics(t *testing.T) {
 		synctest.Wait()
 
 		page := httptest.NewRecorder()
-		set.Handler().ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+		export.Metrics(set).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 		for _, line := range []string{
 			`testudo_sessions 1`,
 			`testudo_connections_refused_total{reason="hello"} 1`,
@@ -77,7 +78,7 @@ func TestMaster_RemovesSeriesOfGoneWorkers(t *testing.T) {
 		g.Close()
 		synctest.Wait()
 		page := httptest.NewRecorder()
-		set.Handler().ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+		export.Metrics(set).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 		if strings.Contains(page.Body.String(), "leaver") {
 			t.Errorf("the metrics still name the worker:\n%s", page.Body)
 		}

@@ -13,13 +13,14 @@ import (
 
 	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/status/export"
 	"testudo/internal/testkit/memnet"
 )
 
 // published returns the value of a queue's depth metric.
 func published(m *status.Registry, queue string) string {
 	w := httptest.NewRecorder()
-	m.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	export.Metrics(m).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	_, rest, found := strings.Cut(w.Body.String(), `testudo_queue_depth{queue="`+queue+`"} `)
 	if !found {
 		return "nothing"

@@ -1,4 +1,4 @@
-package status
+package export
 
 import (
 	"cmp"
@@ -9,6 +9,8 @@ import (
 	"net"
 	"net/http"
 	"time"
+
+	"testudo/internal/platform/status"
 )
 
 const (
@@ -22,12 +24,12 @@ const (
 // /readyz for supervisors, and /status for tools. It is read-only and has no authentication.
 // All fields are optional.
 type Server struct {
-	Registry *Registry   // source of /metrics and /status
-	Health   *Board      // source of the conditions in /healthz and /readyz
-	Ready    func() bool // nil means always ready
-	Election func() any  // returns the election state to show in /healthz and /readyz, or nil
-	Profiles func() bool // whether /debug/pprof/ is served at the moment; nil means never
-	Conns    int         // limit of open connections; further clients wait in the listen backlog
+	Registry *status.Registry // source of /metrics and /status
+	Health   *status.Board    // source of the conditions in /healthz and /readyz
+	Ready    func() bool      // nil means always ready
+	Election func() any       // returns the election state to show in /healthz and /readyz, or nil
+	Profiles func() bool      // whether /debug/pprof/ is served at the moment; nil means never
+	Conns    int              // limit of open connections; further clients wait in the listen backlog
 	Log      *slog.Logger
 }
 

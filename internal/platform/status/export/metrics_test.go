@@ -1,4 +1,4 @@
-package status
+package export
 
 import (
 	"encoding/json"
@@ -10,22 +10,24 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"testudo/internal/platform/status"
 )
 
 var (
-	testMetrics = new(MetricSet)
+	testMetrics = new(status.MetricSet)
 	bytesTotal  = testMetrics.Counter("bytes_total", "Bytes.")
-	frames      = testMetrics.Counter("frames_total", "Frames.", By("direction", "in", "out"))
-	refusals    = testMetrics.Counter("refusals_total", "Refusals.", By("reason"))
+	frames      = testMetrics.Counter("frames_total", "Frames.", status.By("direction", "in", "out"))
+	refusals    = testMetrics.Counter("refusals_total", "Refusals.", status.By("reason"))
 	sessions    = testMetrics.Gauge("sessions", "Sessions.")
-	jobs        = testMetrics.Gauge("jobs", "Jobs.", By("peer").Max(2), By("state"))
+	jobs        = testMetrics.Gauge("jobs", "Jobs.", status.By("peer").Max(2), status.By("state"))
 	latency     = testMetrics.Histogram("latency_seconds", "Latency.")
 )
 
-func scrape(t *testing.T, r *Registry) string {
+func scrape(t *testing.T, r *status.Registry) string {
 	t.Helper()
 	w := httptest.NewRecorder()
-	r.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	Metrics(r).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	if w.Code != http.StatusOK {
 		t.Fatalf("status %d: %s", w.Code, w.Body)
 	}
@@ -37,27 +39,36 @@ type poolSnapshot struct {
 	Idle int `json:"idle"`
 }
 
-func (p poolSnapshot) Measure(m Samples) {
+func (p poolSnapshot) Measure(m status.Samples) {
 	m.Gauge("idle", "Idle connections.", float64(p.Idle), "pool", "a\xff")
 	m.Counters("closed_total", "Closed connections.", "reason", map[string]uint64{"idle": 1, "slow": 2})
 }
 
 var recordings = []struct {
 	name   string
-	record func(*Registry)
+	record func(*status.Registry)
 	want   []string
 	absent string
 }{
-	{"counter", func(r *Registry) { r.Add(bytesTotal, 10); r.Add(bytesTotal, -1); r.Inc(bytesTotal) }, []string{"x_bytes_total 11"}, "x_sessions"},
-	{"gauge", func(r *Registry) { r.Set(sessions, 5); r.Adjust(sessions, -2) }, []string{"# TYPE x_sessions gauge", "x_sessions 3"}, "x_jobs"},
-	{"histogram", func(r *Registry) { r.Observe(latency, 2*time.Second) }, []string{`x_latency_seconds_bucket{le="1"} 0`, "x_latency_seconds_sum 2"}, "x_jobs"},
-	{"invalid UTF-8", func(r *Registry) { r.Inc(refusals, "a\xff"); r.Inc(refusals, "a\xff") }, []string{"x_refusals_total{reason=\"a\uFFFD\"} 2"}, "\xff"},
-	{"too many values", func(r *Registry) {
+	{"counter", func(r *status.Registry) { r.Add(bytesTotal, 10); r.Add(bytesTotal, -1); r.Inc(bytesTotal) }, []string{"x_bytes_total 11"}, "x_sessions"},
+	{"gauge", func(r *status.Registry) { r.Set(sessions, 5); r.Adjust(sessions, -2) }, []string{"# TYPE x_sessions gauge", "x_sessions 3"}, "x_jobs"},
+	{"histogram", func(r *status.Registry) { r.Observe(latency, 2*time.Second) }, []string{`x_latency_seconds_bucket{le="1"} 0`, "x_latency_seconds_sum 2"}, "x_jobs"},
+	{"bounds of buckets", func(r *status.Registry) {
+		r.Observe(latency, time.Second)
+		r.Observe(latency, time.Hour)
+	}, []string{`x_latency_seconds_bucket{le="0.5"} 0`, `x_latency_seconds_bucket{le="1"} 1`, `x_latency_seconds_bucket{le="120"} 1`, `x_latency_seconds_bucket{le="+Inf"} 2`}, "x_jobs"},
+	{"reset", func(r *status.Registry) {
+		r.Set(sessions, 5)
+		r.Observe(latency, time.Second)
+		r.ResetGauges(testMetrics)
+	}, []string{"x_sessions 0", "x_latency_seconds_sum 1"}, "x_jobs"},
+	{"invalid UTF-8", func(r *status.Registry) { r.Inc(refusals, "a\xff"); r.Inc(refusals, "a\xff") }, []string{"x_refusals_total{reason=\"a\uFFFD\"} 2"}, "\xff"},
+	{"too many values", func(r *status.Registry) {
 		for i, peer := range []string{"a", "b", "c", "d", "a"} {
 			r.Set(jobs, float64(i), peer, "ok")
 		}
 	}, []string{`x_jobs{peer="a",state="ok"} 4`, `x_jobs{peer="other",state="ok"} 3`}, `peer="c"`},
-	{"deletion makes room", func(r *Registry) {
+	{"deletion makes room", func(r *status.Registry) {
 		r.Set(jobs, 1, "a", "ok")
 		r.Set(jobs, 1, "a", "failed")
 		r.Set(jobs, 1, "b", "ok")
@@ -82,7 +93,7 @@ func TestRegistry_Records(t *testing.T) {
 	for _, c := range recordings {
 		t.Run(c.name, func(t *testing.T) {
 			c.record(nil) // recording in a nil registry must not panic
-			r := NewRegistry("x")
+			r := status.NewRegistry("x")
 			c.record(r)
 			page := scrape(t, r)
 			wantLines(t, page, c.want...)
@@ -94,14 +105,15 @@ func TestRegistry_Records(t *testing.T) {
 }
 
 func TestRegistry_DeclaredMetricsStartAtZero(t *testing.T) {
-	r := NewRegistry("x")
+	r := status.NewRegistry("x")
 	r.Declare(testMetrics, testMetrics)
 	wantLines(t, scrape(t, r), "x_bytes_total 0", "x_sessions 0", "x_latency_seconds_count 0",
 		`x_frames_total{direction="in"} 0`, `x_frames_total{direction="out"} 0`)
 }
 
 func TestRegistry_LabelsAreBoundedByDefault(t *testing.T) {
-	r := NewRegistry("x")
+	const defaultMaxValues = 64
+	r := status.NewRegistry("x")
 	for i := range 2 * defaultMaxValues {
 		r.Inc(refusals, fmt.Sprint(i))
 	}
@@ -111,7 +123,7 @@ func TestRegistry_LabelsAreBoundedByDefault(t *testing.T) {
 }
 
 func TestRegistry_ConcurrentUse(t *testing.T) {
-	r := NewRegistry("x")
+	r := status.NewRegistry("x")
 	var wg sync.WaitGroup
 	for range 8 {
 		wg.Go(func() {
@@ -127,37 +139,37 @@ func TestRegistry_ConcurrentUse(t *testing.T) {
 }
 
 func TestPublish_JSON(t *testing.T) {
-	r := NewRegistry("x")
-	Publish(r, "", func() struct{} { return struct{}{} })
-	Publish(r, "", func() poolSnapshot { return poolSnapshot{1} })
-	Publish(r, "missing", func() *int { return nil })
-	Publish(r, "pool", func() poolSnapshot { return poolSnapshot{2} })
-	Publish(r, "conditions", NewBoard().All)
+	r := status.NewRegistry("x")
+	status.Publish(r, "", func() struct{} { return struct{}{} })
+	status.Publish(r, "", func() poolSnapshot { return poolSnapshot{1} })
+	status.Publish(r, "missing", func() *int { return nil })
+	status.Publish(r, "pool", func() poolSnapshot { return poolSnapshot{2} })
+	status.Publish(r, "conditions", status.NewBoard().All)
 	if got, err := json.Marshal(r); err != nil || string(got) != `{"idle":1,"pool":{"idle":2},"conditions":[]}` {
 		t.Errorf("got %s, %v", got, err)
 	}
-	Publish(r, "bad", math.NaN)
+	status.Publish(r, "bad", math.NaN)
 	if _, err := json.Marshal(r); err == nil {
 		t.Error("a snapshot that JSON can't encode caused no error")
 	}
 }
 
 func TestPublish_Metrics(t *testing.T) {
-	r, board := NewRegistry("x"), NewBoard()
-	Publish(r, "pool", func() poolSnapshot { return poolSnapshot{3} })
-	Publish(r, "conditions", board.All)
-	Publish(r, "slow", func() int {
+	r, board := status.NewRegistry("x"), status.NewBoard()
+	status.Publish(r, "pool", func() poolSnapshot { return poolSnapshot{3} })
+	status.Publish(r, "conditions", board.All)
+	status.Publish(r, "slow", func() int {
 		t.Error("a scrape read a snapshot without metrics")
 		return 0
 	})
-	board.Raise("disk-full", Critical, "", "")
-	board.Raise("watch", Warning, "", "")
+	board.Raise("disk-full", status.Critical, "", "")
+	board.Raise("watch", status.Warning, "", "")
 	wantLines(t, scrape(t, r), "x_idle{pool=\"a\uFFFD\"} 3", "# TYPE x_closed_total counter", `x_closed_total{reason="slow"} 2`,
 		`x_condition{name="disk-full",severity="critical"} 1`, `x_condition{name="watch",severity="warning"} 1`)
 }
 
 func BenchmarkRegistry_Inc(b *testing.B) {
-	r := NewRegistry("x")
+	r := status.NewRegistry("x")
 	for b.Loop() {
 		r.Inc(frames, "in")
 	}

@@ -1,17 +1,19 @@
-package status
+package export
 
 import (
 	"encoding/json"
 	"io"
 	"net/http"
+
+	"testudo/internal/platform/status"
 )
 
 // healthReport is the JSON of /healthz and /readyz.
 type healthReport struct {
-	Status     string      `json:"status"` // "ok", or the worst severity
-	Ready      bool        `json:"ready"`
-	Election   any         `json:"election,omitempty"`
-	Conditions []Condition `json:"conditions"`
+	Status     string             `json:"status"` // "ok", or the worst severity
+	Ready      bool               `json:"ready"`
+	Election   any                `json:"election,omitempty"`
+	Conditions []status.Condition `json:"conditions"`
 }
 
 const index = `/metrics  metrics for Prometheus
@@ -28,7 +30,7 @@ func (s *Server) handler() http.Handler {
 	})
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		r := s.report()
-		s.writeJSON(w, r, r.Status != Critical.String())
+		s.writeJSON(w, r, r.Status != status.Critical.String())
 	})
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
 		r := s.report()
@@ -36,7 +38,7 @@ func (s *Server) handler() http.Handler {
 	})
 	if s.Registry != nil {
 		mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) { s.writeJSON(w, s.Registry, true) })
-		mux.Handle("GET /metrics", s.Registry.Handler())
+		mux.Handle("GET /metrics", Metrics(s.Registry))
 	}
 	mux.HandleFunc("/debug/pprof/", s.serveProfile)
 	return withHeaders(mux)
@@ -55,7 +57,7 @@ func withHeaders(next http.Handler) http.Handler {
 func (s *Server) report() healthReport {
 	r := healthReport{Status: "ok", Ready: true, Conditions: s.Health.All()}
 	if r.Conditions == nil {
-		r.Conditions = []Condition{}
+		r.Conditions = []status.Condition{}
 	}
 	if len(r.Conditions) > 0 {
 		r.Status = r.Conditions[0].Severity.String() // the most severe condition comes first

@@ -1,4 +1,4 @@
-package status
+package export
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/memnet"
 )
@@ -23,8 +24,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // serverOf returns a server whose /status has one member, "workers".
 func serverOf(snapshot func() any) *Server {
-	r := NewRegistry("x")
-	Publish(r, "workers", snapshot)
+	r := status.NewRegistry("x")
+	status.Publish(r, "workers", snapshot)
 	return &Server{Registry: r}
 }
 
@@ -54,7 +55,7 @@ func TestServer_ListenNeedsAPort(t *testing.T) {
 }
 
 func TestServer_HealthAndReadiness(t *testing.T) {
-	board := NewBoard()
+	board := status.NewBoard()
 	ready := false
 	s := &Server{Health: board, Ready: func() bool { return ready }}
 	expect := func(path string, code int, status string, conditions int) {
@@ -68,10 +69,10 @@ func TestServer_HealthAndReadiness(t *testing.T) {
 	expect("/healthz", 200, "ok", 0)
 	expect("/readyz", 503, "ok", 0)
 	ready = true
-	board.Raise("watch", Warning, "The watch is off.", "Raise the limit.")
+	board.Raise("watch", status.Warning, "The watch is off.", "Raise the limit.")
 	expect("/healthz", 200, "warning", 1)
 	expect("/readyz", 200, "warning", 1)
-	board.Raise("held-back", Critical, "Half of the files are gone.", "Bring them back.")
+	board.Raise("held-back", status.Critical, "Half of the files are gone.", "Bring them back.")
 	expect("/healthz", 503, "critical", 2)
 	expect("/readyz", 200, "critical", 2)
 	board.Clear("held-back")
