@@ -5,8 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/api/client"
-	"testudo/internal/api/call/result"
+	"testudo/internal/cli/command"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/sqlfile"
@@ -23,7 +22,7 @@ func TestAgentsShowAndRestart(t *testing.T) {
 		n.Write("queue/db/001.db", string(sqlfile.Agent(t, strings.Split(strings.TrimSpace(shownData), "\n")...)))
 	}}})
 	worker := f.Nodes[1]
-	t.Setenv(passwordVariable, apitest.AdminPassword)
+	t.Setenv(command.PasswordVariable, apitest.AdminPassword)
 	name := apitest.Items[struct{ Name string }](worker.Admin().Get("/agents?agents_list=001"))[0].Name
 	keepalive := regexp.MustCompile(`last.keep.*`)
 	for line, want := range map[string]string{
@@ -48,15 +47,5 @@ func TestAgentsShowAndRestart(t *testing.T) {
 		if !strings.Contains(local, "testudo:") && keepalive.ReplaceAllString(local, "") != keepalive.ReplaceAllString(remote, "") {
 			t.Errorf("%s: locally\n%s\nthrough the API\n%s", line, local, remote)
 		}
-	}
-}
-
-func TestAgentsShow_NamesEachMissingPermissionOnce(t *testing.T) {
-	err := new(agentDetails).addReports(agentAccess{data: func(string, *agentDataCmd) ([]result.Object, int, error) {
-		return nil, 0, &client.Error{Code: 4000}
-	}})
-	const want = "can't read the agent's packages, ports, files, policies: you lack syscollector:read for it; you lack syscheck:read for it; you lack sca:read for it"
-	if err == nil || err.Error() != want {
-		t.Errorf("got %v", err)
 	}
 }

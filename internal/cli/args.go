@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"testudo/internal/cli/command"
 )
 
 // renamedVerbs maps the earlier path of a command to its present name. The earlier names keep
@@ -34,7 +36,7 @@ func commandFirst(root *kong.Node, words []string) []string {
 		if present, renamed := renamedVerbs[strings.Join(append(slices.Clip(path), name), " ")]; renamed {
 			name = present
 		}
-		child, unknown := findVerb(verb, []string{name})
+		child, unknown := command.FindVerb(verb, []string{name})
 		if len(unknown) > 0 {
 			break
 		}
@@ -58,14 +60,14 @@ func commandFirst(root *kong.Node, words []string) []string {
 // flagsFirst moves the flags of a command before its arguments. The parser would end a list of
 // arguments at the first flag, and refuse the rest.
 func flagsFirst(root *kong.Node, words []string) []string {
-	verb, rest := findVerb(root, words)
+	verb, rest := command.FindVerb(root, words)
 	if n := len(verb.Positional); n == 0 || !verb.Positional[n-1].IsSlice() || verb.Positional[n-1].Passthrough || verb.Passthrough {
 		return words
 	}
 	ordered, arguments := slices.Clone(words[:len(words)-len(rest)]), []string{}
 	for ; len(rest) > 0 && rest[0] != "--"; rest = rest[1:] {
 		name, _, joined := strings.Cut(rest[0], "=")
-		f := findFlag(verb, name)
+		f := command.FindFlag(verb, name)
 		switch needsNext := takesValue(f) && !joined; {
 		case needsNext && len(rest) == 1:
 			return words // the parser reports the missing value
@@ -78,4 +80,23 @@ func flagsFirst(root *kong.Node, words []string) []string {
 		}
 	}
 	return slices.Concat(ordered, arguments, rest)
+}
+
+// takesValue reports whether f takes the next argument as its value. It returns false
+// if f is nil.
+func takesValue(f *kong.Flag) bool { return f != nil && !f.IsBool() && !f.IsCounter() }
+
+// repeatedFlag returns a flag that takes one value and is given several, or nil. The parser would
+// silently keep the last.
+func repeatedFlag(run *kong.Context) *kong.Flag {
+	given := map[*kong.Flag]bool{}
+	for _, step := range run.Path {
+		if f := step.Flag; takesValue(f) && !f.IsCumulative() && !step.Resolved {
+			if given[f] {
+				return f
+			}
+			given[f] = true
+		}
+	}
+	return nil
 }

@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"testudo/internal/platform/screen"
 )
 
 func TestArguments_Order(t *testing.T) {
@@ -34,7 +36,7 @@ func TestArguments_Order(t *testing.T) {
 }
 
 func TestPrintable(t *testing.T) {
-	if got := printable("é\x1b[2J\u202egpj.exe"); got != "é?[2J?gpj.exe" {
+	if got := screen.Printable("é\x1b[2J\u202egpj.exe"); got != "é?[2J?gpj.exe" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -1,4 +1,6 @@
-// Package cli implements the testudo command and its subcommands, with about one per file.
+// Package cli parses the command line, and has the help, the man page and the completion. The
+// commands are in the packages below it, grouped by what the user does.
+//
 // The code calls a command or subcommand a "verb". If the binary is invoked under the name
 // of a Wazuh program, such as wazuh-clusterd or cluster_control, it behaves like that
 // program.
@@ -16,18 +18,25 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/alecthomas/kong"
 
+	"testudo/internal/cli/agentcmd"
+	"testudo/internal/cli/alertcmd"
+	"testudo/internal/cli/apicmd"
+	"testudo/internal/cli/backupcmd"
+	"testudo/internal/cli/clustercmd"
+	"testudo/internal/cli/command"
+	"testudo/internal/cli/labcmd"
+	"testudo/internal/cli/nodecmd"
+	"testudo/internal/cli/responsecmd"
+	"testudo/internal/cli/rulecmd"
+	"testudo/internal/cli/setupcmd"
+	"testudo/internal/cli/statuscmd"
+	"testudo/internal/cli/witnesscmd"
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/buildinfo"
 	"testudo/internal/platform/child"
-)
-
-// Exit codes.
-const (
-	exitDone   = 0
-	exitFailed = 1
-	exitUsage  = 2
 )
 
 // Streams holds the program's standard output and standard error.
@@ -36,63 +45,50 @@ type Streams struct {
 	Err io.Writer
 }
 
-// env holds the context, streams and arguments that every command needs.
-type env struct {
-	ctx  context.Context // cancelled by SIGINT or SIGTERM
-	out  io.Writer
-	err  io.Writer
-	args []string // the whole command line, including the program name
-
-	hints  *hints        // nil unless the command has a --home flag
-	daemon *daemonReport // non-nil if this process is the child started by becomeDaemon
-
-	remoteArgs *string // the flags that select the node, for hints; nil unless the node is remote
-}
-
 // root defines testudo's commands for the kong command-line parser. The help lists them
 // in this order.
 type root struct {
-	Status  statusCmd  `cmd:"" group:"Daily use" help:"Show whether everything is well, on this node and in its cluster."`
-	Doctor  doctorCmd  `cmd:"" group:"Daily use" help:"Find problems, and say what to do about them. The exit code is 1 for warnings, 2 for errors."`
-	Alerts  alertsCmd  `cmd:"" group:"Daily use" help:"Search and follow alerts, test their delivery, and verify old ones."`
-	Agents  agentsCmd  `cmd:"" group:"Daily use" help:"Manage agents, their keys and their groups."`
-	Groups  groupsCmd  `cmd:"" group:"Daily use" help:"List, add and remove groups of agents."`
-	Logtest logtestCmd `cmd:"" group:"Daily use" help:"Show which decoder and rule match a log line."`
-	Ruleset rulesetCmd `cmd:"" group:"Daily use" help:"Check and test rules and decoders."`
-	Config  configCmd  `cmd:"" group:"Daily use" help:"Show and undo changes of settings, rules and groups' files."`
-	Restart restartCmd `cmd:"" group:"Daily use" help:"Restart this node, or other nodes one at a time."`
-	Backup  backupCmd  `cmd:"" group:"Daily use" help:"Save the node in one verified archive. It may be running."`
+	Status  statuscmd.Status  `cmd:"" group:"Daily use" help:"Show whether everything is well, on this node and in its cluster."`
+	Doctor  statuscmd.Doctor  `cmd:"" group:"Daily use" help:"Find problems, and say what to do about them. The exit code is 1 for warnings, 2 for errors."`
+	Alerts  alertcmd.Alerts   `cmd:"" group:"Daily use" help:"Search and follow alerts, test their delivery, and verify old ones."`
+	Agents  agentcmd.Agents   `cmd:"" group:"Daily use" help:"Manage agents, their keys and their groups."`
+	Groups  agentcmd.Groups   `cmd:"" group:"Daily use" help:"List, add and remove groups of agents."`
+	Logtest rulecmd.Logtest   `cmd:"" group:"Daily use" help:"Show which decoder and rule match a log line."`
+	Ruleset rulecmd.Ruleset   `cmd:"" group:"Daily use" help:"Check and test rules and decoders."`
+	Config  clustercmd.Config `cmd:"" group:"Daily use" help:"Show and undo changes of settings, rules and groups' files."`
+	Restart nodecmd.Restart   `cmd:"" group:"Daily use" help:"Restart this node, or other nodes one at a time."`
+	Backup  backupcmd.Backup  `cmd:"" group:"Daily use" help:"Save the node in one verified archive. It may be running."`
 
-	Init    initCmd    `cmd:"" group:"Set up" help:"Create the home of a first node, or of one with the shared key."`
-	Join    joinCmd    `cmd:"" group:"Set up" help:"Join a cluster with a token, and create this node's home."`
-	Node    nodeCmd    `cmd:"" group:"Set up" help:"Run a node of a cluster."`
-	Reload  reloadCmd  `cmd:"" group:"Set up" help:"Apply this node's changed settings without a restart."`
-	Stop    stopCmd    `cmd:"" group:"Set up" help:"Stop the node and wait for it to exit."`
-	Restore restoreCmd `cmd:"" group:"Set up" help:"Take a node, or an elected cluster, back to a backup."`
-	Users   usersCmd   `cmd:"" group:"Set up" help:"Manage the users of the API and the page."`
+	Init    setupcmd.Init     `cmd:"" group:"Set up" help:"Create the home of a first node, or of one with the shared key."`
+	Join    setupcmd.Join     `cmd:"" group:"Set up" help:"Join a cluster with a token, and create this node's home."`
+	Node    nodecmd.Node      `cmd:"" group:"Set up" help:"Run a node of a cluster."`
+	Reload  nodecmd.Reload    `cmd:"" group:"Set up" help:"Apply this node's changed settings without a restart."`
+	Stop    nodecmd.Stop      `cmd:"" group:"Set up" help:"Stop the node and wait for it to exit."`
+	Restore backupcmd.Restore `cmd:"" group:"Set up" help:"Take a node, or an elected cluster, back to a backup."`
+	Users   apicmd.Users      `cmd:"" group:"Set up" help:"Manage the users of the API and the page."`
 
-	Ctl     ctlCmd     `cmd:"" group:"Cluster" help:"Invite, list, drain and forget nodes, and manage the election."`
-	Files   filesCmd   `cmd:"" group:"Cluster" help:"Show the synchronisation state of files on each node."`
-	Witness witnessCmd `cmd:"" group:"Cluster" help:"Vote in the election of the master, without being a node."`
+	Ctl     clustercmd.Ctl     `cmd:"" group:"Cluster" help:"Invite, list, drain and forget nodes, and manage the election."`
+	Files   clustercmd.Files   `cmd:"" group:"Cluster" help:"Show the synchronisation state of files on each node."`
+	Witness witnesscmd.Witness `cmd:"" group:"Cluster" help:"Vote in the election of the master, without being a node."`
 
-	Replay   replayCmd   `cmd:"" group:"Tools" help:"Show which alerts old logs would have raised."`
-	API      apiCmd      `cmd:"" group:"Tools" name:"api" help:"Call the HTTP API."`
-	Enrol    enrolCmd    `cmd:"" group:"Tools" help:"Request an agent key from a node, as an agent would."`
-	Firewall firewallCmd `cmd:"" group:"Tools" help:"List and undo the blocks of addresses on this machine."`
-	Execd    execdCmd    `cmd:"" group:"Tools" help:"Run active responses in a separate process, which can be root."`
+	Replay   rulecmd.Replay       `cmd:"" group:"Tools" help:"Show which alerts old logs would have raised."`
+	API      apicmd.API           `cmd:"" group:"Tools" name:"api" help:"Call the HTTP API."`
+	Enrol    agentcmd.Enrol       `cmd:"" group:"Tools" help:"Request an agent key from a node, as an agent would."`
+	Firewall responsecmd.Firewall `cmd:"" group:"Tools" help:"List and undo the blocks of addresses on this machine."`
+	Execd    responsecmd.Execd    `cmd:"" group:"Tools" help:"Run active responses in a separate process, which can be root."`
 
-	Demo     demoCmd     `cmd:"" group:"Try and measure" help:"Run a demonstration cluster on this machine."`
-	Simulate simulateCmd `cmd:"" group:"Try and measure" help:"Load-test a cluster with simulated agents."`
-	Bench    benchCmd    `cmd:"" group:"Try and measure" help:"Run benchmarks on this machine."`
+	Demo     labcmd.Demo     `cmd:"" group:"Try and measure" help:"Run a demonstration cluster on this machine."`
+	Simulate labcmd.Simulate `cmd:"" group:"Try and measure" help:"Load-test a cluster with simulated agents."`
+	Bench    labcmd.Bench    `cmd:"" group:"Try and measure" help:"Run benchmarks on this machine."`
 
 	Help       helpCmd       `cmd:"" group:"This program" help:"Describe a command."`
 	Completion completionCmd `cmd:"" group:"This program" help:"Print the completion script for bash, zsh or fish."`
 	Version    versionCmd    `cmd:"" group:"This program" help:"Print the version, as --version does."`
 
-	DB       dbCmd       `cmd:"" hidden:"" name:"db" help:"Back up, restore and check a node's agent database."`
-	Agent    agentCmd    `cmd:"" hidden:"" set:"by=id" help:"Add, remove, list, import and export the keys of agents."`
-	Man      manCmd      `cmd:"" hidden:"" help:"Print the man page."`
-	Complete completeCmd `cmd:"" hidden:"" help:"Complete a command line; the completion scripts call it."`
+	DB       backupcmd.DB   `cmd:"" hidden:"" name:"db" help:"Back up, restore and check a node's agent database."`
+	Agent    agentcmd.Agent `cmd:"" hidden:"" set:"by=id" help:"Add, remove, list, import and export the keys of agents."`
+	Man      manCmd         `cmd:"" hidden:"" help:"Print the man page."`
+	Complete completeCmd    `cmd:"" hidden:"" help:"Complete a command line; the completion scripts call it."`
 }
 
 // Main runs the command line in args and returns the exit code. The name in args[0]
@@ -105,56 +101,56 @@ func Main(args []string, s Streams) int {
 		}
 		fmt.Fprintf(s.Err, "testudo: running as process 1, but orphaned processes aren't collected: %v\n", err)
 	}
-	ctx, stop := withSignals(context.Background())
+	ctx, stop := command.WithSignals(context.Background())
 	defer stop()
-	e := &env{ctx: ctx, out: s.Out, err: s.Err, args: args}
-	if report := adoptDaemon(e); report != nil {
-		defer report.close()
+	e := &command.Env{Ctx: ctx, Out: s.Out, Err: s.Err, Args: args}
+	if report := command.AdoptDaemon(e); report != nil {
+		defer report.Close()
 	}
-	if name := filepath.Base(args[0]); slices.Contains(daemonNames, name) {
-		return e.finish(name, e.clusterd(name))
+	if name := filepath.Base(args[0]); slices.Contains(nodecmd.DaemonNames, name) {
+		return e.Finish(name, clusterd(e, name))
 	}
-	if filepath.Base(args[0]) == controlName {
-		return e.finish(controlName, e.control(args[1:]))
+	if filepath.Base(args[0]) == clustercmd.ControlName {
+		return e.Finish(clustercmd.ControlName, clustercmd.Control(e, args[1:]))
 	}
-	if words := asControl(args); words != nil {
-		return e.finish(controlName, e.control(words))
+	if words := clustercmd.AsControl(args); words != nil {
+		return e.Finish(clustercmd.ControlName, clustercmd.Control(e, words))
 	}
-	return e.finish("testudo", e.testudo())
+	return e.Finish("testudo", testudo(e))
 }
 
-func (e *env) testudo() error {
+func testudo(e *command.Env) error {
 	var grammar root
-	if err := refuseTokenArgument(e.args[1:]); err != nil {
+	if err := setupcmd.RefuseTokenArgument(e.Args[1:]); err != nil {
 		return err
 	}
-	run, err := e.parse(&grammar, kong.Name("testudo"), kong.Description(about))
+	run, err := parse(e, &grammar, kong.Name("testudo"), kong.Description(about))
 	if err != nil || run == nil {
 		return err
 	}
-	e.useVariables(run)
-	e.completeHints(run)
+	e.UseVariables(run)
+	e.CompleteHints(run)
 	return usageOf(run, run.Run(e))
 }
 
-// usageOf adds the selected command to a usageError, so that the message can point to
+// usageOf adds the selected command to a command.UsageError, so that the message can point to
 // the right help. Other errors are returned unchanged.
 func usageOf(run *kong.Context, err error) error {
-	usage, ok := errors.AsType[usageError](err)
+	usage, ok := errors.AsType[command.UsageError](err)
 	if !ok || run == nil {
 		return err
 	}
-	verb, _ := findVerb(run.Model.Node, run.Args)
-	usage.command = verb.Path()
+	verb, _ := command.FindVerb(run.Model.Node, run.Args)
+	usage.Command = verb.Path()
 	return usage
 }
 
 // parse parses the arguments into grammar. It returns nil, nil if it has printed the
 // help.
-func (e *env) parse(grammar any, options ...kong.Option) (*kong.Context, error) {
+func parse(e *command.Env, grammar any, options ...kong.Option) (*kong.Context, error) {
 	helped := false
 	options = append(options,
-		kong.Writers(e.out, e.err),
+		kong.Writers(e.Out, e.Err),
 		kong.Exit(func(int) { helped = true }), // kong calls this after --help, then continues parsing
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: helpWidth}),
 		kong.Help(printHelp),
@@ -164,68 +160,35 @@ func (e *env) parse(grammar any, options ...kong.Option) (*kong.Context, error) 
 	if err != nil {
 		return nil, fmt.Errorf("grammar of the command line: %w", err)
 	}
-	run, err := parser.Parse(flagsFirst(parser.Model.Node, commandFirst(parser.Model.Node, e.args[1:])))
+	run, err := parser.Parse(flagsFirst(parser.Model.Node, commandFirst(parser.Model.Node, e.Args[1:])))
 	if helped {
 		return nil, nil
 	}
 	if err != nil {
 		if parseErr, ok := errors.AsType[*kong.ParseError](err); ok {
-			return nil, usageOf(parseErr.Context, usageError{text: withSuggestion(parseErr)})
+			return nil, usageOf(parseErr.Context, command.UsageError{Text: withSuggestion(parseErr)})
 		}
-		return nil, usageError{text: err.Error()}
+		return nil, command.UsageError{Text: err.Error()}
 	}
 	if f := repeatedFlag(run); f != nil {
-		return nil, usageOf(run, usageError{text: "--" + f.Name + " is given twice, but takes only one value"})
+		return nil, usageOf(run, command.UsageError{Text: "--" + f.Name + " is given twice, but takes only one value"})
 	}
 	return run, nil
 }
 
-// usageError reports an invalid command line.
-type usageError struct {
-	text    string
-	command string // the command whose help to suggest, such as "agent add"; "" for the top level
-}
-
-func (u usageError) Error() string { return u.text }
-
-// codeError sets the exit code without printing a message.
-type codeError int
-
-func (c codeError) Error() string { return fmt.Sprintf("exit code %d", int(c)) }
-
-// codedError is a failure with an exit code other than 1.
-type codedError struct {
-	error
-	code int
-}
-
-// finish prints err as one line on standard error and returns the exit code for it.
-func (e *env) finish(program string, err error) int {
-	var usage usageError
-	var code codeError
-	var ended *signalError
+// clusterd runs the program as the Wazuh daemon with the given name.
+func clusterd(e *command.Env, name string) error {
+	var c nodecmd.Clusterd
+	run, err := parse(e, &c, kong.Name(name), kong.Description("The cluster daemon of a node."))
 	switch {
-	case err == nil:
-		return exitDone
-	case errors.As(err, &usage):
-		help := strings.TrimSpace(program + " " + usage.command)
-		fmt.Fprintf(e.err, "%s: %s\nSee %s --help.\n", program, oneLine(usage.text), help)
-		return exitUsage
-	case errors.As(err, &code):
-		return int(code)
-	case errors.As(context.Cause(e.ctx), &ended) && errors.Is(err, context.Canceled):
-		fmt.Fprintf(e.err, "%s: interrupted\n", program)
-		return exitFailed
+	case err != nil || run == nil:
+		return err
+	case c.SSL:
+		return command.UsageError{Text: "there is no TLS on the cluster's port here (--ssl); all traffic is encrypted with the cluster's key, and a tunnel can carry it"}
+	case c.Version:
+		_, err := fmt.Fprintf(e.Out, "%s (Testudo) %s\nCluster protocol %s to %s\nBy the authors of Testudo\nApache License 2.0\n",
+			name, buildinfo.Version(), release.Oldest, release.Newest)
+		return err
 	}
-	fmt.Fprintf(e.err, "%s: %s\n", program, oneLine(err.Error()))
-	if coded, ok := errors.AsType[codedError](err); ok {
-		return coded.code
-	}
-	return exitFailed
-}
-
-// oneLine joins the lines of an error message. It also replaces control characters,
-// because the text may come from another node or an agent.
-func oneLine(text string) string {
-	return printable(strings.ReplaceAll(strings.TrimSpace(text), "\n", "; "))
+	return nodecmd.RunClusterd(e, name, c)
 }

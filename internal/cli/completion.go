@@ -11,6 +11,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"testudo/internal/cli/command"
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/ctl"
 )
@@ -34,12 +35,12 @@ func (*completionCmd) Help() string {
 }
 
 // Run prints the script.
-func (c *completionCmd) Run(e *env) error {
+func (c *completionCmd) Run(e *command.Env) error {
 	script, err := completionScripts.ReadFile("completion/testudo." + c.Shell)
 	if err != nil {
 		return err
 	}
-	return e.print(string(script))
+	return e.Print(string(script))
 }
 
 // completeCmd prints the completions for the last word of a command line, one per line.
@@ -55,16 +56,16 @@ const (
 )
 
 // Run prints the completions.
-func (c *completeCmd) Run(e *env, run *kong.Context) error {
+func (c *completeCmd) Run(e *command.Env, run *kong.Context) error {
 	words := separateValues(c.Words)
 	before, current := words[:len(words)-1], words[len(words)-1]
 	var b strings.Builder
-	for _, line := range candidates(e.ctx, run.Model.Node, before, current) {
+	for _, line := range candidates(e.Ctx, run.Model.Node, before, current) {
 		if line == completeFiles || line == completeDirectories || line != "" && strings.HasPrefix(line, current) {
 			b.WriteString(line + "\n")
 		}
 	}
-	return e.print(b.String())
+	return e.Print(b.String())
 }
 
 // separateValues normalises "--flag=value" to the two words "--flag" and "value". It
@@ -91,14 +92,14 @@ func candidates(ctx context.Context, root *kong.Node, before []string, current s
 		return []string{completeDirectories}
 	}
 	ordered := commandFirst(root, append(slices.Clip(before), "")) // the empty word stands for the current one
-	verb, rest := findVerb(root, ordered[:len(ordered)-1])
+	verb, rest := command.FindVerb(root, ordered[:len(ordered)-1])
 	if verb.Name == "help" {
-		verb, rest = findVerb(root, rest)
+		verb, rest = command.FindVerb(root, rest)
 	}
-	var where homeFlag
+	var where command.HomeFlag
 	arguments := 0
 	for i := 0; i < len(rest); i++ {
-		switch f := findFlag(verb, rest[i]); {
+		switch f := command.FindFlag(verb, rest[i]); {
 		case takesValue(f) && i == len(rest)-1:
 			return valuesOf(ctx, f.Value, f.PlaceHolder, where)
 		case takesValue(f):
@@ -131,7 +132,7 @@ func flagCandidates(verb *kong.Node) (lines []string) {
 	if verb.Parent == nil && !verb.Leaf() {
 		lines = append(lines, described("--version", "Print the version"))
 	}
-	for _, f := range slices.DeleteFunc(flagsOf(verb), func(f *kong.Flag) bool { return f.Hidden }) {
+	for _, f := range slices.DeleteFunc(command.FlagsOf(verb), func(f *kong.Flag) bool { return f.Hidden }) {
 		lines = append(lines, described("--"+f.Name, f.Help))
 		if f.Tag.Negatable != "" {
 			lines = append(lines, "--no-"+f.Name)
@@ -145,7 +146,7 @@ func described(word, help string) string { return word + "\t" + firstSentence(he
 // valuesOf returns the possible values of a flag or an argument. It takes them from the
 // "enum" or "values" struct tag if there is one. Otherwise the placeholder in the help
 // text decides: GROUP yields the group names, for example.
-func valuesOf(ctx context.Context, v *kong.Value, placeholder string, where homeFlag) []string {
+func valuesOf(ctx context.Context, v *kong.Value, placeholder string, where command.HomeFlag) []string {
 	if below, ok := strings.CutPrefix(where.Home, "~/"); ok { // the shell doesn't expand "~" during completion
 		where.Home = filepath.Join(os.Getenv("HOME"), below)
 	}
@@ -160,11 +161,11 @@ func valuesOf(ctx context.Context, v *kong.Value, placeholder string, where home
 	case placeholder == "FILE", placeholder == "PATH":
 		return []string{completeFiles}
 	case placeholder == "AGENT":
-		return agentNames(dir)
+		return command.AgentNames(dir)
 	case placeholder == "GROUP":
-		return groupNames(dir)
+		return command.GroupNames(dir)
 	case placeholder == "NODE":
-		return nodeNames(ctx, ctl.New(dir))
+		return command.NodeNames(ctx, ctl.New(dir))
 	}
 	return nil
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"testudo/internal/cli/command"
 )
 
 const about = `Runs a cluster of security monitoring nodes. Agents connect to any node, which
@@ -21,15 +23,15 @@ type helpCmd struct {
 }
 
 // Run prints the same text as "testudo COMMAND --help".
-func (c *helpCmd) Run(e *env) error {
-	e.args = slices.Concat(e.args[:1], c.Command, []string{"--help"})
-	return e.testudo()
+func (c *helpCmd) Run(e *command.Env) error {
+	e.Args = slices.Concat(e.Args[:1], c.Command, []string{"--help"})
+	return testudo(e)
 }
 
 // printHelp prints the help of the selected command. It lists subcommands itself, and
 // leaves arguments and flags to kong's default help printer.
 func printHelp(options kong.HelpOptions, run *kong.Context) error {
-	verb, _ := findVerb(run.Model.Node, run.Args)
+	verb, _ := command.FindVerb(run.Model.Node, run.Args)
 	if verb.Leaf() {
 		return kong.DefaultHelpPrinter(options, run)
 	}
@@ -67,4 +69,22 @@ func groupTitle(verb *kong.Node) string {
 		return "Commands"
 	}
 	return verb.Group.Title
+}
+
+// visibleVerbs returns the direct subcommands of verb that aren't hidden.
+func visibleVerbs(verb *kong.Node) []*kong.Node {
+	return slices.DeleteFunc(slices.Clone(verb.Children), func(child *kong.Node) bool { return child.Hidden })
+}
+
+// visibleFlags returns the flags of verb itself that aren't hidden.
+func visibleFlags(verb *kong.Node) []*kong.Flag {
+	return slices.DeleteFunc(slices.Clone(verb.Flags), func(f *kong.Flag) bool { return f.Hidden })
+}
+
+// flagSummary returns the forms of a flag, such as "-c, --config=FILE".
+func flagSummary(f *kong.Flag) string {
+	if f.Tag.Negatable != "" {
+		return f.String() + ", --no-" + f.Name
+	}
+	return f.String()
 }

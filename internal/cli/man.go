@@ -6,6 +6,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"testudo/internal/cli/command"
 	"testudo/internal/platform/buildinfo"
 )
 
@@ -55,7 +56,7 @@ The alerts.
 `
 
 // Run prints the man page in roff format.
-func (*manCmd) Run(e *env, run *kong.Context) error {
+func (*manCmd) Run(e *command.Env, run *kong.Context) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, manHead, roff(buildinfo.Read().Version), roff(about))
 	heading := ""
@@ -66,7 +67,7 @@ func (*manCmd) Run(e *env, run *kong.Context) error {
 		}
 		writeManVerb(&b, verb)
 	}
-	return e.print(b.String() + manTail)
+	return e.Print(b.String() + manTail)
 }
 
 func writeManVerb(b *strings.Builder, verb *kong.Node) {

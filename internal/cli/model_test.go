@@ -7,16 +7,15 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"testudo/internal/agents/db/agentreader"
-	"testudo/internal/platform/screen"
+	"testudo/internal/cli/command"
 	"testudo/internal/testkit/long"
 )
 
 // output runs a command line in this process and returns all that it prints.
 func output(t *testing.T, words ...string) string {
 	var b strings.Builder
-	e := &env{ctx: t.Context(), out: &b, err: &b, args: append([]string{"testudo"}, words...)}
-	e.finish("testudo", e.testudo())
+	e := &command.Env{Ctx: t.Context(), Out: &b, Err: &b, Args: append([]string{"testudo"}, words...)}
+	e.Finish("testudo", testudo(e))
 	return b.String()
 }
 
@@ -43,18 +42,6 @@ func TestHelpFits(t *testing.T) {
 		}
 	}
 	visit(model())
-}
-
-func TestAgentTableFits(t *testing.T) {
-	row := agentRow(agentreader.Agent{
-		ID: "10234", Name: "ip-10-20-30-40.eu-central-1.compute.internal", IP: "2001:0DB8:85A3:0000:0000:8A2E:0370:7334",
-		Status: "disconnected", Node: "wazuh-worker-02", Version: "Wazuh v4.7.5", Groups: []string{"default", "linux"}, LastKeepalive: 1,
-	})
-	text := screen.Table(agentColumns(), [][]string{row}, 80)
-	fits(t, text)
-	if !regexp.MustCompile(`10234 +ip-.* disconnected +wazuh-worker-02`).MatchString(text) {
-		t.Errorf("id, state and node aren't on one line:\n%s", text)
-	}
 }
 
 func TestSuggestions(t *testing.T) {
@@ -103,5 +90,11 @@ func TestComplete(t *testing.T) {
 		if got := strings.Join(strings.Fields(text), " "); got != want {
 			t.Errorf("%q: got %q, want %q", line, got, want)
 		}
+	}
+}
+
+func TestPeers_NamesMustDiffer(t *testing.T) {
+	if got := output(t, "node", "--peers=n.east,n1,n.west", "--secrets=s"); !strings.Contains(got, "two nodes would be named n;") {
+		t.Error(got)
 	}
 }

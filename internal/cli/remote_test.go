@@ -13,6 +13,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"testudo/internal/cli/command"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/long"
 )
@@ -21,7 +22,7 @@ func TestRemote(t *testing.T) {
 	long.Only(t)
 	cluster := apitest.Start(t, apitest.Options{FewRules: true})
 	master, worker := cluster.Master(), cluster.Nodes[1]
-	t.Setenv(passwordVariable, apitest.AdminPassword)
+	t.Setenv(command.PasswordVariable, apitest.AdminPassword)
 	ca := worker.Path("api/configuration/ssl/server.crt")
 	local := func(line string) string { return output(t, append(strings.Fields(line), "--home", master.Home)...) }
 	remote := func(line string, more ...string) string {
@@ -117,7 +118,7 @@ func addReaders(master *apitest.Node) {
 
 // Invalid command lines are rejected before any request is sent.
 func TestRemote_Usage(t *testing.T) {
-	t.Setenv(passwordVariable, "x")
+	t.Setenv(command.PasswordVariable, "x")
 	const url = " --url https://127.0.0.1:0"
 	for line, want := range map[string]string{
 		"groups --user ada":                               "need --url",
@@ -161,7 +162,7 @@ func TestCommands_TakeURLUnlessLocal(t *testing.T) {
 		}
 		path := strings.Join(names, " ")
 		isLocal := slices.ContainsFunc(localCommands, func(name string) bool { return strings.HasPrefix(path+" ", name+" ") })
-		if findFlag(leaf, "--url") == nil && !isLocal {
+		if command.FindFlag(leaf, "--url") == nil && !isLocal {
 			t.Errorf("%s needs clusterFlags, or a place in localCommands", path)
 		}
 	}
@@ -180,8 +181,8 @@ func TestRemote_OlderNode(t *testing.T) {
 		}
 	}))
 	defer node.Close()
-	t.Setenv(passwordVariable, "x")
-	t.Setenv(urlVariable, node.URL)
+	t.Setenv(command.PasswordVariable, "x")
+	t.Setenv(command.URLVariable, node.URL)
 	if got := output(t, "ctl", "nodes"); !strings.Contains(got, "192.0.2.1") || strings.Contains(got, "testudo:") {
 		t.Errorf("ctl nodes: got %q", got)
 	}

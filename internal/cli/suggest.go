@@ -6,6 +6,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"testudo/internal/cli/command"
 	"testudo/internal/platform/spelling"
 )
 
@@ -23,7 +24,7 @@ func withSuggestion(parseErr *kong.ParseError) string {
 	if parseErr.Context == nil {
 		return text
 	}
-	verb, rest := findVerb(parseErr.Context.Model.Node, parseErr.Context.Args)
+	verb, rest := command.FindVerb(parseErr.Context.Model.Node, parseErr.Context.Args)
 	if word, ok := strings.CutPrefix(text, "unexpected argument "); ok {
 		return text + spelling.Question(similarVerbs(verb, word))
 	}
@@ -31,10 +32,10 @@ func withSuggestion(parseErr *kong.ParseError) string {
 	if !ok {
 		return text
 	}
-	if word == "--url" && findFlag(verb, "--home") != nil {
+	if word == "--url" && command.FindFlag(verb, "--home") != nil {
 		return "this command takes no --url, because it works only on the node's machine"
 	}
-	if slices.ContainsFunc(verb.Leaves(true), func(leaf *kong.Node) bool { return findFlag(leaf, word) != nil }) {
+	if slices.ContainsFunc(verb.Leaves(true), func(leaf *kong.Node) bool { return command.FindFlag(leaf, word) != nil }) {
 		return text + "; put it after the command that it belongs to"
 	}
 	// The parser reports a single-dash "-json" as the unknown flag "-j". Recover the

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime"
 
+	"testudo/internal/cli/command"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/buildinfo"
 )
@@ -23,14 +24,14 @@ type versionReport struct {
 }
 
 // Run prints the version and build information.
-func (c *versionCmd) Run(e *env) error {
+func (c *versionCmd) Run(e *command.Env) error {
 	r := versionReport{
 		Info: buildinfo.Read(), Protocol: release.Baseline.String(), Oldest: release.Oldest, Newest: release.Newest,
 		Platform: runtime.GOOS + "/" + runtime.GOARCH,
 	}
 	if c.JSON {
-		return writeJSON(e.out, r)
+		return command.WriteJSON(e.Out, r)
 	}
-	_, err := fmt.Fprintf(e.out, "testudo %s, cluster protocol %s to %s, %s, %s\n", r.Info, r.Oldest, r.Newest, r.Go, r.Platform)
+	_, err := fmt.Fprintf(e.Out, "testudo %s, cluster protocol %s to %s, %s, %s\n", r.Info, r.Oldest, r.Newest, r.Go, r.Platform)
 	return err
 }

@@ -1,0 +1,201 @@
+package agentcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/enrolport"
+	"testudo/internal/cli/command"
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+)
+
+// Enrol asks a server for a key, as an agent does.
+type Enrol struct {
+	Server       string        `required:"" placeholder:"ADDR[:PORT]" help:"Address of any Testudo or Wazuh node. Default port: 1515."`
+	Name         string        `help:"Name of the agent. Default: the name of this machine."`
+	Group        []string      `placeholder:"NAME" help:"Groups of the agent."`
+	Address      string        `placeholder:"ADDR" help:"Address that the agent may connect from: an address, a network, any, or src for the one that the server sees."`
+	AgentVersion string        `default:"v4.7.5" placeholder:"VERSION" help:"Version that the agent reports. Default: v4.7.5."`
+	PasswordFile string        `placeholder:"FILE" help:"Read the enrolment password from this file (- for standard input)."`
+	CA           string        `name:"ca" placeholder:"FILE" help:"CA certificate, or the server's own, to verify the server with. Default: don't verify it."`
+	Cert         string        `placeholder:"FILE" help:"Client certificate, if the server requires one."`
+	CertKey      string        `placeholder:"FILE" help:"Private key of --cert."`
+	Present      string        `placeholder:"FILE" help:"Current client.keys of the agent. The server gets a hash of the key and recognises the agent by it."`
+	Out          string        `placeholder:"FILE" help:"Write the key to this file in the format of client.keys, replacing its content; - for standard output. Without it the key isn't shown."`
+	Timeout      time.Duration `default:"30s" help:"Time limit."`
+	JSON         bool          `name:"json" help:"Write JSON, without the key."`
+}
+
+// Validate rejects invalid flag values and combinations.
+func (c *Enrol) Validate() error {
+	switch {
+	case (c.Cert == "") != (c.CertKey == ""):
+		return errors.New("--cert and --cert-key must be used together")
+	case c.Timeout <= 0:
+		return errors.New("--timeout must be positive")
+	case c.Out == "-" && c.JSON:
+		return errors.New("--json and --out - would both write to standard output")
+	}
+	return nil
+}
+
+// enrolReport is the JSON output of "testudo enrol".
+type enrolReport struct {
+	agentReport
+	Server string  `json:"server"`
+	TookMS float64 `json:"took_ms"`
+	File   string  `json:"file,omitempty"`
+}
+
+// Run requests a key from the server and saves or prints it as --out specifies.
+func (c *Enrol) Run(e *command.Env) error {
+	request, err := c.request()
+	if err != nil {
+		return err
+	}
+	var password agent.Secret
+	if c.PasswordFile != "" {
+		if password, err = command.ReadSecret(c.PasswordFile, "password"); err != nil {
+			return err
+		}
+	}
+	if c.Out != "" && c.Out != "-" {
+		if err := checkWritable(c.Out); err != nil {
+			return fmt.Errorf("can't write the key to %s: %w", c.Out, err)
+		}
+	}
+	ctx, cancel := context.WithTimeout(e.Ctx, c.Timeout)
+	defer cancel()
+	began := time.Now()
+	key, err := enrolport.Enrol(ctx, enrolport.ClientConfig{
+		Address: c.Server, CA: c.CA, Certificate: c.Cert, Key: c.CertKey, Request: request, Password: password, Timeout: c.Timeout,
+	})
+	took := time.Since(began)
+	if err != nil {
+		return withAdvice(err, c.PasswordFile != "")
+	}
+	if c.Out == "-" {
+		_, err = fmt.Fprintln(e.Out, key.Line())
+		return err
+	}
+	if c.Out != "" {
+		if err := writeKeyFile(c.Out, key); err != nil {
+			return fmt.Errorf("agent %s was enrolled, but saving its key failed: %w", key.Text, err)
+		}
+	}
+	if c.JSON {
+		return command.WriteJSON(e.Out, enrolReport{reportOf(key), c.Server, float64(took.Microseconds()) / 1000, c.Out})
+	}
+	text := fmt.Sprintf("Enrolled as agent %s, %s (%s), after %.0f ms.", key.Text, key.Name, key.Address, float64(took.Microseconds())/1000)
+	if c.Out != "" {
+		text += fmt.Sprintf(" The key is in %s.", c.Out)
+	} else {
+		text += " The key was not saved; use --out FILE to save it."
+	}
+	_, err = fmt.Fprintln(e.Out, text)
+	return err
+}
+
+// withAdvice adds an explanation to two unclear refusals: a missing password, and a
+// password that the server didn't expect.
+func withAdvice(err error, password bool) error {
+	refused, ok := errors.AsType[*enrolport.RefusedError](err)
+	switch {
+	case ok && password && refused.Reason() == enrolment.TextInvalidRequest:
+		return fmt.Errorf("%w (the server may not expect a password; try without --password-file)", err)
+	case ok && !password && refused.Reason() == enrolment.TextInvalidPassword:
+		return fmt.Errorf("%w (pass the password with --password-file)", err)
+	}
+	return err
+}
+
+// request builds and validates the enrolment request from the flags.
+func (c *Enrol) request() (enrolment.Request, error) {
+	r := enrolment.Request{Name: c.Name, Version: c.AgentVersion, Groups: c.Group, Address: c.Address}
+	if r.Name == "" {
+		host, err := os.Hostname()
+		if err != nil {
+			return r, fmt.Errorf("get the name of this machine: %w", err)
+		}
+		r.Name = agentNameFromHost(host)
+	}
+	if c.Present != "" {
+		hash, err := currentKeyHash(c.Present)
+		if err != nil {
+			return r, fmt.Errorf("read the agent's current key: %w", err)
+		}
+		r.KeyHash = hash
+	}
+	if err := r.Check(); err != nil {
+		if refused, ok := errors.AsType[*enrolment.Refusal](err); ok {
+			err = errors.New(strings.Trim(strconv.Quote(refused.Text), `"`))
+		}
+		return r, command.UsageError{Text: err.Error()}
+	}
+	return r, nil
+}
+
+// agentNameFromHost removes the characters that agent names don't allow from a host
+// name.
+func agentNameFromHost(host string) string {
+	return strings.Map(func(r rune) rune {
+		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_.", r) {
+			return r
+		}
+		return -1
+	}, host)
+}
+
+// currentKeyHash returns the hash of the key in an agent's client.keys. The server
+// receives only this hash, never the key.
+func currentKeyHash(path string) (string, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	hash := ""
+	if _, err := agent.ReadKeys(file, agent.KeyLimits{Keys: 1}, func(k agent.Key) {
+		hash = enrolment.KeyHash(k.Text, k.Name, k.Secret)
+	}); err != nil {
+		return "", err
+	}
+	if hash == "" {
+		return "", fmt.Errorf("there is no key in %s", path)
+	}
+	return hash, nil
+}
+
+// checkWritable checks that a key file can be written at path. It runs before
+// enrolment, so that a new key isn't lost.
+func checkWritable(path string) error {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return errors.New("not a regular file")
+	}
+	probe, err := os.CreateTemp(filepath.Dir(path), ".enrol-*.tmp")
+	if err != nil {
+		return err
+	}
+	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+}
+
+// writeKeyFile replaces an agent's client.keys.
+func writeKeyFile(path string, key agent.Key) error {
+	root, err := confine.Open(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	return atomicfile.Write(root, filepath.Base(path), []byte(key.Line()+"\n"), atomicfile.Options{
+		Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true,
+	})
+}

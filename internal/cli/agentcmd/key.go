@@ -1,0 +1,165 @@
+package agentcmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"testudo/internal/agents/enrol/keyadmin"
+	"testudo/internal/cli/command"
+	"testudo/internal/installation/agent"
+	"testudo/internal/node/remotectl"
+	"testudo/internal/platform/screen"
+)
+
+// agentKeyCmd implements "testudo agents key".
+type agentKeyCmd struct {
+	command.HomeFlag
+	command.RemoteFlags
+	byFlag
+	Agent string `arg:"" help:"ID or name of the agent."`
+}
+
+// Validate checks that the argument is a valid agent ID if --by=id is given.
+func (c *agentKeyCmd) Validate() error { return c.check(c.Agent) }
+
+// Run prints the agent's key in the format that agents import.
+func (c *agentKeyCmd) Run(e *command.Env) error {
+	access, err := openAccess(e, &c.RemoteFlags, c.HomeFlag, c.byFlag)
+	if err != nil {
+		return err
+	}
+	key, err := access.find(c.Agent)
+	if err != nil {
+		return err
+	}
+	text, err := access.key(key)
+	if err != nil {
+		return access.advise(err)
+	}
+	return e.Print(screen.Printable(text) + "\n")
+}
+
+// agentExportCmd implements "testudo agents export".
+type agentExportCmd struct {
+	command.HomeFlag
+	command.RemoteFlags
+	File string `arg:"" help:"New file with one line per agent, as 'testudo agents key ID' prints it; - for standard output."`
+}
+
+// Run writes the keys of all agents to a new file or to standard output.
+func (c *agentExportCmd) Run(e *command.Env) error {
+	node, where, err := c.Reach(e, c.HomeFlag)
+	if err != nil {
+		return err
+	}
+	var keys remotectl.Keys
+	if node.IsRemote() {
+		err = command.WithRemedy(node.Ask(e.Ctx, remotectl.Export, nil, &keys), where)
+	} else {
+		keys, err = remotectl.ReadKeys(where)
+	}
+	for _, problem := range keys.Problems {
+		fmt.Fprintf(e.Err, "testudo: etc/client.keys: %s\n", screen.Printable(problem))
+	}
+	if err == nil && c.File == "-" {
+		_, err = io.WriteString(e.Out, keys.Lines)
+	}
+	if err != nil {
+		return fmt.Errorf("export the keys: %w", err)
+	} else if c.File == "-" {
+		return nil
+	}
+	file, err := os.OpenFile(c.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return fmt.Errorf("export the keys: %w", err)
+	}
+	_, err = file.WriteString(keys.Lines)
+	if err = errors.Join(err, file.Close()); err != nil {
+		return fmt.Errorf("export the keys: %w", errors.Join(err, os.Remove(c.File)))
+	}
+	_, err = fmt.Fprintf(e.Out, "Exported %s to %s, readable only by its owner.\n", screen.Plural(strings.Count(keys.Lines, "\n"), "key"), c.File)
+	return err
+}
+
+// agentImportCmd implements "testudo agents import".
+type agentImportCmd struct {
+	command.HomeFlag
+	command.RemoteFlags
+	File    string `arg:"" help:"Output of 'testudo agents key ID' or 'testudo agents export FILE', or lines of a client.keys; - for standard input."`
+	Replace bool   `help:"Replace any agents with the same name, address or ID, regardless of the node's settings."`
+	JSON    bool   `name:"json" help:"Write JSON."`
+}
+
+// importReport is the JSON output of "testudo agents import".
+type importReport struct {
+	Added  []agentReport  `json:"added"`
+	Kept   []agentReport  `json:"kept"` // already registered with the same key
+	Failed []importFailed `json:"failed"`
+}
+
+type importFailed struct {
+	agentReport
+	Problem string `json:"problem"`
+}
+
+// Run imports the agents. It continues with the rest if one can't be added.
+func (c *agentImportCmd) Run(e *command.Env) error {
+	access, err := openAccess(e, &c.RemoteFlags, c.HomeFlag, byFlag{})
+	if err != nil {
+		return err
+	}
+	list, err := c.read()
+	if err != nil {
+		return fmt.Errorf("import keys from %s: %w", c.File, err)
+	}
+	keys, err := access.openKeys()
+	if err != nil {
+		return err
+	}
+	report := importReport{Added: []agentReport{}, Kept: []agentReport{}, Failed: []importFailed{}}
+	err = keys.Import(e.Ctx, list, c.Replace, func(k agent.Key, outcome keyadmin.Outcome, err error) {
+		switch outcome {
+		case keyadmin.Added:
+			report.Added = append(report.Added, reportOf(k))
+		case keyadmin.Kept:
+			report.Kept = append(report.Kept, reportOf(k))
+		case keyadmin.Failed:
+			report.Failed = append(report.Failed, importFailed{reportOf(k), screen.OneLine(err.Error())})
+		}
+	})
+	if err = errors.Join(err, keys.Close()); err != nil {
+		return fmt.Errorf("import keys: %w", err)
+	}
+	if c.JSON {
+		err = command.WriteJSON(e.Out, report)
+	} else {
+		for _, f := range report.Failed {
+			fmt.Fprintf(e.Err, "testudo: agent %s, %s: %s\n", f.ID, f.Name, f.Problem)
+		}
+		_, err = fmt.Fprintf(e.Out, "Added %s; %d had these keys already.\n", screen.Plural(len(report.Added), "agent"), len(report.Kept))
+	}
+	if len(report.Failed) > 0 {
+		err = errors.Join(err, fmt.Errorf("%d of %d could not be imported", len(report.Failed), len(list)))
+	}
+	return err
+}
+
+func (c *agentImportCmd) read() (list []agent.Key, err error) {
+	var in io.Reader = os.Stdin
+	if c.File != "-" {
+		file, err := os.Open(c.File)
+		if err != nil {
+			return nil, err
+		}
+		defer file.Close()
+		in = file
+	}
+	err = keyadmin.Import(in, func(k agent.Key) { list = append(list, k) })
+	if err == nil && len(list) == 0 {
+		err = errors.New("the input contains no keys")
+	}
+	return list, err
+}

@@ -1,0 +1,147 @@
+package agentcmd
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/cli/command"
+	"testudo/internal/installation/agent"
+	"testudo/internal/ops/apiclient"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/screen"
+)
+
+// agentsListCmd implements "testudo agents list".
+type agentsListCmd struct {
+	command.HomeFlag
+	command.RemoteFlags
+	State   []string      `placeholder:"STATE" values:"active,disconnected,pending,never_connected" help:"Only agents in these states: active, disconnected, pending, never_connected."`
+	Group   string        `placeholder:"GROUP" help:"Only agents of this group."`
+	Node    []string      `placeholder:"NODE" help:"Only agents that report to these nodes."`
+	Version string        `placeholder:"VERSION" help:"Only agents of this version, such as 4.7.5."`
+	Name    string        `placeholder:"TEXT" help:"Only agents whose name contains this text."`
+	Cluster bool          `xor:"source" help:"Query the master. A worker knows only the states of its own agents."`
+	Keys    bool          `xor:"source" help:"List the agents of etc/client.keys, with the addresses that they may connect from."`
+	Removed bool          `xor:"source" help:"List the removed agents that still have a line in etc/client.keys."`
+	After   string        `placeholder:"ID" help:"Only agents with a higher ID; use this to get the next page."`
+	Limit   int           `default:"100" help:"Maximum number of agents; 0 for all."`
+	Count   bool          `help:"Show only the number of agents by node and state."`
+	Watch   bool          `help:"Refresh until Ctrl-C. With --json, print one line each time."`
+	Every   time.Duration `default:"2s" help:"Refresh interval of --watch, at least 100ms."`
+	JSON    bool          `name:"json" help:"Write JSON."`
+}
+
+// Validate rejects invalid flag values, and filters combined with --count.
+func (c *agentsListCmd) Validate() error {
+	switch {
+	case slices.ContainsFunc(c.State, func(state string) bool { return !slices.Contains(agentreader.Statuses(), state) }):
+		return fmt.Errorf("--state must be one of %s", strings.Join(agentreader.Statuses(), ", "))
+	case c.Limit < 0:
+		return errors.New("--limit must not be negative")
+	case c.Every < command.MinRefresh:
+		return fmt.Errorf("--every must be at least %s", command.MinRefresh)
+	case c.Count && (c.filtered() || c.After != ""):
+		return errors.New("--count counts all agents; remove the filters, or omit --count and read the total below the list")
+	}
+	if c.After != "" {
+		if _, err := agent.ParseID(c.After); err != nil {
+			return errors.New("--after must be an agent ID")
+		}
+	}
+	return nil
+}
+
+func (c *agentsListCmd) filtered() bool {
+	return len(c.State) > 0 || c.Group != "" || len(c.Node) > 0 || c.Version != "" || c.Name != ""
+}
+
+func (c *agentsListCmd) filter() agentreader.Filter {
+	after, err := agent.ParseID(c.After)
+	if err != nil {
+		after = 0 // --after wasn't given, since Validate rejects invalid IDs
+	}
+	return agentreader.Filter{
+		Status: strings.Join(c.State, ","), Node: strings.Join(c.Node, ","),
+		Version: fullVersion(c.Version), Group: c.Group, Name: c.Name, After: int64(after), Limit: c.Limit,
+	}
+}
+
+// fullVersion converts a version such as "4.7.5" to the form that agents report: "Wazuh
+// v4.7.5".
+func fullVersion(version string) string {
+	number := strings.TrimPrefix(version, "v")
+	if number == "" || number[0] < '0' || number[0] > '9' {
+		return version
+	}
+	return "Wazuh v" + number
+}
+
+// Run prints the matching agents, or their counts.
+func (c *agentsListCmd) Run(e *command.Env) error {
+	if c.IsRemote() && (c.Keys || c.Removed) {
+		return command.UsageError{Text: "--keys and --removed read a local file, so they don't work with --url or $" + command.URLVariable}
+	}
+	if c.IsRemote() {
+		return c.WithCluster(e, c.HomeFlag, func(cluster apiclient.Cluster) error {
+			return c.show(e, c.URL, func(*command.Env) (*agentreader.Reader, error) {
+				agents, err := cluster.MasterAgents(e.Ctx)
+				return agentreader.FromList(agents), err
+			})
+		})
+	}
+	dir, err := c.Locate("")
+	if err != nil {
+		return err
+	}
+	c.warnUnknownNames(e, dir)
+	return c.show(e, dir, func(e *command.Env) (*agentreader.Reader, error) { return c.open(e, dir) })
+}
+
+// show prints the agents from the reader that open returns. source is the node's home
+// directory or URL.
+func (c *agentsListCmd) show(e *command.Env, source string, open func(*command.Env) (*agentreader.Reader, error)) error {
+	v := &agentView{filter: c.filter(), counts: c.Count, filtered: c.filtered(), home: source}
+	if c.Watch {
+		return c.watch(e, open, v)
+	}
+	reader, err := open(e)
+	if err != nil {
+		return err
+	}
+	defer reader.Close()
+	warnIfIncomplete(e, source, reader)
+	switch {
+	case c.Count && c.JSON:
+		counts, err := reader.Counts(e.Ctx)
+		if err != nil {
+			return err
+		}
+		return command.WriteJSON(e.Out, counts)
+	case c.Count:
+		counts, err := reader.Counts(e.Ctx)
+		if err != nil {
+			return err
+		}
+		return v.writeCounts(e.Out, counts)
+	case c.JSON:
+		return v.writeJSON(e.Ctx, e.Out, reader)
+	}
+	return v.writeText(e.Ctx, e.Out, reader)
+}
+
+// warnUnknownNames warns if --group names an unknown group or --node looks misspelt.
+func (c *agentsListCmd) warnUnknownNames(e *command.Env, dir string) {
+	if c.Group != "" && !slices.Contains(command.GroupNames(dir), c.Group) {
+		fmt.Fprintf(e.Err, "testudo: %s\n", screen.OneLine(unknownGroup(dir, c.Group).Error()))
+	}
+	if len(c.Node) == 0 {
+		return
+	}
+	if suggestion := command.SuggestAmong(command.NodeNames(e.Ctx, ctl.New(dir)), c.Node...); suggestion != "" {
+		fmt.Fprintf(e.Err, "testudo: --node names an unknown node%s\n", screen.Printable(suggestion))
+	}
+}

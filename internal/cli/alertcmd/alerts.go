@@ -1,0 +1,89 @@
+// Package alertcmd has the commands that search, follow, test, resend and verify alerts.
+package alertcmd
+
+import (
+	"fmt"
+	"time"
+
+	"testudo/internal/analysis/daily"
+	"testudo/internal/cli/command"
+	"testudo/internal/platform/screen"
+)
+
+// Alerts groups the subcommands of "testudo alerts".
+type Alerts struct {
+	List   alertsListCmd   `cmd:"" help:"List the alerts of all nodes that match a query, the newest first."`
+	Top    alertsTopCmd    `cmd:"" help:"Show the most frequent values of a field in the matching alerts."`
+	Count  alertsCountCmd  `cmd:"" help:"Count the matching alerts over time."`
+	Show   alertsShowCmd   `cmd:"" help:"Show one alert with all its fields."`
+	Follow alertsFollowCmd `cmd:"" help:"Print the matching alerts of all nodes as they are raised."`
+	Test   alertsTestCmd   `cmd:"" help:"Send a sample alert to each destination, and print its answer. The exit code is 1 if one fails."`
+	Resend alertsResendCmd `cmd:"" help:"Send stored alerts to the indexer. Those that this node has sent before aren't added again, unless its name or the indices' suffixes have changed since. It refuses if it finds indices of another period or Filebeat's alerts; if it may not look, it only warns."`
+	Verify alertsVerifyCmd `cmd:"" help:"Compare old alerts and archives with their checksums. The exit code is 1 if they differ."`
+}
+
+// alertsVerifyCmd implements "testudo alerts verify".
+type alertsVerifyCmd struct {
+	command.HomeFlag
+	Since time.Time `format:"2006-01-02" placeholder:"YYYY-MM-DD" help:"Skip earlier days."`
+	JSON  bool      `name:"json" help:"Write JSON."`
+}
+
+// verifyReport is the JSON output of "testudo alerts verify".
+type verifyReport struct {
+	OK     bool          `json:"ok"`
+	Chains []daily.Chain `json:"chains"`
+}
+
+// Run verifies the files and prints the result. The exit code is 1 if there are problems.
+func (c *alertsVerifyCmd) Run(e *command.Env) error {
+	dir, err := c.Locate("")
+	if err != nil {
+		return err
+	}
+	report := verifyReport{OK: true}
+	if report.Chains, err = daily.Verify(e.Ctx, dir, c.Since); err != nil {
+		return fmt.Errorf("verify the old logs of %s: %w", dir, err)
+	}
+	for i := range report.Chains {
+		report.OK = report.OK && len(report.Chains[i].Problems) == 0
+	}
+	if c.JSON {
+		err = command.WriteJSON(e.Out, report)
+	} else {
+		report.write(e)
+	}
+	if err == nil && !report.OK {
+		return command.CodeError(command.ExitFailed)
+	}
+	return err
+}
+
+func (r *verifyReport) write(e *command.Env) {
+	if len(r.Chains) == 0 {
+		fmt.Fprintln(e.Out, "There are no alerts, archives or firewall logs.")
+	}
+	for i := range r.Chains {
+		c := &r.Chains[i]
+		line := "no checksums"
+		if c.Days > 0 {
+			result := "intact"
+			if len(c.Problems) > 0 {
+				result = screen.Plural(len(c.Problems), "problem")
+			}
+			line = fmt.Sprintf("%s; checked %s from %s to %s", result, screen.Plural(c.Days, "day"), c.First, c.Last)
+		} else if len(c.Problems) > 0 {
+			line = screen.Plural(len(c.Problems), "problem") + "; " + line
+		}
+		if c.Unsigned > 0 {
+			line += "; " + screen.Plural(c.Unsigned, "day") + " not signed"
+		}
+		fmt.Fprintf(e.Out, "%s: %s\n", c.Name, line)
+		for _, name := range c.Restarts {
+			fmt.Fprintf(e.Out, "  a new chain begins at %s\n", name)
+		}
+		for _, problem := range c.Problems {
+			fmt.Fprintf(e.Out, "  %s\n", problem)
+		}
+	}
+}

@@ -1,0 +1,109 @@
+package alertcmd
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/cli/command"
+	"testudo/internal/platform/screen"
+)
+
+// exitIncomplete is the exit code if a part of the alerts couldn't be searched.
+const exitIncomplete = 3
+
+// alertSearch runs the requests of one command. It writes everything but the results to
+// standard error: the progress, the summary, and what is missing.
+type alertSearch struct {
+	*command.Env
+	source  alertSource
+	request alertsearch.Request
+	status  *screen.Screen
+
+	said         map[string]bool // the gaps and notes that have been printed
+	isIncomplete bool
+}
+
+func newAlertSearch(e *command.Env, source alertSource, r alertsearch.Request) *alertSearch {
+	return &alertSearch{Env: e, source: source, request: r, status: screen.New(e.Err), said: map[string]bool{}}
+}
+
+// finish repeats the request until the search is done. The nodes stop when it isn't repeated.
+func (s *alertSearch) finish() (*alertsearch.Answer, error) {
+	defer s.status.Live("")
+	for {
+		a, err := s.source(s.Ctx, s.request)
+		if err != nil || a.Search == nil {
+			return a, cmp.Or(s.Ctx.Err(), err)
+		}
+		s.request.Now = a.Now
+		if a.Done {
+			return a, nil
+		}
+		s.status.Live(fmt.Sprintf("Searching: %.0f %%. Ctrl-C cancels.", 100*a.Progress))
+	}
+}
+
+// warn prints the gaps and notes of an answer, each only once.
+func (s *alertSearch) warn(a *alertsearch.Answer) {
+	s.isIncomplete = s.isIncomplete || !a.Complete
+	lines := a.Notes
+	for _, gap := range a.Gaps {
+		lines = append(lines, alertsearch.GapText(gap))
+	}
+	for _, line := range lines {
+		if !s.said[line] {
+			s.said[line] = true
+			s.say("testudo: " + line)
+		}
+	}
+}
+
+func (s *alertSearch) say(line string) { s.status.Linef("%s", screen.OneLine(line)) }
+
+// summarise says how many alerts the search has found, and where it has looked. more follows
+// that sentence.
+func (s *alertSearch) summarise(a *alertsearch.Answer, found int, more string) {
+	r, noun := &s.request, "alert"
+	if r.Archives {
+		noun = "archived event"
+	}
+	text := screen.Plural(found, noun)
+	if r.Query != "" {
+		text += " for [" + r.Query + "]"
+	}
+	switch {
+	case r.Since == "" && r.Until == "":
+		text += " in the last 24 hours (change that with --since)"
+	case a.Since.IsZero() && !a.Oldest.IsZero():
+		text += " since the first file, of " + a.Oldest.UTC().Format(time.DateOnly) + ","
+	case !a.Since.IsZero():
+		text += " since " + alertTime(a.Since) + " UTC,"
+	}
+	if !a.Until.IsZero() {
+		text += " before " + alertTime(a.Until) + " UTC"
+	}
+	text = strings.TrimSuffix(text, ",") + "."
+	if found == 0 {
+		word, note := alertsearch.WhyEmpty(r.Query)
+		if word != "" {
+			note += " Only whole words match. To find a part of a word, write '*" + alertquery.Quote(word) + "*'."
+		}
+		more = strings.TrimSpace(note + " " + more)
+	}
+	s.say(text + " " + more)
+}
+
+// outcome returns the error that sets the exit code.
+func (s *alertSearch) outcome() error {
+	if s.isIncomplete {
+		return command.CodeError(exitIncomplete)
+	}
+	return nil
+}
+
+// alertTime formats a time in UTC, in which --since and --until read it.
+func alertTime(t time.Time) string { return t.UTC().Format(time.DateTime) }

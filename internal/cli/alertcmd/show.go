@@ -1,0 +1,73 @@
+package alertcmd
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/cli/command"
+	"testudo/internal/platform/screen"
+)
+
+// alertsShowCmd implements "testudo alerts show".
+type alertsShowCmd struct {
+	searchFlags
+	Reference string `arg:"" help:"The reference that list has printed, or the alert's own id, such as 1797629512.123. Only an id needs --archives."`
+}
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*alertsShowCmd) Help() string {
+	return "It prints every field under the name that a query takes. " + incompleteHelp
+}
+
+// Run prints one alert.
+func (c *alertsShowCmd) Run(e *command.Env) error {
+	return c.withSearch(e, alertsearch.Request{Operation: alertsearch.Get, Reference: c.Reference}, nil, func(s *alertSearch) error {
+		a, err := s.finish()
+		switch {
+		case refusalStatus(err) == http.StatusServiceUnavailable:
+			return command.WithExitCode(err, exitIncomplete)
+		case err != nil:
+		case a.Item == nil:
+			err = errors.New("the node's answer has no alert")
+		case c.JSON:
+			err = printIndented(e, a.Item.Alert)
+		default:
+			err = e.Print(alertFields(a.Item))
+		}
+		if err != nil {
+			return err
+		}
+		s.warn(a)
+		return s.outcome()
+	})
+}
+
+// alertFields returns a line for each value of an alert. It isn't a screen.Table, which would
+// wrap logs and so spoil copying them.
+func alertFields(item *alertsearch.Item) string {
+	const widest = 32 // a longer name pushes its own value aside
+	fields := [][2]string{{"reference", item.Reference}, {"node", item.Node}}
+	if !new(alertquery.Walker).Walk(item.Alert, func(path, value []byte) bool {
+		fields = append(fields, [2]string{string(path), string(value)})
+		return true
+	}) {
+		fields = append(fields, [2]string{"whole alert", string(item.Alert)})
+	}
+	width := 0
+	for _, f := range fields {
+		width = max(width, min(len(f[0]), widest))
+	}
+	var b strings.Builder
+	for _, f := range fields {
+		name := screen.Printable(f[0])
+		for line := range strings.SplitSeq(strings.ReplaceAll(f[1], "\r\n", "\n"), "\n") {
+			fmt.Fprintf(&b, "%-*s  %s\n", width, name, screen.Printable(strings.ReplaceAll(line, "\t", " ")))
+			name = ""
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,94 @@
+package alertcmd
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/cli/command"
+	"testudo/internal/platform/screen"
+)
+
+// alertLines prints alerts as they arrive, one a line. Unlike screen.Table it can't know all rows
+// in advance, so a column widens when a later cell needs that.
+type alertLines struct {
+	*command.Env
+	asJSON bool
+	widths []int // nil before the titles are printed
+}
+
+var alertTitles = []string{"time (UTC)", "level", "rule", "agent", "reference", "description"}
+
+func (l *alertLines) write(items []alertsearch.Item) error {
+	if len(items) == 0 {
+		return nil
+	}
+	if l.asJSON {
+		var b bytes.Buffer
+		for i := range items {
+			if err := json.Compact(&b, items[i].Alert); err != nil {
+				return fmt.Errorf("alert %s: %w", items[i].Reference, err)
+			}
+			b.WriteByte('\n')
+		}
+		return printJSONText(l.Env, b.String())
+	}
+	var rows [][]string
+	if l.widths == nil {
+		rows, l.widths = [][]string{alertTitles}, make([]int, len(alertTitles)-1)
+	}
+	for i := range items {
+		a, rule, text := &items[i], "-", items[i].Description+items[i].Hint
+		if a.Rule > 0 {
+			rule = strconv.Itoa(a.Rule)
+		}
+		if a.Description != "" && a.Hint != "" {
+			text = a.Description + " · " + a.Hint
+		}
+		rows = append(rows, []string{alertTime(a.Time), strconv.Itoa(a.Level), rule, screen.OrDash(a.AgentName), a.Reference, screen.OrDash(text)})
+	}
+	for _, row := range rows {
+		for i := range l.widths {
+			l.widths[i] = max(l.widths[i], utf8.RuneCountInString(row[i]))
+		}
+	}
+	var b strings.Builder
+	for _, row := range rows {
+		for i, width := range l.widths {
+			fmt.Fprintf(&b, "%-*s  ", width, screen.Printable(row[i]))
+		}
+		b.WriteString(screen.Printable(row[len(l.widths)]) + "\n")
+	}
+	return l.Print(b.String())
+}
+
+// printJSONText prints JSON that holds the text of logs. For a terminal it escapes the control
+// characters that JSON allows in strings.
+func printJSONText(e *command.Env, text string) error {
+	if !screen.New(e.Out).Terminal() {
+		return e.Print(text)
+	}
+	var b strings.Builder
+	for _, r := range text {
+		if unicode.IsControl(r) && r != '\n' {
+			fmt.Fprintf(&b, `\u%04x`, r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return e.Print(b.String())
+}
+
+// printIndented prints v as JSON. Unlike command.WriteJSON, it adds no members to an alert.
+func printIndented(e *command.Env, v any) error {
+	text, err := alertsearch.Encode(v, "  ")
+	if err != nil {
+		return err
+	}
+	return printJSONText(e, string(text))
+}

@@ -1,0 +1,87 @@
+package apicmd
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"golang.org/x/term"
+
+	"testudo/internal/api/access/password"
+	"testudo/internal/api/access/userdb"
+	"testudo/internal/api/functions/securityapi"
+	"testudo/internal/cli/command"
+	"testudo/internal/platform/screen"
+)
+
+// usersPasswordCmd implements "testudo users password", and "testudo api password".
+type usersPasswordCmd struct {
+	usersFlags
+	Name string `arg:"" name:"user" help:"Name of the user, such as wazuh."`
+	randomFlag
+	WazuhHash bool `help:"Store the password in the form that Wazuh 4.7.5 reads, to return to it. The user's next login at Testudo converts it again."`
+}
+
+// Run sets the password and revokes the user's tokens.
+func (c *usersPasswordCmd) Run(e *command.Env) error {
+	c.wazuhHash = c.WazuhHash
+	return c.with(e, func(d *userDirectory) error {
+		u, err := d.user(c.Name) // fail before asking for a password
+		if err != nil {
+			return err
+		}
+		text, err := c.newPassword(e, c.PasswordFile)
+		if err != nil {
+			return err
+		}
+		if _, err := d.call("update_user", map[string]any{"user_id": ids(u.ID), "password": text}); err != nil {
+			return fmt.Errorf("the master hasn't confirmed the password: %w", err)
+		}
+		switch {
+		case c.JSON:
+			return command.WriteJSON(e.Out, userdb.Credential{User: c.Name, Password: c.shown(text)})
+		case c.Random:
+			return e.Print(fmt.Sprintf("New password of %s, shown only once; the user's tokens have ended:\n\n  %s\n", screen.Printable(c.Name), text))
+		}
+		return e.Print(fmt.Sprintf("Set the password of %s; the user's tokens have ended.\n", screen.Printable(c.Name)))
+	})
+}
+
+// randomFlag is the --random flag of the commands that set a password.
+type randomFlag struct {
+	Random bool `help:"Generate the password and print it. Default: ask for it, or read the first line of standard input."`
+}
+
+// shown returns a new password if the command has generated it, and otherwise "".
+func (f randomFlag) shown(text string) string {
+	if f.Random {
+		return text
+	}
+	return ""
+}
+
+// newPassword gets a new password, and checks that it is strong enough. loginFile is the value of
+// --password-file.
+func (f randomFlag) newPassword(e *command.Env, loginFile string) (text string, err error) {
+	switch {
+	case f.Random:
+		return password.Random(), nil
+	case loginFile == "-":
+		return "", command.UsageError{Text: "--password-file and the new password can't both come from standard input"}
+	case term.IsTerminal(int(os.Stdin.Fd())):
+		var again string
+		if text, err = e.AskSecret("New password: "); err == nil {
+			again, err = e.AskSecret("Again: ")
+		}
+		if err == nil && text != again {
+			err = errors.New("the passwords differ; nothing was changed")
+		}
+	default:
+		secret, readErr := command.ReadSecret("-", "password")
+		text, err = secret.Reveal(), readErr
+	}
+	if err == nil && securityapi.CheckPassword(text) != nil {
+		err = errors.New("a password needs 8 to 64 characters, with a lower-case letter, an upper-case letter, a digit and a symbol; nothing was changed")
+	}
+	return text, err
+}

@@ -1,0 +1,116 @@
+package clustercmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"testudo/internal/cli/command"
+	"testudo/internal/node/history"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/screen"
+)
+
+// Config groups the subcommands of "testudo config" (docs/reference/configuration.md#history).
+type Config struct {
+	History  configHistoryCmd  `cmd:"" help:"List the accepted changes: when, by whom, and which files."`
+	Diff     configDiffCmd     `cmd:"" help:"Show a change as a unified diff, with secrets masked."`
+	Rollback configRollbackCmd `cmd:"" help:"Undo the last change, or return to an earlier entry of the history."`
+}
+
+// historyFlags are the flags of all subcommands of "testudo config".
+type historyFlags struct {
+	command.ClusterFlags
+	File []string `sep:"none" placeholder:"PATH" help:"Only this file or directory of the home, such as etc/rules. Repeatable."`
+}
+
+// ask sends a request to the master.
+func (f *historyFlags) ask(e *command.Env, request history.Request) (history.Report, error) {
+	client, dir, err := f.Connect(e)
+	if err != nil {
+		return history.Report{}, err
+	}
+	for _, file := range f.File {
+		if below, err := filepath.Rel(dir, file); err == nil && filepath.IsAbs(file) {
+			file = below
+		}
+		request.Paths = append(request.Paths, filepath.Clean(file))
+	}
+	report, err := client.History(e.Ctx, request)
+	return report, command.WithRemedy(err, dir)
+}
+
+// run sends a request and prints its answer.
+func (f *historyFlags) run(e *command.Env, request history.Request, text func(history.Report) string) error {
+	switch report, err := f.ask(e, request); {
+	case err != nil:
+		return err
+	case f.JSON:
+		return command.WriteJSON(e.Out, report)
+	default:
+		return e.Print(text(report))
+	}
+}
+
+type configHistoryCmd struct {
+	historyFlags
+	Limit int `default:"20" placeholder:"N" help:"Show the latest N entries, or all with 0. Default: 20."`
+}
+
+// Run lists the latest entries.
+func (c *configHistoryCmd) Run(e *command.Env) error {
+	return c.run(e, history.Request{Op: history.OpList, Limit: c.Limit}, func(r history.Report) string {
+		return ctl.HistoryText(r, screen.New(e.Out).Width())
+	})
+}
+
+type configDiffCmd struct {
+	historyFlags
+	Entries []int `arg:"" optional:"" name:"entry" help:"One entry shows its change; two show the difference between them. Default: the edits that are held back, or else the last change."`
+}
+
+// Validate rejects more than two entries.
+func (c *configDiffCmd) Validate() error {
+	if len(c.Entries) > 2 {
+		return errors.New("give at most two entries")
+	}
+	return nil
+}
+
+// Run prints a diff.
+func (c *configDiffCmd) Run(e *command.Env) error {
+	return c.run(e, history.Request{Op: history.OpDiff, Numbers: c.Entries}, ctl.DiffText)
+}
+
+type configRollbackCmd struct {
+	historyFlags
+	command.YesFlag
+	Entry *int `arg:"" optional:"" name:"entry" help:"Make the files as they were after this entry."`
+}
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*configRollbackCmd) Help() string {
+	return "Without an entry, it discards the edits that the master holds back, or else undoes the last change. It shows the difference and asks first. " +
+		"The result is checked like any change and becomes a new entry. A held edit that it replaces is saved in backup/db."
+}
+
+// Run shows the plan, asks for confirmation and rolls back.
+func (c *configRollbackCmd) Run(e *command.Env) error {
+	request := history.Request{Op: history.OpPlan}
+	if c.Entry != nil {
+		request.Numbers = []int{*c.Entry}
+	}
+	if !c.Yes {
+		plan, err := c.ask(e, request)
+		if err == nil && len(plan.Files) > 0 {
+			err = c.Confirm(e, ctl.DiffText(plan), fmt.Sprintf("Roll back %s?", screen.Plural(len(plan.Files), "file")))
+		}
+		if err != nil {
+			return err
+		}
+		request.ID = cmp.Or(plan.Plan, "nothing")
+	}
+	request.Op = history.OpRollback
+	return c.run(e, request, ctl.RollbackText)
+}

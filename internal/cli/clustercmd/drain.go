@@ -1,0 +1,72 @@
+package clustercmd
+
+import (
+	"errors"
+	"time"
+
+	"testudo/internal/cli/command"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/screen"
+)
+
+// moveFlags are the flags of the commands that move agents.
+type moveFlags struct {
+	command.ClusterFlags
+	Timeout time.Duration `default:"10m" placeholder:"TIME" help:"How long to wait for the agents. Default: 10m."`
+}
+
+// move runs a command that moves agents, and prints its progress.
+func (f *moveFlags) move(e *command.Env, run func(*ctl.Mover) error) error {
+	client, dir, err := f.Connect(e)
+	if err != nil {
+		return err
+	}
+	m := &ctl.Mover{Client: client, Timeout: f.Timeout, Progress: f.Progress(e)}
+	if err = command.WithRemedy(run(m), dir); err != nil {
+		err = errors.New(screen.Printable(err.Error()))
+	}
+	if f.JSON && m.Report.Nodes != nil {
+		return errors.Join(err, command.WriteJSON(e.Out, map[string]any{"nodes": m.Report.Nodes}))
+	}
+	return err
+}
+
+type ctlDrainCmd struct {
+	moveFlags
+	Force bool   `help:"Drain the node even if no other node is known to take its agents."`
+	Node  string `arg:"" name:"node" help:"Name of the node."`
+}
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*ctlDrainCmd) Help() string {
+	return "The node reports that it isn't ready, closes its port for agents, and asks them to reconnect. It still reads all events that they have sent. " +
+		"It stays drained until 'testudo ctl undrain NODE', also after Ctrl-C and after a restart."
+}
+
+// Run drains the node.
+func (c *ctlDrainCmd) Run(e *command.Env) error {
+	return c.move(e, func(m *ctl.Mover) error { return m.Drain(e.Ctx, c.Node, c.Force) })
+}
+
+type ctlUndrainCmd struct {
+	moveFlags
+	Node string `arg:"" name:"node" help:"Name of the node."`
+}
+
+// Run undrains the node.
+func (c *ctlUndrainCmd) Run(e *command.Env) error {
+	return c.move(e, func(m *ctl.Mover) error { return m.Undrain(e.Ctx, c.Node) })
+}
+
+type ctlRebalanceCmd struct{ moveFlags }
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*ctlRebalanceCmd) Help() string {
+	return "Full nodes ask some agents to reconnect. If those come back, the nodes refuse them until they try their next server, which takes about a minute; " +
+		"by default each keeps only 1,024 log lines meanwhile, so busy agents move last. The exit code is 1 if a node stays more than 10 % off its share. Ctrl-C stops after the current round."
+}
+
+// Run spreads the agents.
+func (c *ctlRebalanceCmd) Run(e *command.Env) error {
+	return c.move(e, func(m *ctl.Mover) error { return m.Rebalance(e.Ctx) })
+}

@@ -1,0 +1,56 @@
+package clustercmd
+
+import (
+	"fmt"
+	"strings"
+
+	"testudo/internal/cli/command"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/platform/screen"
+)
+
+type ctlForgetCmd struct {
+	command.ClusterFlags
+	Node string `arg:"" name:"node" help:"Name of the node."`
+}
+
+// Run revokes a node's identity, and removes the node from the master's list of known nodes.
+func (c *ctlForgetCmd) Run(e *command.Env) error {
+	client, dir, err := c.Connect(e)
+	if err != nil {
+		return err
+	}
+	result, err := client.Forget(e.Ctx, c.Node)
+	switch {
+	case err != nil:
+		return command.WithRemedy(err, dir)
+	case result.Outcome != why.Forgotten:
+		return notForgotten(result)
+	case c.JSON:
+		return command.WriteJSON(e.Out, result)
+	case result.Revoked.Votes():
+		return e.Print(fmt.Sprintf("Revoked the identity of %s, and its vote. It has held all the cluster's secrets; "+
+			"if others may have its disk, run 'testudo ctl rotate authority', forget the strangers in 'testudo ctl identities', "+
+			"and set refuse_shared_key or edit <key> on every node.\n", screen.Printable(c.Node)))
+	case result.Revoked != "":
+		return e.Print(fmt.Sprintf("Revoked the identity of %s. It needs a new token to join again.\n", screen.Printable(c.Node)))
+	}
+	return e.Print(fmt.Sprintf("Forgot %s. It can join again as long as it has the cluster's key.\n", screen.Printable(c.Node)))
+}
+
+// notForgotten returns an error that explains why the master refused to forget a node.
+func notForgotten(r why.ForgetResult) error {
+	name := screen.Printable(r.Node)
+	switch r.Outcome {
+	case why.StillConnected:
+		return fmt.Errorf("%s is connected with the shared key; stop that node first, then forget it", name)
+	case why.IsMaster:
+		return fmt.Errorf("%s is the master; only another node can be forgotten", name)
+	case why.NoSuchNode:
+		if len(r.Absent) == 0 {
+			return fmt.Errorf("the master knows no node %s, and no worker is absent", name)
+		}
+		return fmt.Errorf("the master knows no node %s; absent workers: %s", name, screen.Printable(strings.Join(r.Absent, ", ")+command.SuggestAmong(r.Absent, r.Node)))
+	}
+	return fmt.Errorf("can't forget %s: this node or its master runs Wazuh or an older Testudo, which lack the command", name)
+}

@@ -1,0 +1,56 @@
+package clustercmd
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"testudo/internal/cli/command"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/screen"
+)
+
+type Rollout struct {
+	command.ClusterFlags
+	All     bool          `help:"Restart all nodes, also those that don't need it."`
+	Timeout time.Duration `default:"2m" placeholder:"TIME" help:"How long to wait for each node. Default: 2m."`
+	Names   []string      `arg:"" optional:"" name:"node" help:"Restart these nodes, even if they don't need it."`
+}
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*Rollout) Help() string {
+	return "Each node first sends its agents away. The command waits until it is back and ready, and at the end until the agents have returned. An elected master hands over first, and no restart costs the majority. " +
+		"A node that can't start with its new settings returns to its last good ones, and the command stops with exit code 1."
+}
+
+// Validate rejects conflicting arguments.
+func (c *Rollout) Validate() error {
+	if c.All && len(c.Names) > 0 {
+		return errors.New("give either --all or names of nodes")
+	}
+	return nil
+}
+
+// Run restarts the nodes and prints its progress.
+func (c *Rollout) Run(e *command.Env) error {
+	client, dir, err := c.Connect(e)
+	if err != nil {
+		return err
+	}
+	r := &ctl.Rollout{Client: client, Names: c.Names, All: c.All, Timeout: c.Timeout, Progress: c.Progress(e)}
+	warnIfAllListed(e, client, c.Names)
+	switch err = command.WithRemedy(r.Run(e.Ctx), dir); {
+	case err != nil:
+		err = errors.New(screen.Printable(err.Error()))
+	case len(r.Skipped) > 0 && (c.All || len(c.Names) > 0):
+		err = fmt.Errorf("%s can't be restarted from here", screen.Plural(len(r.Skipped), "node"))
+	case len(r.Restarted) == 0 && len(r.Skipped) > 0:
+		r.Progress("No other node needs a restart.")
+	case len(r.Restarted) == 0:
+		r.Progress("No node needs a restart.")
+	}
+	if c.JSON {
+		return errors.Join(err, command.WriteJSON(e.Out, map[string]any{"restarted": command.OrEmpty(r.Restarted), "skipped": r.Skipped}))
+	}
+	return err
+}

@@ -1,0 +1,36 @@
+// Package command has what all commands share: their streams and signals, exit codes, the flags
+// that select a node, JSON output, prompts and hints.
+package command
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"testudo/internal/platform/screen"
+)
+
+// Env holds the context, streams and arguments that every command needs.
+type Env struct {
+	Ctx  context.Context // cancelled by SIGINT or SIGTERM
+	Out  io.Writer
+	Err  io.Writer
+	Args []string // the whole command line, including the program name
+
+	Hints  *Hints        // nil unless the command has a --home flag
+	Daemon *DaemonReport // non-nil if this process is the child started by BecomeDaemon
+
+	remoteArgs *string // the flags that select the node, for hints; nil unless the node is remote
+}
+
+func (e *Env) Print(text string) error {
+	if _, err := fmt.Fprint(e.Out, text); err != nil {
+		return fmt.Errorf("write the answer: %w", err)
+	}
+	return nil
+}
+
+// Note prints a status message to standard error.
+func (e *Env) Note(format string, args ...any) {
+	fmt.Fprintln(e.Err, screen.Printable(fmt.Sprintf(format, args...)))
+}

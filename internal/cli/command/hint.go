@@ -1,0 +1,172 @@
+package command
+
+import (
+	"encoding/json"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/alecthomas/kong"
+
+	"testudo/internal/installation/home"
+	"testudo/internal/ops/localnode"
+)
+
+// hintPattern matches a hint: a single-quoted command in a message, such as 'testudo
+// doctor'. Any package may write a hint without knowing the home directory. This file
+// adds the program path and --home to hints in standard output, standard error and the
+// log, so that users can paste them into a shell. A hint followed by "there" or "on
+// ..." refers to another node and is left unchanged.
+var hintPattern = regexp.MustCompile(`'testudo ([a-z][^'\n]*)'((?: says)? (?:there|on the master|on)\b)?`)
+
+// Hints adds the program path and --home to the commands in messages. A nil *hints
+// leaves messages unchanged.
+type Hints struct {
+	root     *kong.Node
+	program  string // the program's path, quoted for a shell
+	home     string // the home's path, quoted for a shell; "" if --home isn't needed
+	isWorker func() bool
+	dir      string  // like home, but never ""
+	remote   *string // see env.remoteArgs; it replaces --home
+}
+
+// verbatimVerbs print log lines and files, which must not be rewritten.
+var verbatimVerbs = []string{"logtest", "replay", "api call", "alerts list", "alerts top", "alerts show", "alerts follow"}
+
+// CompleteHints wraps e.out and e.err so that commands suggested in messages get the
+// program path and --home. It does nothing if the selected command has no --home flag.
+func (e *Env) CompleteHints(run *kong.Context) {
+	value := func(flag string) any {
+		if f := FindFlag(run.Selected(), flag); f != nil {
+			return f.Target.Interface()
+		}
+		return nil
+	}
+	given, inHome := value("--home").(string)
+	if !inHome {
+		return
+	}
+	dir, _ := home.Locate(given)
+	e.Hints = &Hints{root: run.Model.Node, remote: e.remoteArgs, program: programName(e.Args[0]), isWorker: sync.OnceValue(func() bool {
+		return e.remoteArgs != nil || run.Selected().Name == "join" || localnode.IsWitness(dir) || mayBeWorker(dir)
+	})}
+	e.Hints.SetHome(dir)
+	e.Err = HintWriter{e.Err, e.Hints.Completer(false)}
+	if !slices.Contains(verbatimVerbs, run.Selected().Path()) {
+		e.Out = HintWriter{e.Out, e.Hints.Completer(value("--json") == true)}
+	}
+}
+
+// SetHome selects the home that suggested commands refer to.
+func (h *Hints) SetHome(dir string) {
+	h.home, h.dir = "", EscapeArg(dir)
+	if !IsImplied(dir) {
+		h.home = h.dir
+	}
+}
+
+// IsImplied reports whether dir is the default home, so that suggested commands need no
+// --home. A home selected only by $TESTUDO_HOME doesn't qualify, because the variable may
+// be set for this invocation alone.
+func IsImplied(dir string) bool {
+	usual, _ := home.Locate("")
+	return dir == usual && dir == home.Default()
+}
+
+// programName returns "testudo" if that is on the PATH, or else the path by which the
+// program was called.
+func programName(called string) string {
+	if _, err := exec.LookPath("testudo"); err != nil {
+		return EscapeArg(called)
+	}
+	return "testudo"
+}
+
+var shellSpecial = regexp.MustCompile(`[^\w/.+:@%,\x{80}-\x{10FFFF}-]`)
+
+// EscapeArg escapes a word for a shell. It uses backslashes instead of quotes, because
+// the suggested command is itself enclosed in quotes.
+func EscapeArg(word string) string { return shellSpecial.ReplaceAllString(word, `\$0`) }
+
+// Complete adds the program path and --home to every testudo command that text
+// suggests.
+func (h *Hints) Complete(text string) string {
+	if h == nil || !strings.Contains(text, "testudo ") {
+		return text
+	}
+	text = strings.ReplaceAll(text, "\n  testudo ", "\n  "+h.program+" ") // an unquoted command on an indented line of its own
+	return hintPattern.ReplaceAllStringFunc(text, func(hint string) string {
+		parts := hintPattern.FindStringSubmatch(hint)
+		command, place := parts[1], parts[2]
+		if place != "" && (!strings.HasSuffix(place, "master") || h.isWorker()) {
+			return hint
+		}
+		verb, rest := FindVerb(h.root, strings.Fields(command))
+		home := h.home
+		if verb.Name == "replay" { // it has no default home
+			home = h.dir
+		}
+		if h.remote != nil {
+			if FindFlag(verb, "--url") != nil && !slices.Contains(rest, "--help") {
+				command += *h.remote
+			}
+		} else if home != "" && FindFlag(verb, "--home") != nil && !slices.Contains(rest, "--home") && !slices.Contains(rest, "--help") {
+			command += " --home " + home
+		}
+		return "'" + h.program + " " + command + "'" + place
+	})
+}
+
+// Completer returns [hints.complete] as a function. If inJSON is set, the inserted
+// paths are escaped for use inside a JSON string.
+func (h *Hints) Completer(inJSON bool) func(string) string {
+	if h == nil || !inJSON {
+		return h.Complete
+	}
+	escape := func(text string) string {
+		quoted, _ := json.Marshal(text) // never fails for a string
+		return string(quoted[1 : len(quoted)-1])
+	}
+	escaped := *h
+	escaped.program, escaped.home, escaped.dir = escape(h.program), escape(h.home), escape(h.dir)
+	if h.remote != nil {
+		escaped.remote = new(escape(*h.remote))
+	}
+	return escaped.Complete
+}
+
+// HintWriter is an io.Writer that adds the program path and --home to the commands
+// suggested in each write; see hints.complete.
+type HintWriter struct {
+	W        io.Writer
+	complete func(string) string
+}
+
+func (w HintWriter) Write(p []byte) (int, error) {
+	if _, err := io.WriteString(w.W, w.complete(string(p))); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+// Fd returns the underlying file descriptor, so that package screen can detect a
+// terminal.
+func (w HintWriter) Fd() uintptr {
+	file, _ := w.W.(*os.File)
+	return file.Fd() // if w.w isn't a file, file is nil and Fd returns an invalid descriptor
+}
+
+// QuoteArg quotes a word for a POSIX shell if necessary.
+func QuoteArg(word string) string {
+	plain := func(r rune) bool {
+		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("/._-+:@%", r)
+	}
+	if word != "" && strings.IndexFunc(word, func(r rune) bool { return !plain(r) }) < 0 {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}

@@ -1,0 +1,95 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/ops/localnode"
+	"testudo/internal/platform/screen"
+)
+
+// HomeFlag is the --home flag, which selects the node's home directory.
+type HomeFlag struct {
+	Home string `placeholder:"DIR" help:"Home directory of the node. Default: $$TESTUDO_HOME, else the parent of this program's bin/ directory if it has an etc/ossec.conf, else /var/ossec. Beside an agent it is /var/lib/testudo, and for a user who can't write there ~/.local/share/testudo."`
+}
+
+// errNoHome is returned when a directory is missing or isn't a node's home.
+var errNoHome = errors.New("not a node's home")
+
+// Locate returns the home directory and checks that it contains etc/ossec.conf. That
+// file isn't required if confFile names a replacement.
+func (h HomeFlag) Locate(confFile string) (string, error) {
+	dir, why := home.Locate(h.Home)
+	info, err := os.Stat(dir)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return "", fmt.Errorf("%s (%s) does not exist: %w; create one with 'testudo init' or give its path with --home", dir, why, errNoHome)
+	case err != nil:
+		return "", fmt.Errorf("look for the home: %w", err)
+	case !info.IsDir():
+		return "", fmt.Errorf("%s (%s) is not a directory: %w", dir, why, errNoHome)
+	}
+	if confFile != "" {
+		return dir, nil
+	}
+	if localnode.IsWitness(dir) {
+		return "", fmt.Errorf("%s (%s) holds a witness: %w; run this command on a node", dir, why, errNoHome)
+	}
+	if _, err := os.Stat(filepath.Join(dir, config.ConfPath)); errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("%s (%s) has no %s: %w; create one with 'testudo init' or give its path with --home", dir, why, config.ConfPath, errNoHome)
+	}
+	return dir, nil
+}
+
+// LocateRunning is like locate, but also accepts a directory without ossec.conf if a
+// node is running in it, or if it holds a witness.
+func (h HomeFlag) LocateRunning(ctx context.Context) (string, error) {
+	dir, _ := home.Locate(h.Home)
+	if _, running, _ := ctl.FindProcess(ctx, dir); running || localnode.IsWitness(dir) {
+		return dir, nil
+	}
+	return h.Locate("")
+}
+
+// NodeFlags are the --home and --json flags of commands that query a node.
+type NodeFlags struct {
+	HomeFlag
+	JSON bool `name:"json" help:"Write JSON."`
+}
+
+// Client returns a client for the node, and the node's home directory.
+func (f *NodeFlags) Client() (*ctl.Client, string, error) {
+	dir, err := f.Locate("")
+	if err != nil {
+		return nil, "", err
+	}
+	return ctl.New(dir), dir, nil
+}
+
+// AbsolutePath is filepath.Abs, except that an empty path stays empty.
+func AbsolutePath(path string) (string, error) {
+	if path == "" {
+		return "", nil
+	}
+	full, err := filepath.Abs(path)
+	if err != nil {
+		return "", fmt.Errorf("path of %s: %w", path, err)
+	}
+	return full, nil
+}
+
+// Progress returns a function that prints a line of progress: to standard error if the output is JSON.
+func (f *NodeFlags) Progress(e *Env) func(line string) {
+	to := e.Out
+	if f.JSON {
+		to = e.Err
+	}
+	return func(line string) { fmt.Fprintln(to, screen.Printable(line)) }
+}

@@ -1,0 +1,42 @@
+package command
+
+import (
+	"time"
+
+	"testudo/internal/platform/screen"
+)
+
+// RefreshLoop calls fetch and show once per interval, the given number of times or
+// forever if times is 0. It returns nil if a signal ends the loop.
+func RefreshLoop[P any](e *Env, every time.Duration, times int, fetch func() P, show func(*screen.Screen, P) error) error {
+	out := screen.New(e.Out)
+	ticker := time.NewTicker(every)
+	defer ticker.Stop()
+	for n := 1; ; n++ {
+		p := fetch()
+		if e.Ctx.Err() != nil {
+			break
+		}
+		if err := show(out, p); err != nil {
+			return err
+		}
+		if n == times {
+			break
+		}
+		select {
+		case <-ticker.C:
+			continue
+		case <-e.Ctx.Done():
+		}
+		break
+	}
+	out.Leave()
+	if e.Signal() != 0 {
+		return nil // Ctrl-C is the normal way to stop
+	}
+	return e.Ctx.Err()
+}
+
+// MinRefresh is the shortest refresh interval in watch mode. It limits the load on the
+// node.
+const MinRefresh = 100 * time.Millisecond

@@ -1,0 +1,169 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"time"
+
+	"github.com/alecthomas/kong"
+	"golang.org/x/term"
+
+	"testudo/api/client"
+	"testudo/internal/api/access/userdb"
+	"testudo/internal/ops/apiclient"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/screen"
+)
+
+// PasswordVariable is the environment variable with the password of the API's user.
+const PasswordVariable = "TESTUDO_PASSWORD"
+
+// RemoteFlags select a node by the URL of its HTTP API, instead of by its home.
+type RemoteFlags struct {
+	URL          string `name:"url" placeholder:"URL" group:"Through the HTTP API:" help:"Address of a node's API, such as https://NODE:55000. Default without --home: $$TESTUDO_URL."`
+	User         string `placeholder:"NAME" group:"Through the HTTP API:" help:"User of the API. Default: $$TESTUDO_USER, else wazuh."`
+	PasswordFile string `placeholder:"FILE" group:"Through the HTTP API:" help:"Read the user's password from this file; - is standard input. Default: $$TESTUDO_PASSWORD, else ask."`
+	CA           string `name:"ca" placeholder:"FILE" group:"Through the HTTP API:" xor:"trust" help:"Trust the certificates in this PEM file, such as a copy of the node's server.crt. Default: $$TESTUDO_CA."`
+	Fingerprint  string `placeholder:"SHA256" group:"Through the HTTP API:" xor:"trust" help:"Trust only the certificate with this fingerprint. Default: $$TESTUDO_FINGERPRINT."`
+}
+
+// URLVariable is the environment variable that stands for --url.
+const URLVariable = "TESTUDO_URL"
+
+func (f *RemoteFlags) remote() *RemoteFlags { return f }
+
+// UseVariables completes the RemoteFlags of a command that has --home from the environment, and
+// makes its hints lead to the same node. A command without those flags says that it stays local.
+func (e *Env) UseVariables(run *kong.Context) {
+	home := FindFlag(run.Selected(), "--home")
+	if home == nil || home.Target.String() != "" {
+		return
+	}
+	command, ok := run.Selected().Target.Addr().Interface().(interface{ remote() *RemoteFlags })
+	if !ok {
+		if os.Getenv(URLVariable) != "" && e.Daemon == nil {
+			fmt.Fprintf(e.Err, "testudo: %s doesn't apply to this command, which works on this machine\n", URLVariable)
+		}
+		return
+	}
+	f := command.remote()
+	given := *f
+	if f.URL = cmp.Or(f.URL, os.Getenv(URLVariable)); f.URL == "" {
+		return
+	}
+	f.User = cmp.Or(f.User, os.Getenv("TESTUDO_USER"))
+	if f.CA == "" && f.Fingerprint == "" {
+		f.CA, f.Fingerprint = os.Getenv("TESTUDO_CA"), os.Getenv("TESTUDO_FINGERPRINT")
+	}
+	e.remoteArgs = new("")
+	for _, flag := range [][2]string{
+		{"url", given.URL}, {"user", given.User}, {"password-file", given.PasswordFile}, {"ca", given.CA}, {"fingerprint", given.Fingerprint},
+	} {
+		if flag[1] != "" {
+			*e.remoteArgs += " --" + flag[0] + " " + EscapeArg(flag[1])
+		}
+	}
+}
+
+// IsRemote reports whether any of the flags is set.
+func (f *RemoteFlags) IsRemote() bool { return *f != RemoteFlags{} }
+
+// ClientConfig returns the client's settings. It may ask for the password.
+func (f *RemoteFlags) ClientConfig(e *Env) (client.Config, error) {
+	cfg := client.Config{URL: f.URL, User: cmp.Or(f.User, userdb.DefaultUsers[0]), CAFile: f.CA, Fingerprint: f.Fingerprint}
+	if f.URL == "" {
+		return cfg, UsageError{Text: "--user, --password-file, --ca and --fingerprint need --url"}
+	}
+	_, err := client.New(cfg) // report wrong flags before asking for the password
+	if err == nil {
+		cfg.Password, err = f.password(e, cfg.User)
+	}
+	return cfg, err
+}
+
+func (f *RemoteFlags) password(e *Env, user string) (string, error) {
+	switch {
+	case f.PasswordFile != "":
+		secret, err := ReadSecret(f.PasswordFile, "password")
+		return secret.Reveal(), err
+	case os.Getenv(PasswordVariable) != "":
+		return os.Getenv(PasswordVariable), nil
+	case term.IsTerminal(int(os.Stdin.Fd())):
+		return e.AskSecret("Password of " + screen.Printable(user) + ": ")
+	}
+	return "", fmt.Errorf("the API needs the password of %s: use --password-file or set %s", user, PasswordVariable)
+}
+
+// LogIn connects to the remote node's API. It logs in at once, so that a command that repeats its
+// requests doesn't repeat a wrong password until the API blocks the address. If the node is down,
+// the first request reports that.
+func (f *RemoteFlags) LogIn(e *Env, h HomeFlag) (apiclient.Cluster, error) {
+	if f.URL != "" && h.Home != "" {
+		return apiclient.Cluster{}, UsageError{Text: "--home and --url can't be used together"}
+	}
+	cfg, err := f.ClientConfig(e)
+	if err != nil {
+		return apiclient.Cluster{}, err
+	}
+	cfg.OnRateLimit = func(pause time.Duration) {
+		fmt.Fprintf(e.Err, "testudo: the API limits this user's requests (max_request_per_minute); continuing in %v\n", pause)
+	}
+	api, err := client.New(cfg)
+	if err != nil {
+		return apiclient.Cluster{}, err
+	}
+	context.AfterFunc(e.Ctx, api.Close)
+	_, err = api.Token(e.Ctx)
+	if failure, ok := errors.AsType[*net.OpError](err); ok && failure.Op == "dial" && !failure.Timeout() {
+		err = nil
+	}
+	return apiclient.Cluster{API: api}, WithAPIRemedy(err)
+}
+
+// WithCluster runs a command with the remote node's API, and adds advice to any error.
+func (f *RemoteFlags) WithCluster(e *Env, h HomeFlag, run func(apiclient.Cluster) error) error {
+	cluster, err := f.LogIn(e, h)
+	if err != nil {
+		return err
+	}
+	return WithAPIRemedy(run(cluster))
+}
+
+// ClusterFlags are the flags of commands that ask a local or a remote node.
+type ClusterFlags struct {
+	NodeFlags
+	RemoteFlags
+}
+
+// Connect returns a client for the node that the flags select, and that node's home directory or
+// URL, which WithRemedy takes.
+func (f *ClusterFlags) Connect(e *Env) (node *ctl.Client, where string, err error) {
+	return f.Reach(e, f.HomeFlag)
+}
+
+// Reach is connect for a command without NodeFlags.
+func (f *RemoteFlags) Reach(e *Env, h HomeFlag) (node *ctl.Client, where string, err error) {
+	if !f.IsRemote() {
+		dir, err := h.Locate("")
+		return ctl.New(dir), dir, err
+	}
+	cluster, err := f.LogIn(e, h)
+	return ctl.NewRemote(cluster), f.URL, err
+}
+
+// Read calls query with the node that the flags select, and adds advice to any error. names holds
+// the node names from the command line.
+func (f *ClusterFlags) Read(e *Env, names []string, query func(*ctl.Client) error) error {
+	client, where, err := f.Connect(e)
+	if err != nil {
+		return err
+	}
+	if err := query(client); err != nil {
+		return WithNodeSuggestion(e.Ctx, WithRemedy(err, where), client, names...)
+	}
+	return nil
+}

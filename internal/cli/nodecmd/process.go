@@ -1,0 +1,111 @@
+package nodecmd
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"testudo/internal/cli/command"
+	"testudo/internal/installation/home"
+	"testudo/internal/ops/ctl"
+)
+
+// Process is the process of a running node, and what is needed to start it again.
+type Process struct {
+	dir      string
+	pid      int // 0 if it isn't visible here
+	UID, gid int
+	unit     string // the systemd service whose main process it is, or ""
+	isDaemon bool   // "testudo node --daemon" has started it, with flags that start can do without
+	isStale  bool   // its program has been replaced since, as by an upgrade
+}
+
+var plainNodeFlag = regexp.MustCompile(`^(-[dqr]+|--(daemon|debug|quiet|root|home(=.*)?))$`)
+
+// FindProcess returns the process of the node in dir, or nil if the node is stopped.
+func FindProcess(ctx context.Context, dir string) (*Process, error) {
+	pid, running, err := ctl.FindProcess(ctx, dir)
+	if err != nil || !running {
+		return nil, command.WithRemedy(err, dir)
+	}
+	p, proc := &Process{dir: dir, pid: pid}, "/proc/"+strconv.Itoa(pid)
+	var owner syscall.Stat_t
+	if syscall.Stat(proc, &owner) != nil {
+		p.UID, p.gid, _ = home.NodeIdentity(dir)
+		return p, nil //nolint:nilerr // the process is outside our pid namespace
+	}
+	p.UID, p.gid = int(owner.Uid), int(owner.Gid)
+	program, _ := os.Readlink(proc + "/exe") // without these files, the node counts as one in the foreground
+	line, _ := os.ReadFile(proc + "/cmdline")
+	groups, _ := os.ReadFile(proc + "/cgroup")
+	args := strings.Split(string(line), "\x00")
+	hasOwnFlags := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-") && !plainNodeFlag.MatchString(arg) })
+	p.isStale, p.isDaemon = strings.HasSuffix(program, " (deleted)"), slices.Contains(args, "--daemon") && !hasOwnFlags
+	if unit := path.Base(strings.TrimSpace(string(groups))); strings.HasSuffix(unit, ".service") {
+		if main, _ := systemctl(ctx, "show", "--property=MainPID", "--", unit); main == "MainPID="+strconv.Itoa(pid) {
+			p.unit = unit
+		}
+	}
+	return p, nil
+}
+
+func systemctl(ctx context.Context, args ...string) (string, error) {
+	output, err := exec.CommandContext(ctx, "systemctl", args...).CombinedOutput() //nolint:gosec // the unit's name is from the kernel
+	text := strings.TrimSpace(string(output))
+	if err != nil {
+		return "", fmt.Errorf("systemctl %s: %w: %s", strings.Join(args, " "), err, text)
+	}
+	return text, nil
+}
+
+// CanStart reports whether start works. It doesn't for a node in the foreground or in a container.
+func (p *Process) CanStart() bool { return p.unit != "" || p.isDaemon }
+
+func (p *Process) Stop(ctx context.Context) (err error) {
+	if p.unit != "" {
+		_, err = systemctl(ctx, "stop", "--", p.unit)
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	if _, err = ctl.Stop(ctx, p.dir, syscall.SIGTERM); err != nil {
+		return fmt.Errorf("stop the node in %s: %w; see 'testudo stop'", p.dir, err)
+	}
+	return nil
+}
+
+// Start starts the stopped node under the same account. A daemon gets this command's program and
+// environment: root must not run what the node's account could have chosen.
+func (p *Process) Start(e *command.Env) error {
+	if p.unit != "" {
+		_, err := systemctl(e.Ctx, "start", "--", p.unit)
+		return err
+	}
+	program, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	cmd := exec.CommandContext(e.Ctx, program, "node", "--daemon", "--home", p.dir) //nolint:gosec // this very program
+	cmd.Args[0], cmd.Stderr = e.Args[0], e.Err
+	account, _, ok := home.Identity()
+	if p.UID == 0 {
+		cmd.Args = append(cmd.Args, "--root")
+	} else if os.Geteuid() == 0 && (!ok || account != p.UID) {
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(p.UID), Gid: uint32(p.gid)}}
+		for _, group := range home.Groups(p.UID, p.gid) {
+			cmd.SysProcAttr.Credential.Groups = append(cmd.SysProcAttr.Credential.Groups, uint32(group))
+		}
+	}
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("the node in %s hasn't started again (%w); remove the cause, and run 'testudo node --daemon'", p.dir, err)
+	}
+	return nil
+}

@@ -1,0 +1,205 @@
+package setupcmd
+
+import (
+	"fmt"
+	"net"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"testudo/internal/api/access/userdb"
+	"testudo/internal/cli/command"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node/preflight"
+	"testudo/internal/ops/ctl"
+)
+
+// madeHome describes the home directory that "testudo init" has created or completed.
+type madeHome struct {
+	home.Report
+	isNew    bool // the directory had no ossec.conf
+	votes    bool // the node has joined as master-eligible
+	cfg      *config.Config
+	users    []userdb.Credential // the API users, only if they are new
+	password config.Secret       // the enrolment password, only if it is new
+
+	logs        []home.LocalLog
+	lacksLogins bool // init found no system log that records logins
+}
+
+// summary returns the output of "testudo init": at most 20 lines, plus the list of files if
+// verbose is set.
+func (m *madeHome) summary(verbose bool) string {
+	title := fmt.Sprintf("Home of %s %s: %s", ctl.ConfiguredRole(m.cfg), m.cfg.Cluster.NodeName, m.cfg.Home)
+	paragraphs := []string{
+		lines(title, m.files(verbose)) + m.ports() + lines(m.localLogs(), mastersSummary(m.cfg)),
+		m.secrets(),
+		m.next(),
+	}
+	return strings.Join(slices.DeleteFunc(paragraphs, func(text string) bool { return text == "" }), "\n")
+}
+
+// ports returns the lines about the node's ports.
+func (m *madeHome) ports() string {
+	var agents, api string
+	if port := m.cfg.Remote.Secure; port != nil {
+		agents = fmt.Sprintf("Agents connect to port %d.", port.Port)
+	}
+	if url := apiURL(m.cfg); url != "" {
+		api = fmt.Sprintf("The API and the page listen on %s: %s", m.cfg.API.Address(), url)
+	}
+	return lines(agents, m.enrolment(), api, m.otherPorts())
+}
+
+// lines joins the non-empty texts, one per line.
+func lines(texts ...string) string {
+	var b strings.Builder
+	for _, text := range texts {
+		if text != "" {
+			b.WriteString(text + "\n")
+		}
+	}
+	return b.String()
+}
+
+// files returns the list of created and kept files if verbose is set. Otherwise it
+// summarises the files added to an existing home, and returns "" for a new home.
+func (m *madeHome) files(verbose bool) string {
+	const most = 5
+	switch {
+	case verbose:
+	case m.isNew:
+		return ""
+	case len(m.Created) == 0:
+		return "Nothing was missing."
+	case len(m.Created) > most:
+		return fmt.Sprintf("Added %s and %d more.", strings.Join(m.Created[:most], ", "), len(m.Created)-most)
+	default:
+		return "Added " + strings.Join(m.Created, ", ") + "."
+	}
+	var list []string
+	shipped := 0
+	for _, name := range m.Created {
+		if strings.HasPrefix(name, "ruleset/") && !strings.HasSuffix(name, "/") {
+			shipped++
+		} else {
+			list = append(list, "  made  "+name)
+		}
+	}
+	if shipped > 0 {
+		list = append(list, fmt.Sprintf("  made  %d files of decoders, rules and their tests in ruleset/", shipped))
+	}
+	for _, name := range m.Kept {
+		list = append(list, "  kept  "+name)
+	}
+	return strings.Join(list, "\n")
+}
+
+// enrolment returns the summary text that says who can enrol, and at which address.
+func (m *madeHome) enrolment() string {
+	auth, address := &m.cfg.Auth, m.cfg.EnrolmentAddress()
+	switch {
+	case !m.cfg.Enrols() || !auth.RemoteEnrollment:
+		return ""
+	case m.cfg.IsEnrolmentOpen():
+		return "Enrolment is open to everyone who reaches " + address + ". To require a password, set <use_password> in " + config.ConfPath + "."
+	case m.password != "":
+		return fmt.Sprintf("Agents enrol at %s with the password in %s: %s", address, layout.EnrolPassword, m.password.Reveal())
+	case auth.UsePassword:
+		return fmt.Sprintf("Agents enrol at %s with the password in %s.", address, layout.EnrolPassword)
+	}
+	return fmt.Sprintf("Agents enrol at %s with a client certificate.", address)
+}
+
+// otherPorts returns the summary text about the cluster, syslog and metrics ports.
+func (m *madeHome) otherPorts() string {
+	var ports []string
+	if c := &m.cfg.Cluster; c.Role == config.Master || m.votes || ctl.IsEligible(m.cfg) {
+		address := strconv.Itoa(c.Port)
+		if !net.ParseIP(c.BindAddr).IsUnspecified() { // omit a wildcard address: "0.0.0.0" would hide that IPv6 works too
+			address = net.JoinHostPort(c.BindAddr, address)
+		}
+		ports = append(ports, address+" for workers")
+	}
+	for i := range m.cfg.Remote.Syslog {
+		port, protocol := &m.cfg.Remote.Syslog[i], "TCP"
+		if port.UDP {
+			protocol = "UDP"
+		}
+		ports = append(ports, strings.TrimPrefix(port.Address(), ":")+" for syslog over "+protocol)
+	}
+	if address := m.cfg.Testudo.Metrics.Address; address != "" {
+		ports = append(ports, address+" for metrics")
+	}
+	if len(ports) == 0 {
+		return ""
+	}
+	return "Other open ports: " + strings.Join(ports, ", ") + "."
+}
+
+// localLogs lists the logs that a new node will read, and the first problem with reading
+// them.
+func (m *madeHome) localLogs() string {
+	names := make([]string, len(m.logs))
+	for i, log := range m.logs {
+		names[i] = log.Location
+		if log == home.Journal {
+			names[i] = "the journal"
+		}
+	}
+	var text string
+	if len(names) > 0 {
+		text = "The node reads " + strings.Join(names, ", ") + ". "
+		if problems := preflight.LocalLogs(m.cfg, false); len(problems) > 0 {
+			text = "WARNING: the node can't read all logs yet. " + problems[0].Text + " "
+		}
+	}
+	if m.lacksLogins {
+		text += "This machine has no journal and no syslog file, so its logins raise no alerts (docs/get-logs-in.md)."
+	}
+	return strings.TrimSpace(text)
+}
+
+// secrets returns the summary text with the newly generated secrets. Scripts parse its
+// indented lines, so keep their format.
+func (m *madeHome) secrets() string {
+	var b strings.Builder
+	if len(m.users) > 0 {
+		b.WriteString("Users of the API and their passwords, shown only once ('testudo users password USER' sets another):\n")
+	}
+	for _, c := range m.users {
+		fmt.Fprintf(&b, "  %-9s  %s\n", c.User, c.Password)
+	}
+	if m.Key != "" {
+		fmt.Fprintf(&b, "New key of cluster %s, shown only once (it is stored in etc/ossec.conf); only workers that can't join need it:\n  %s\n", m.cfg.Cluster.Name, m.Key)
+	}
+	if m.Fingerprint != "" {
+		fmt.Fprintf(&b, "SHA-256 fingerprint of the new certificate for agents, etc/sslmanager.cert:\n  %s\n", m.Fingerprint)
+	}
+	return b.String()
+}
+
+// homeArgument returns " --home DIR", or "" if dir is the default home.
+func homeArgument(dir string) string {
+	if command.IsImplied(dir) {
+		return ""
+	}
+	return " --home " + command.QuoteArg(dir)
+}
+
+// next returns the commands to run next.
+func (m *madeHome) next() string {
+	flag, invite := homeArgument(m.cfg.Home), ""
+	if m.cfg.Cluster.Role == config.Master && !ctl.IsEligible(m.cfg) {
+		invite = "  testudo ctl invite" + flag + "       # print a token with which another node joins"
+	}
+	second := "  testudo doctor" + flag + "           # check it"
+	if m.cfg.Remote.Secure != nil && m.enrolment() != "" {
+		second = "  testudo agents setup" + flag + "     # show how to connect an agent"
+	}
+	return lines("Next:", "  testudo node"+flag+" --daemon    # start the node", second, invite,
+		"  tail -F "+command.QuoteArg(filepath.Join(m.cfg.Home, layout.AlertsLog)))
+}

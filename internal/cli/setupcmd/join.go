@@ -1,0 +1,208 @@
+package setupcmd
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/term"
+
+	"testudo/internal/cli/command"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node/preflight"
+	"testudo/internal/ops/localnode"
+	"testudo/internal/platform/screen"
+	"testudo/internal/platform/tcpport"
+)
+
+// Join implements "testudo join" (docs/cluster.md).
+type Join struct {
+	command.HomeFlag
+	TokenFile string `placeholder:"FILE" help:"Read the token from this file (- for standard input). Default: $$TESTUDO_TOKEN."`
+	newNodeFlags
+	Address    string `placeholder:"HOST[:PORT]" help:"Where the other master-eligible nodes reach this node. Default: --bind or --listen, else the address from which it connects."`
+	Again      bool   `xor:"mode" help:"Give the stopped node in an existing home a new identity. It keeps its name, ports and data."`
+	Unattended bool   `xor:"mode" help:"For services and containers: do nothing if the home has joined."`
+	JSON       bool   `name:"json" help:"Write JSON."`
+	initPortFlags
+
+	holds   identity.Fingerprint // see identity.JoinRequest.Holds
+	savedIn string               // the directory with the settings that --again has replaced
+	secrets []string             // the files in which a former voter, now a plain worker, has the master's secrets
+}
+
+// tokenVariable names the environment variable that may hold the token.
+const tokenVariable = "TESTUDO_TOKEN"
+
+// joinReport is the JSON output of "testudo join".
+type joinReport struct {
+	Home string `json:"home"`
+	identity.Peer
+	Master string `json:"master,omitempty"` // absent if --unattended had nothing to do
+	API    string `json:"api,omitempty"`
+}
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*Join) Help() string {
+	return "The master's ctl invite prints the token, which decides whether this is a worker, a master-eligible node or a witness. " +
+		"The node gets its own certificate and the cluster's settings. If the command fails, repeat it with the same token and name."
+}
+
+// Validate rejects invalid flags.
+func (c *Join) Validate() error {
+	if _, err := config.MasterAddress(c.Address, localnode.DefaultClusterPort); err != nil && c.Address != "" {
+		return fmt.Errorf("--address: %w", err)
+	}
+	return c.checkPorts()
+}
+
+// RefuseTokenArgument returns an error if a token is among the arguments. The parser's
+// error would repeat it.
+func RefuseTokenArgument(args []string) error {
+	for _, arg := range args {
+		if _, err := identity.ParseToken(arg[strings.IndexByte(arg, '=')+1:]); err == nil {
+			return command.UsageError{Command: "join", Text: "other users can see a token on the command line; give it in --token-file or $" + tokenVariable}
+		}
+	}
+	return nil
+}
+
+// Run gets an identity from the master, and makes or updates the home.
+func (c *Join) Run(e *command.Env) error {
+	dir, _ := home.Locate(c.Home)
+	if !c.Again && !c.Unattended {
+		dir = home.LocateNew(c.Home)
+	}
+	if c.Unattended && identity.Exists(dir) {
+		return c.reportJoined(e, dir)
+	}
+	token, err := c.token(e)
+	if err != nil {
+		return err
+	}
+	return c.join(e, dir, token)
+}
+
+func (c *Join) join(e *command.Env, dir string, token identity.Token) error {
+	plan, err := c.plan(dir, token)
+	if err != nil {
+		return err
+	}
+	defer plan.release()
+	var joined identity.Joined
+	err = identity.Join(e.Ctx, token, identity.JoinRequest{Name: plan.name, Again: localnode.HasConf(dir), Holds: c.holds}, func(j identity.Joined) error {
+		joined = j
+		return plan.save(j)
+	})
+	if err != nil {
+		return err
+	}
+	plan.release()
+	e.Hints.SetHome(dir)
+	return c.report(e, dir, joined)
+}
+
+// token reads the token from the file, the terminal or the environment.
+func (c *Join) token(e *command.Env) (_ identity.Token, err error) {
+	text := os.Getenv(tokenVariable)
+	switch {
+	case c.TokenFile == "-" && term.IsTerminal(int(os.Stdin.Fd())):
+		text, err = e.AskSecret("Paste the token: ")
+	case c.TokenFile != "":
+		text, err = command.ReadSecretText(c.TokenFile, "token", command.CleanKey)
+	case text == "":
+		err = command.UsageError{Text: "give the token of 'testudo ctl invite' on the master, in --token-file or $" + tokenVariable}
+	}
+	if err != nil {
+		return identity.Token{}, err
+	}
+	return identity.ParseToken(text)
+}
+
+// clusterPort returns the port of a new node, from --port or --address. The default is the
+// master's port, or a free port if that is in use, as on the master's machine.
+func (c *Join) clusterPort(token identity.Token) (int, error) {
+	port := cmp.Or(c.Port, portOf(c.Address))
+	if port != 0 {
+		return port, nil
+	}
+	port = cmp.Or(portOf(token.Addresses[0]), localnode.DefaultClusterPort)
+	if listener, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(c.Bind, c.Listen), strconv.Itoa(port))); err == nil { //nolint:noctx // it doesn't block
+		return port, listener.Close()
+	}
+	free, release, err := tcpport.Reserve(1)
+	if err != nil {
+		return 0, fmt.Errorf("%w; give --port", err)
+	}
+	release()
+	return free[0], nil
+}
+
+// portOf returns the port of an address if a node can listen on it, and otherwise 0.
+func portOf(address string) int {
+	_, text, _ := net.SplitHostPort(address)
+	if port, _ := strconv.Atoi(text); port > 1024 && port < 65535 {
+		return port
+	}
+	return 0
+}
+
+// ownAddress returns the HOST:PORT at which other voters reach a node that listens on bind
+// and port. It returns "" if the master must take the address from the connection.
+func (c *Join) ownAddress(bind string, port int) string {
+	address, _ := config.MasterAddress(cmp.Or(c.Address, bind), port) // fails for "" and 0.0.0.0
+	return address
+}
+
+// reportJoined is the output for a home that had joined before.
+func (c *Join) reportJoined(e *command.Env, dir string) error {
+	holder, err := identity.Open(dir)
+	if err != nil || !c.JSON {
+		return err
+	}
+	self, _ := holder.Self()
+	return command.WriteJSON(e.Out, joinReport{Home: dir, Peer: self})
+}
+
+// report prints the summary, and warns about anything that keeps the node from starting.
+func (c *Join) report(e *command.Env, dir string, j identity.Joined) error {
+	kind := map[identity.Role]string{identity.Worker: "worker", identity.Eligible: "master-eligible node", identity.Witness: "witness"}[j.Self.Role]
+	text := fmt.Sprintf("Joined cluster %s, whose master is %s, through %s.\nHome of %s %s: %s\n",
+		screen.Printable(j.Identity.Cluster), screen.Printable(j.Master), screen.Printable(j.Via), kind, screen.Printable(j.Self.Name), dir)
+	report, next := joinReport{Home: dir, Peer: j.Self, Master: j.Master}, "# start the witness"
+	if j.Self.Role != identity.Witness {
+		cfg, problems := config.Load(config.LoadOptions{Home: dir})
+		made := &madeHome{cfg: cfg, votes: j.Self.Role.Votes()}
+		text += made.ports()
+		if cfg.Follows() {
+			text += "Its settings follow the master's; put its own values into " + layout.Overrides + ".\n"
+		}
+		if c.savedIn != "" {
+			text += "Its previous settings are in " + c.savedIn + ".\n"
+		}
+		report.API, next = apiURL(cfg), "# start the node"
+		problems = slices.DeleteFunc(preflight.StartProblems(e.Ctx, cfg, problems, false), func(p config.Problem) bool { return p.Severity != config.SeverityError })
+		for _, p := range append(problems, preflight.LocalLogs(cfg, false)...) {
+			fmt.Fprintln(e.Err, p)
+		}
+	}
+	if len(c.secrets) > 0 {
+		fmt.Fprintf(e.Err, "This plain worker still has a master's secrets, in %s.\nDelete them once you are sure that the cluster has all its data. "+
+			"If others may have read them, run 'testudo ctl rotate authority' on the master, and revoke all tokens.\n", strings.Join(c.secrets, ", "))
+	}
+	flag := homeArgument(dir)
+	switch {
+	case c.JSON:
+		return command.WriteJSON(e.Out, report)
+	case !c.Unattended:
+		text += lines("\nNext:", "  testudo node"+flag+" --daemon    "+next, "  testudo status"+flag+"           # check it")
+	}
+	return e.Print(text)
+}

@@ -1,0 +1,184 @@
+package setupcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"time"
+
+	"testudo/internal/api/access/userdb"
+	"testudo/internal/cli/command"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/settings"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/ops/localnode"
+)
+
+// joinPlan holds the steps of "testudo join" for one directory. Making the plan runs all checks
+// that don't need the master, so that a mistake doesn't use up the token.
+type joinPlan struct {
+	name    string
+	save    func(identity.Joined) error // writes the identity last, so a home with an identity is complete
+	release func()                      // unlocks the directory; may be called twice
+}
+
+func (c *Join) plan(dir string, token identity.Token) (joinPlan, error) {
+	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // the checks below cover the problems that matter
+	forWitness, exists := token.Role == identity.Witness, localnode.HasConf(dir) || identity.Exists(dir)
+	interrupted := localnode.HasConf(dir) && !cfg.HasIdentity && cfg.Cluster.Role == config.Worker && cfg.Cluster.Key == ""
+	switch {
+	case home.IsAgent(dir):
+		return joinPlan{}, fmt.Errorf("%s holds a Wazuh agent; give the node another --home, such as %s", dir, home.BesideAgent)
+	case exists && !c.Again && !interrupted:
+		return joinPlan{}, fmt.Errorf("%s is already a home; give another --home, or --again to give its node a new identity", dir)
+	case !home.CanCreate(dir):
+		return joinPlan{}, fmt.Errorf("can't write to %s; run this as root or as its owner, or give another --home", dir)
+	case forWitness && localnode.HasConf(dir):
+		return joinPlan{}, fmt.Errorf("the token is for a witness, but %s is a node's home; give another --home", dir)
+	case !forWitness && localnode.IsWitness(dir):
+		return joinPlan{}, fmt.Errorf("%s holds a witness; give another --home, or a token of 'testudo ctl invite --witness' on the master", dir)
+	case forWitness:
+		return c.planWitness(dir, token)
+	case localnode.HasConf(dir):
+		return c.planAgain(cfg, token)
+	case c.Again:
+		return joinPlan{}, fmt.Errorf("%s has no %s; for a new node, leave out --again", dir, config.ConfPath)
+	}
+	return c.planNew(dir, token)
+}
+
+func (c *Join) planNew(dir string, token identity.Token) (plan joinPlan, err error) {
+	if err := home.CheckUnused(dir); err != nil {
+		return plan, fmt.Errorf("can't make a home in %s: the %w", dir, err)
+	}
+	spec := home.Spec{Joins: true, Role: string(config.Worker), Cluster: token.Cluster, NoLogs: !c.Logs}
+	spec.Master, _, _ = net.SplitHostPort(token.Addresses[0]) // addPorts needs only the host
+	if spec.Name, err = c.nodeName(config.Worker); err != nil {
+		return plan, err
+	}
+	if err := c.addPorts(&spec, true); err != nil {
+		return plan, err
+	}
+	if spec.Port, err = c.clusterPort(token); err != nil {
+		return plan, err
+	}
+	spec.Master = nodeAddress(token.Addresses[0])
+	if err := spec.Check(dir); err != nil {
+		return plan, command.UsageError{Text: err.Error()}
+	}
+	return joinPlan{spec.Name, func(j identity.Joined) error {
+		spec.Master = nodeAddress(j.Via)
+		made, err := home.Init(dir, spec, true)
+		if err == nil {
+			err = c.finish(dir, j)
+		}
+		if err != nil {
+			return errors.Join(err, made.Undo(dir))
+		}
+		return nil
+	}, func() {}}, nil
+}
+
+// nodeAddress returns a master's address for <node>, which refuses "localhost".
+func nodeAddress(address string) string {
+	if host, port, _ := net.SplitHostPort(address); host == "localhost" || host == "127.0.1.1" {
+		return net.JoinHostPort("127.0.0.1", port)
+	}
+	return address
+}
+
+// planAgain plans for an existing home, or the remains of an interrupted join.
+func (c *Join) planAgain(cfg *config.Config, token identity.Token) (plan joinPlan, err error) {
+	dir, name, path := cfg.Home, cfg.Cluster.NodeName, filepath.Join(cfg.Home, config.ConfPath)
+	_, listed := cfg.OwnMasterEntry()
+	switch {
+	case c.Again && (!c.Logs && os.Getenv("TESTUDO_LOCAL_LOGS") == "" || !reflect.DeepEqual(c.initPortFlags, initPortFlags{Enrol: defaultEnrolPort})):
+		return plan, command.UsageError{Text: "the flags for ports and logs are only for a new home; edit " + path + " instead"}
+	case c.Name != "" && c.Name != name:
+		return plan, fmt.Errorf("the node in %s is named %s; leave out --name, or change <node_name> in %s", dir, name, path)
+	case cfg.Cluster.Name != token.Cluster:
+		return plan, fmt.Errorf("the token is for cluster %s, but %s belongs to %s; give another --home", token.Cluster, dir, cfg.Cluster.Name)
+	case listed && !token.Role.Votes():
+		return plan, fmt.Errorf("%s is among the masters in its testudo.yaml; delete that list, or use a token of 'testudo ctl invite --master-eligible' on the master", name)
+	case token.Role.Votes():
+		err = cfg.CheckEligible()
+	default:
+		err = config.CheckWorkerName(name)
+	}
+	if err == nil {
+		_, err = home.JoinedConf(dir, nodeAddress(token.Addresses[0]))
+	}
+	if err != nil {
+		return plan, err
+	}
+	plan.name, plan.save = name, func(j identity.Joined) error {
+		return home.Rejoin(dir, nodeAddress(j.Via), func() error {
+			if err := setAsideElection(filepath.Join(dir, home.MastersDir)); err != nil {
+				return err
+			}
+			if !j.Self.Role.Votes() {
+				c.secrets = mastersSecrets(dir, cfg.Cluster.Role != config.Worker)
+			}
+			return c.finish(dir, j)
+		})
+	}
+	plan.release, err = localnode.Reserve(dir)
+	return plan, err
+}
+
+// mastersSecrets returns the paths in a home that hold secrets from its time as a master or a
+// standby. The join doesn't delete them, because they may be the last copy of a cluster's data.
+func mastersSecrets(dir string, wasMaster bool) (paths []string) {
+	add := func(names ...string) {
+		for _, name := range names {
+			if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
+				paths = append(paths, filepath.Join(dir, name))
+			}
+		}
+	}
+	add(filepath.Join(home.MastersDir, beforeJoin), home.MastersKeyPath, ledger.StorePath(ledger.Identity), ledger.StorePath(ledger.SharedKey))
+	if wasMaster || len(paths) > 0 {
+		add(userdb.PrivateKeyFile, userdb.File, userdb.PasswordsFile)
+	}
+	return paths
+}
+
+// beforeJoin is the subdirectory that setAsideElection fills.
+const beforeJoin = "before-join"
+
+// setAsideElection moves the state that a voter had under its old identity into a subdirectory.
+// The voter then starts without state.
+func setAsideElection(dir string) error {
+	if !replica.HasState(dir) {
+		return nil
+	}
+	entries, err := os.ReadDir(dir)
+	aside := filepath.Join(dir, beforeJoin, time.Now().Format("20060102-150405"))
+	err = cmp.Or(err, os.MkdirAll(aside, 0o750))
+	for _, entry := range entries {
+		if name := entry.Name(); err == nil && !slices.Contains([]string{beforeJoin, "etc", "logs", "var", "lost+found"}, name) {
+			err = os.Rename(filepath.Join(dir, name), filepath.Join(aside, name))
+		}
+	}
+	return err
+}
+
+// finish writes the cluster's settings and then the identity into a node's home.
+func (c *Join) finish(dir string, j identity.Joined) (err error) {
+	cfg, _ := config.Load(config.LoadOptions{Home: dir, Joining: true}) // settings.Join checks the result
+	j.Identity.Address = c.ownAddress(cfg.Cluster.BindAddr, cfg.Cluster.Port)
+	if cfg.Follows() && len(j.Settings) > 0 {
+		if c.savedIn, err = settings.Join(dir, j.Settings, c.Again); err != nil {
+			return err
+		}
+	}
+	return home.WriteIdentity(dir, j.Identity.Text())
+}

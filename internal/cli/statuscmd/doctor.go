@@ -1,0 +1,117 @@
+package statuscmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"testudo/internal/cli/command"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/installation/home"
+	"testudo/internal/node/remotectl"
+	"testudo/internal/ops/doctor"
+	"testudo/internal/ops/localnode"
+	"testudo/internal/platform/screen"
+)
+
+// Doctor implements "testudo doctor".
+type Doctor struct {
+	command.ClusterFlags
+	Node     string `arg:"" optional:"" name:"node" help:"Don't check the home, but explain the state of this node of the cluster."`
+	Problems bool   `help:"Show problems only."`
+}
+
+// The exit code of doctor depends on the most severe finding. It is 0 if there are no
+// problems.
+const (
+	exitWarnings = 1
+	exitErrors   = 2
+)
+
+// Run checks the node's installation and prints the findings.
+func (c *Doctor) Run(e *command.Env) error {
+	if c.Node != "" {
+		return c.explain(e)
+	}
+	report, err := c.examine(e)
+	if err != nil {
+		return command.WithExitCode(err, exitErrors)
+	}
+	if c.Problems {
+		kept := []doctor.Finding{}
+		for _, f := range report.Findings {
+			if f.Severity != doctor.Fine {
+				kept = append(kept, f)
+			}
+		}
+		report.Findings = kept
+	}
+	if c.JSON {
+		err = command.WriteJSON(e.Out, report)
+	} else {
+		err = e.Print(doctorText(report))
+	}
+	switch {
+	case err != nil:
+		return err
+	case report.Worst == doctor.Error:
+		return command.CodeError(exitErrors)
+	case report.Worst == doctor.Warning:
+		return command.CodeError(exitWarnings)
+	}
+	return nil
+}
+
+// examine checks the home, or has a remote node check its own.
+func (c *Doctor) examine(e *command.Env) (report doctor.Report, err error) {
+	if c.IsRemote() {
+		client, where, err := c.Connect(e)
+		if err == nil {
+			err = command.WithRemedy(client.Ask(e.Ctx, remotectl.Doctor, nil, &report), where)
+		}
+		return report, err
+	}
+	dir, _ := home.Locate(c.Home)
+	if localnode.IsWitness(dir) {
+		return doctor.ExamineWitness(e.Ctx, dir), e.Ctx.Err()
+	}
+	return doctor.Examine(e.Ctx, dir), e.Ctx.Err()
+}
+
+// explain prints what the cluster knows about one node.
+func (c *Doctor) explain(e *command.Env) error {
+	query := Why{ClusterFlags: c.ClusterFlags, Node: c.Node, problemsOnly: c.Problems}
+	reports, err := query.explain(e)
+	if err != nil {
+		return command.WithExitCode(err, exitErrors)
+	}
+	code := 0
+	for _, r := range reports {
+		if r.State != why.Well || r.Silent {
+			code = max(code, exitWarnings)
+		}
+		if slices.ContainsFunc(r.Findings, func(f why.Finding) bool { return f.Severity == why.Critical }) {
+			code = exitErrors
+		}
+	}
+	return command.CodeError(code)
+}
+
+func doctorText(r doctor.Report) string {
+	marks := map[doctor.Severity]string{doctor.Fine: "ok", doctor.Warning: " !", doctor.Error: "!!"}
+	var b strings.Builder
+	count := map[doctor.Severity]int{}
+	for _, f := range r.Findings {
+		count[f.Severity]++
+		fmt.Fprintf(&b, "%s  %-13s  %s\n", marks[f.Severity], screen.Printable(f.Check), screen.Printable(f.Text))
+		if f.Remedy != "" {
+			fmt.Fprintf(&b, "%21s%s\n", "to do: ", screen.Printable(f.Remedy))
+		}
+	}
+	if r.Worst == doctor.Fine {
+		fmt.Fprintf(&b, "%s is fine.\n", screen.Printable(r.Home))
+		return b.String()
+	}
+	fmt.Fprintf(&b, "%s: %s, %s.\n", screen.Printable(r.Home), screen.Plural(count[doctor.Error], "error"), screen.Plural(count[doctor.Warning], "warning"))
+	return b.String()
+}

@@ -1,0 +1,238 @@
+// Package statuscmd has the commands that show whether a cluster is well: status, doctor, ctl why
+// and ctl watch.
+package statuscmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/cli/command"
+	"testudo/internal/cli/witnesscmd"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
+	"testudo/internal/installation/layout"
+	"testudo/internal/ops/apiclient"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/ops/localnode"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/screen"
+)
+
+// Status reports whether the node is running and ready, and whether its cluster is well.
+type Status struct {
+	command.ClusterFlags
+	Wait  time.Duration `placeholder:"TIME" help:"Wait at most this long, such as 30s, until the node is ready."`
+	Watch bool          `help:"Refresh until Ctrl-C. With --json, print one line each time."`
+	Every time.Duration `default:"2s" help:"Refresh interval of --watch, at least 100ms."`
+}
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*Status) Help() string {
+	return "Exit codes follow the convention for init scripts: 0 running, 1 not running but a pid file remains, 3 not running, 4 unknown. " +
+		"With --wait, 150 means running but not ready. To fail on any problem, use 'testudo doctor', or the field well of --json."
+}
+
+// Exit codes of "testudo status", as defined by the Linux Standard Base (LSB).
+const (
+	exitDead     = 1
+	exitStopped  = 3
+	exitUnknown  = 4
+	exitNotReady = 150 // the first code that the LSB reserves for applications
+)
+
+// statusReport is the JSON output of "testudo status".
+type statusReport struct {
+	Home    string `json:"home"`  // or the URL
+	State   string `json:"state"` // running, stopped or dead; with --watch also unknown
+	Running bool   `json:"running"`
+	PID     int    `json:"pid,omitempty"`
+	ctl.Status
+	Error string `json:"error,omitempty"` // why a running node gave no answer
+
+	Well bool `json:"well"` // the node is ready, and no node has a problem
+	ctl.Overview
+	Agents map[string]int `json:"agents,omitempty"` // by state; only the master knows all
+	Notes  []string       `json:"notes,omitempty"`
+
+	witness replica.State      // empty unless the home is a witness's
+	remote  *apiclient.Cluster // nil without --url
+}
+
+func (r *statusReport) ready() bool { return r.Ready != nil && *r.Ready }
+
+// Validate checks the flags of --watch.
+func (c *Status) Validate() error {
+	if c.Every < command.MinRefresh {
+		return fmt.Errorf("--every must be at least %s", command.MinRefresh)
+	}
+	return nil
+}
+
+// Run prints the status, once or until Ctrl-C.
+func (c *Status) Run(e *command.Env) error {
+	read, err := c.reader(e)
+	if err != nil {
+		return command.WithExitCode(err, exitUnknown)
+	}
+	if c.Watch {
+		return c.watch(e, read)
+	}
+	r, err := c.await(e.Ctx, read)
+	if err != nil {
+		return command.WithExitCode(err, exitUnknown)
+	}
+	r.addCluster(e.Ctx)
+	if c.JSON {
+		err = command.WriteJSON(e.Out, r)
+	} else {
+		err = e.Print(r.text(screen.New(e.Out).Width()))
+	}
+	switch {
+	case err != nil:
+		return command.WithExitCode(err, exitUnknown)
+	case r.State == "dead":
+		return command.CodeError(exitDead)
+	case !r.Running:
+		return command.CodeError(exitStopped)
+	case c.Wait > 0 && !r.ready():
+		return command.CodeError(exitNotReady)
+	}
+	return nil
+}
+
+// watch refreshes the status. It keeps running while the node restarts.
+func (c *Status) watch(e *command.Env, read func() (statusReport, error)) error {
+	fetch := func() statusReport {
+		r, err := read()
+		if err != nil {
+			r.State, r.Error = "unknown", screen.OneLine(err.Error())
+		}
+		r.addCluster(e.Ctx)
+		return r
+	}
+	return command.RefreshLoop(e, c.Every, 0, fetch, func(out *screen.Screen, r statusReport) error {
+		text := time.Now().Format(time.TimeOnly) + "  " + r.text(out.Width())
+		switch {
+		case c.JSON:
+			return command.WriteLine(e.Out, r)
+		case out.Terminal():
+			out.Live(e.Hints.Complete(text))
+			return nil
+		}
+		return e.Print(text + "\n")
+	})
+}
+
+// reader returns the function that reads the node's own status.
+func (c *Status) reader(e *command.Env) (func() (statusReport, error), error) {
+	if !c.IsRemote() {
+		dir, err := c.LocateRunning(e.Ctx)
+		return func() (statusReport, error) {
+			r, err := readStatus(e.Ctx, dir)
+			return r, command.WithRemedy(err, dir)
+		}, err
+	}
+	cluster, err := c.LogIn(e, c.HomeFlag)
+	return func() (r statusReport, err error) {
+		r = statusReport{Home: c.URL, State: "running", remote: &cluster}
+		r.Status, err = r.client().Status(e.Ctx)
+		r.Running = err == nil
+		return r, command.WithRemedy(err, c.URL)
+	}, err
+}
+
+// await polls the status until the node is ready or the --wait time has elapsed.
+func (c *Status) await(ctx context.Context, read func() (statusReport, error)) (statusReport, error) {
+	pause := 50 * time.Millisecond
+	if c.IsRemote() {
+		pause = 500 * time.Millisecond // the API limits the rate of requests
+	}
+	for deadline := time.Now().Add(c.Wait); ; {
+		r, err := read()
+		_, isUnreachable := errors.AsType[*net.OpError](err)
+		if err != nil && (!isUnreachable || !c.IsRemote()) || r.ready() || !time.Now().Before(deadline) {
+			return r, err
+		}
+		if !lifecycle.Sleep(ctx, pause) {
+			return r, ctx.Err()
+		}
+	}
+}
+
+func readStatus(ctx context.Context, dir string) (r statusReport, err error) {
+	r = statusReport{Home: dir, State: "stopped"}
+	if r.PID, r.Running, err = ctl.FindProcess(ctx, dir); err != nil {
+		return r, err
+	}
+	if r.Running {
+		r.State = "running"
+	}
+	if localnode.IsWitness(dir) {
+		w := witnesscmd.Witness{Dir: dir}
+		if err = w.UseIdentity(); err == nil {
+			r.witness, err = replica.WitnessState(dir)
+		}
+		r.Status = ctl.Status{Node: w.Name, Role: string(identity.Witness), Ready: new(r.Running && r.witness == replica.StateWitness)}
+		return r, err
+	}
+	if r.Running {
+		ctx, cancel := context.WithTimeout(ctx, command.StatusTimeout)
+		defer cancel()
+		if r.Status, err = ctl.New(dir).Status(ctx); err == nil {
+			return r, nil
+		}
+		r.Error = screen.OneLine(err.Error())
+	} else if ctl.HasPIDFile(dir) {
+		r.State = "dead"
+	}
+	cfg, _ := home.ReadConfig(dir, home.StartedAs(dir))
+	r.Status = ctl.Status{Node: cfg.Cluster.NodeName, Role: string(cfg.Cluster.Role), Ready: new(false)}
+	if ctl.IsEligible(cfg) {
+		r.Role = ctl.RoleEligible
+	}
+	return r, nil
+}
+
+func (r *statusReport) summary() string {
+	role := strings.Replace(r.Role, ctl.RoleEligible, "master-eligible", 1)
+	if slices.ContainsFunc(r.Nodes, func(n ctl.NodeState) bool { return n.Node == r.Node && n.Role == "standby" }) {
+		role = "standby"
+	}
+	node := fmt.Sprintf("%s (%s) in %s", r.Node, role, r.Home)
+	if r.remote != nil {
+		node = fmt.Sprintf("%s (%s) at %s", r.Node, role, r.Home)
+	}
+	running := node + " is running"
+	if r.PID > 0 {
+		running += fmt.Sprintf(" as process %d", r.PID)
+	}
+	switch {
+	case r.State == "unknown":
+		return "The node's state is unknown: " + r.Error
+	case r.State == "dead":
+		return node + " is not running. It has crashed or was killed; see " + layout.ClusterLog + "."
+	case !r.Running:
+		return node + " is not running. Start it with 'testudo node --daemon', or its service."
+	case r.witness == replica.StateRemoved:
+		return running + ", but an operator has removed it; see 'testudo doctor'."
+	case r.witness == replica.StateJoining:
+		return running + ", but isn't a member yet; see " + layout.ClusterLog + "."
+	case r.witness == replica.StateWitness:
+		return running + " and is a member. To see whether the master reaches it, run 'testudo ctl masters' on a node."
+	case r.Error != "":
+		return running + ", but doesn't answer. Unless it is starting or stopping, see 'testudo doctor'."
+	case r.Ready == nil:
+		return running + ". Its version doesn't report readiness."
+	case r.TurnsAway != "":
+		return running + ", but takes no agents, because " + r.TurnsAway + "."
+	case !r.ready():
+		return running + ", but is not ready."
+	}
+	return running + " and is ready."
+}

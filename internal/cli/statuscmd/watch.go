@@ -1,0 +1,102 @@
+package statuscmd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"testudo/internal/cli/command"
+	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/screen"
+)
+
+type Watch struct {
+	command.ClusterFlags
+	Every time.Duration `default:"2s" help:"Refresh interval, at least 100ms."`
+	Times int           `help:"Exit after this many refreshes; 0 runs until Ctrl-C."`
+}
+
+// Validate checks that --every is at least command.MinRefresh.
+func (c *Watch) Validate() error {
+	if c.Every < command.MinRefresh {
+		return fmt.Errorf("--every must be at least %s", command.MinRefresh)
+	}
+	return nil
+}
+
+// clusterSnapshot is the result of one refresh of "testudo ctl watch".
+type clusterSnapshot struct {
+	Time   time.Time       `json:"time"`
+	Lost   []why.Finding   `json:"lost,omitempty"`
+	Health json.RawMessage `json:"health,omitempty"`
+	States []why.Report    `json:"reports,omitempty"`
+	Error  string          `json:"error,omitempty"`
+
+	health nodeinfo.Health
+}
+
+// Run refreshes the cluster's state until a signal arrives, then returns nil. It keeps
+// running while the node restarts. If the output isn't a terminal, snapshots are
+// printed one after another, one per line with --json.
+//
+// If --times ends the loop and a known node is disconnected in the last snapshot, the
+// exit code is 3.
+func (c *Watch) Run(e *command.Env) error {
+	client, dir, err := c.Connect(e)
+	if err != nil {
+		return err
+	}
+	fetch := func() clusterSnapshot { return snapshotCluster(e.Ctx, client, dir) }
+	lost := false
+	err = command.RefreshLoop(e, c.Every, c.Times, fetch, func(out *screen.Screen, p clusterSnapshot) error {
+		lost = len(p.Lost) > 0
+		return c.show(e, out, p)
+	})
+	if err == nil && lost && e.Signal() == 0 {
+		return command.CodeError(command.ExitUnhealthy)
+	}
+	return err
+}
+
+// snapshotCluster queries the node once. A failure is recorded in the Error field.
+func snapshotCluster(ctx context.Context, client *ctl.Client, dir string) clusterSnapshot {
+	p := clusterSnapshot{Time: time.Now().UTC().Truncate(time.Millisecond)}
+	var err error
+	if p.States, err = client.Why(ctx, ""); err == nil {
+		p.Lost = why.Lost(p.States)
+		if p.health, err = client.Health(ctx, nil); err == nil {
+			p.Health = p.health.AppendJSON(nil)
+		}
+	}
+	if err != nil {
+		p.Error = screen.OneLine(command.WithRemedy(err, dir).Error())
+	}
+	return p
+}
+
+func (c *Watch) show(e *command.Env, out *screen.Screen, p clusterSnapshot) error {
+	if c.JSON {
+		return command.WriteLine(e.Out, p)
+	}
+	text := p.Time.Local().Format("15:04:05") + "\n"
+	for _, f := range p.Lost {
+		text += " ! " + screen.Printable(f.Text) + "\n"
+	}
+	if len(p.States) > 0 {
+		text += ctl.StatesTable(p.States, p.Time, out.Width())
+	}
+	if len(p.health.Nodes) > 0 {
+		text += "\n" + ctl.HealthTable(p.health, p.Time, out.Width())
+	}
+	if p.Error != "" {
+		text += p.Error + "\n"
+	}
+	if out.Terminal() {
+		out.Live(e.Hints.Complete(text)) // complete the suggested commands first: Live needs the final line lengths
+		return nil
+	}
+	return e.Print(text + "\n")
+}

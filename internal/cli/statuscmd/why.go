@@ -1,0 +1,179 @@
+package statuscmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"time"
+
+	"testudo/internal/cli/command"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/home"
+	"testudo/internal/node/failover"
+	"testudo/internal/node/preflight"
+	"testudo/internal/node/remotectl"
+	"testudo/internal/ops/ctl"
+)
+
+type Why struct {
+	command.ClusterFlags
+	Node string `arg:"" optional:"" name:"node" help:"Name of the node. Default: the node that is asked."`
+
+	problemsOnly bool
+}
+
+// Run explains the state of a node. The exit code is 3 if the node isn't healthy.
+func (c *Why) Run(e *command.Env) error {
+	reports, err := c.explain(e)
+	if err == nil && slices.ContainsFunc(reports, func(r why.Report) bool { return r.State != why.Well }) {
+		return command.CodeError(command.ExitUnhealthy)
+	}
+	return err
+}
+
+// explain prints the reports on a node, and returns them.
+func (c *Why) explain(e *command.Env) ([]why.Report, error) {
+	client, dir, err := c.Connect(e)
+	if err != nil {
+		return nil, err
+	}
+	name := c.Node
+	if name == "" && client.IsRemote() {
+		own, err := client.Status(e.Ctx)
+		name = own.Node
+		if err != nil {
+			return nil, command.WithRemedy(err, dir)
+		}
+	}
+	cfg, problems := &config.Config{}, []config.Problem(nil)
+	if !client.IsRemote() {
+		cfg, problems = home.ReadConfig(dir, home.StartedAs(dir))
+		name = cmp.Or(name, cfg.Cluster.NodeName)
+	}
+	reports, err := client.Why(e.Ctx, name)
+	others := ""
+	switch {
+	case err == nil && c.Node == "" && !c.JSON:
+		all, _ := client.Why(e.Ctx, "") // ignore the error: the report on this node shows a missing master
+		others = ctl.OthersText(all, name)
+	case fault.Has(err, fault.NotRunning):
+		reports, err = stoppedReport(dir, name), nil
+		if name == cfg.Cluster.NodeName {
+			cfg, problems = preflight.ReadAgain(e.Ctx, cfg, problems)
+			reports[0].Findings = append(reports[0].Findings, startErrors(preflight.StartProblems(e.Ctx, cfg, problems, false))...)
+		}
+	case errors.Is(err, ctl.ErrSilent):
+		reports, err = silentReport(dir, name), nil
+	}
+	if err != nil {
+		return nil, command.WithRemedy(err, dir)
+	}
+	for i := range reports {
+		if reports[i].State == why.Unknown && err == nil && !describeWitness(e.Ctx, client, &reports[i]) {
+			err = addStoredFindings(e.Ctx, client, &reports[i])
+		}
+		if c.problemsOnly {
+			reports[i].Findings = slices.DeleteFunc(reports[i].Findings, func(f why.Finding) bool { return f.Severity == why.Note })
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if c.JSON {
+		return reports, command.WriteJSON(e.Out, map[string]any{"reports": command.OrEmpty(reports)})
+	}
+	return reports, e.Print(ctl.WhyText(reports, time.Now()) + others)
+}
+
+// stoppedReport returns the report to show for the named node when the local node in dir
+// isn't running.
+func stoppedReport(dir, name string) []why.Report {
+	return []why.Report{localReport(name, fmt.Sprintf("No node is running in %s, so the state of %s is unknown.", dir, name), why.Finding{
+		Severity: why.Critical, Text: "The local node isn't running.", Code: fault.NotRunning,
+		Remedy: "Start it. 'testudo doctor' checks for problems that would prevent that; logs/cluster.log shows why it stopped.",
+	})}
+}
+
+// maxStartErrors is the maximum number of configuration errors in a report.
+const maxStartErrors = 5
+
+// startErrors converts the errors among problems to findings. It skips warnings.
+func startErrors(problems []config.Problem) (findings []why.Finding) {
+	for _, p := range problems {
+		if p.Severity != config.SeverityError {
+			continue
+		}
+		if len(findings) == maxStartErrors {
+			return append(findings, why.Finding{Severity: why.Critical, Text: "There are more errors.", Remedy: "'testudo node -t' lists them."})
+		}
+		findings = append(findings, why.Finding{Severity: why.Critical, Text: "Prevents the start: " + p.String()})
+	}
+	return findings
+}
+
+// silentReport returns the report to show for the named node when the local node in dir
+// accepts our request but doesn't answer it.
+func silentReport(dir, name string) []why.Report {
+	return []why.Report{localReport(name, fmt.Sprintf("The node in %s doesn't answer, so the state of %s is unknown.", dir, name), why.Finding{
+		Severity: why.Critical, Text: "The local node accepts requests but doesn't answer them.", Code: fault.RequestTimeout,
+		Remedy: "'testudo doctor' shows whether it is suspended; also check the machine's load and logs/cluster.log.",
+	})}
+}
+
+// localReport builds a report with a single finding, for use when no node has answered.
+func localReport(name, summary string, f why.Finding) why.Report {
+	return why.Report{Node: name, ToldBy: "this program", State: why.Unknown, Summary: summary, Findings: []why.Finding{f}}
+}
+
+// describeWitness replaces the report on an unknown node, and returns true, if that node is a witness.
+func describeWitness(ctx context.Context, client *ctl.Client, r *why.Report) bool {
+	election, _ := client.Masters(ctx, failover.Request{Op: failover.OpStatus}) // without an answer, the node stays unknown
+	if election.Replica == nil {
+		return false
+	}
+	m, _ := election.Replica.Member(r.Node)
+	if !m.Witness {
+		return false
+	}
+	*r = why.Report{Node: m.Name, ToldBy: election.Node, State: why.Well, Summary: m.Name + " is a witness, and answers.", Findings: []why.Finding{}}
+	if !m.Reachable {
+		r.State, r.Summary = why.Gone, m.Name+" is a witness, but doesn't answer; run 'testudo doctor' there."
+	} else if m.Trouble() != "" {
+		r.State, r.Findings = why.Behind, []why.Finding{why.MemberTrouble(m)}
+	}
+	return true
+}
+
+// addStoredFindings adds to r what the file state database records about r.Node.
+// That database is on disk, so it is available even if the node isn't running.
+func addStoredFindings(ctx context.Context, client *ctl.Client, r *why.Report) error {
+	files, err := client.Files(ctx, remotectl.FileQuery{Summary: true})
+	if errors.Is(err, fs.ErrNotExist) || err != nil && client.IsRemote() {
+		return nil // the node has never run, or the report says why the master can't be asked
+	}
+	if err != nil {
+		return err
+	}
+	for _, n := range files.Nodes {
+		if n.Node != r.Node {
+			if !slices.Contains(r.Known, n.Node) {
+				r.Known = append(r.Known, n.Node)
+			}
+			continue
+		}
+		f := why.Finding{
+			Severity: why.Note, Since: command.OptionalTime(n.ConnectedSince),
+			Text: fmt.Sprintf("According to this node's records, %s was last connected as a %s of version %s at %s.", n.Node, n.Role, n.Version, cmp.Or(n.Address, "this machine")),
+		}
+		if !n.LastSync.IsZero() {
+			f.Text += fmt.Sprintf(" It was last sent files at %s.", n.LastSync.UTC().Format(time.DateTime+" MST"))
+		}
+		r.Findings = append(r.Findings, f)
+	}
+	return nil
+}

@@ -1,0 +1,94 @@
+// Package localnode inspects and controls the node of a home on this machine.
+package localnode
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
+	"testudo/internal/node/failover"
+	"testudo/internal/ops/backup"
+	"testudo/internal/ops/ctl"
+)
+
+func HasConf(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, config.ConfPath))
+	return err == nil
+}
+
+// IsWitness reports whether dir holds a witness that has an identity.
+func IsWitness(dir string) bool {
+	if HasConf(dir) || !identity.Exists(dir) {
+		return false
+	}
+	holder, err := identity.Open(dir)
+	if err != nil {
+		return true // the witness reports the damage when it starts
+	}
+	self, _ := holder.Self()
+	return self.Role == identity.Witness
+}
+
+// Reserve keeps a node from starting in dir until release is called.
+func Reserve(dir string) (release func(), err error) {
+	lock, err := home.Reserve(dir)
+	if _, inUse := errors.AsType[*home.InUseError](err); inUse {
+		return nil, fmt.Errorf("a node is running in %s; end it with 'testudo stop' first", dir)
+	} else if err != nil {
+		return nil, err
+	}
+	return sync.OnceFunc(func() { _ = lock.Release() }), nil // closing a lock file loses nothing
+}
+
+// Describe returns the manifest for a backup of dir. Its Kind is empty if ossec.conf is
+// missing or too damaged to give the node's role.
+func Describe(dir string) backup.Manifest {
+	m := backup.Manifest{Made: time.Now().UTC().Truncate(time.Second)}
+	m.UID, _, _ = home.NodeIdentity(dir)
+	holder, _ := identity.Open(dir) // a nil Holder has no identity
+	own, _ := holder.Identity()
+	if self, ok := holder.Self(); ok {
+		m.Key, m.Node, m.Cluster = fmt.Sprintf("%x", self.Key[:]), self.Name, own.Cluster
+		if IsWitness(dir) {
+			m.Kind = backup.Witness
+			return m
+		}
+	}
+	cfg, problems := home.ReadConfig(dir, home.StartedAs(dir))
+	text, _ := os.ReadFile(filepath.Join(dir, config.ConfPath))
+	if _, line := cfg.Source("cluster.node_name"); line == 0 && (config.HasErrors(problems) || !strings.Contains(string(text), "<ossec_config")) {
+		return m
+	}
+	m.Kind, m.Node, m.Cluster = backup.Master, cfg.Cluster.NodeName, cfg.Cluster.Name
+	if ctl.IsEligible(cfg) {
+		m.Kind, m.Address = backup.Eligible, failover.JoinedAddress(cfg)
+	} else if !cfg.Cluster.Disabled && cfg.Cluster.Role == config.Worker {
+		m.Kind = backup.Worker
+	}
+	return m
+}
+
+// LoadWithAnalysis loads a home's configuration for a command that uses its rules or alerts. Unlike
+// config.Load, it reads the settings of an external analysis too. The result is never nil.
+func LoadWithAnalysis(dir string) (*config.Config, error) {
+	cfg, problems := config.Load(config.LoadOptions{Home: dir})
+	if !cfg.Runs(config.AnalysisService) {
+		if analysis, ok := config.LoadAnalysis(dir, cfg.ConfFile); ok {
+			cfg.Analysis = *analysis
+		}
+	}
+	return cfg, config.Error(problems)
+}
+
+// DefaultClusterPort is the port used if an address doesn't specify one.
+const DefaultClusterPort = 1516
+
+// HowToStart tells the operator how to start a stopped node.
+const HowToStart = "start it with 'testudo node --daemon', or with systemctl if it is a service"
