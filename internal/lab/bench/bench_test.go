@@ -1,73 +1,23 @@
 package bench_test
 
 import (
-	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"testudo/internal/cli"
+	"testudo/api/client"
 	"testudo/internal/lab/bench"
-	"testudo/internal/testkit/long"
+	"testudo/internal/lab/eventmix"
+	"testudo/internal/lab/simulate"
 )
 
-// TestMain runs the CLI instead of the tests when a benchmark starts this binary as a
-// node.
-func TestMain(m *testing.M) {
-	if os.Args[0] == "testudo" {
-		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
-	}
-	long.UseMemory()
-	long.Parallel(long.Pick(10, 1))
-	os.Exit(m.Run())
-}
-
-var fullLoad sync.Mutex
-
-// takeTurns marks a test as CPU-intensive. Such tests run one at a time, but in parallel
-// with the tests that mostly wait.
-func takeTurns(t *testing.T) {
-	t.Parallel()
-	fullLoad.Lock()
-	t.Cleanup(fullLoad.Unlock)
-}
-
-func TestIntegrity_MeasuresARealCluster(t *testing.T) {
-	long.Only(t)
-	t.Parallel()
-	var steps []string
-	parts := 0
-	o := bench.Options{
-		Tree: bench.Tree{Files: 40, Size: 2048, Compressible: true}, Workers: 2, Interval: time.Second,
-		Changes: 2, Rounds: 1, Runs: 1, Progress: func(s string) { steps = append(steps, s) },
-		Done: func(n int) { parts = n },
-	}
-	r, err := bench.Integrity(t.Context(), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if r.FirstSync.Samples != 1 || r.Change.Samples != 4 || r.AllHave.Samples != 2 || r.Limit.Median <= 0 || r.FirstSync.Median <= 0 {
-		t.Errorf("figures are missing: %+v", r)
-	}
-	if parts != o.Parts() || parts != 5 {
-		t.Errorf("%d of %d parts done", parts, o.Parts())
-	}
-	if r.Master.PeakRSS == 0 || r.Worker.PeakRSS == 0 {
-		t.Error("no memory was measured")
-	}
-	if len(steps) < 4 {
-		t.Errorf("steps reported: %q", steps)
-	}
-	if table := r.Table(0); !strings.Contains(table, "40 files of 2.0 KiB, 2 workers") {
-		t.Errorf("table:\n%s", table)
-	}
-	if _, err := json.Marshal(r); err != nil {
-		t.Error(err)
-	}
-}
+// The tests that measure real nodes are in testkit/system.
 
 func TestTree_IsTheSameForASeed(t *testing.T) {
 	a, b := t.TempDir(), t.TempDir()
@@ -96,5 +46,77 @@ func TestSamples(t *testing.T) {
 	}
 	if s.Median() != 51 || s.P99() != 100 {
 		t.Errorf("median %v, p99 %v", s.Median(), s.P99())
+	}
+}
+
+func TestAgents_UnknownPart(t *testing.T) {
+	if _, err := bench.Agents(t.Context(), bench.AgentOptions{Parts: []string{"everything"}}); !errors.Is(err, bench.ErrPart) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestAPI_ReportsTheFailedCallsOfARemoteNodeAndGoesOn(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/cluster/healthcheck":
+			http.Error(w, "overloaded", http.StatusInternalServerError)
+		case "/agents/001/daemons/stats":
+			fmt.Fprint(w, `{"error": 1, "data": {"affected_items": []}}`)
+		default:
+			fmt.Fprint(w, `{"error": 0, "data": {"affected_items": [{}]}}`)
+		}
+	}))
+	defer node.Close()
+	report, err := bench.API(t.Context(), bench.APIOptions{Remote: client.Config{URL: node.URL}, Clients: []int{1}, Crowd: 3, Time: time.Millisecond})
+	if err != nil {
+		t.Fatal(err)
+	}
+	failures := map[string]string{"GET /cluster/healthcheck": "status 500: overloaded", "GET /agents/001/daemons/stats": "returns no items"}
+	table := report.Table(0)
+	for _, c := range report.Calls {
+		if want := failures[c.Call]; (c.Error == "") != (want == "") || !strings.Contains(c.Error, want) || !strings.Contains(table, want) {
+			t.Errorf("%+v", c)
+		}
+	}
+	if len(report.Calls) != 6 || strings.Count(table, "failed") != 3 {
+		t.Error(table)
+	}
+}
+
+func TestEnrol_ServerUnreachable(t *testing.T) {
+	_, err := bench.Enrol(t.Context(), bench.EnrolOptions{
+		Clients: []int{1}, Time: 50 * time.Millisecond, Rounds: 1, Servers: []string{"127.0.0.1:1"},
+	})
+	if err == nil || !strings.Contains(err.Error(), "no agent gets a key from 127.0.0.1:1") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestEvents_AnalysisNotRunning(t *testing.T) {
+	home := t.TempDir()
+	_, err := bench.Events(t.Context(), bench.EventOptions{Homes: []string{home}, Mix: eventmix.Logs, Agents: 1, Time: time.Second, Rounds: 1})
+	if err == nil || !strings.Contains(err.Error(), "is the analysis of "+home+" running?") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestFailoverReport_OK(t *testing.T) {
+	tests := []struct {
+		name   string
+		report bench.FailoverReport
+		want   bool
+	}{
+		{"failed requests", bench.FailoverReport{Keys: bench.Changes{GaveUp: 1, Failures: map[string]int{"no master": 3}}}, true},
+		{"a killed node's last second", bench.FailoverReport{Events: simulate.FleetReport{Excused: 5}}, true},
+		{"a lost key", bench.FailoverReport{Keys: bench.Changes{Lost: 1}}, false},
+		{"a lost rule", bench.FailoverReport{Rules: bench.Changes{Lost: 1}}, false},
+		{"lost events", bench.FailoverReport{Events: simulate.FleetReport{Lost: 2, Problem: "2 events are lost"}}, false},
+		{"no recovery", bench.FailoverReport{Problem: "kill 3: no agent has enrolled"}, false},
+		{"different homes", bench.FailoverReport{Difference: "node2 differs from the master"}, false},
+	}
+	for _, tt := range tests {
+		if got := tt.report.OK(); got != tt.want {
+			t.Errorf("%s: OK() = %t\n%s", tt.name, got, tt.report.Table(0))
+		}
 	}
 }

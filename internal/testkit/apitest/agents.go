@@ -37,7 +37,8 @@ var members = map[string][]agent.ID{
 
 const databaseFile = "queue/db/global.db"
 
-func agentKey(id agent.ID) agent.Key {
+// AgentKey returns the key of one of the fixture's agents.
+func AgentKey(id agent.ID) agent.Key {
 	return agent.Key{
 		ID: id, Text: id.String(), Name: fmt.Sprintf("wazuh-agent%d", id), Address: "any", Secret: agent.NewSecret(fmt.Sprintf("%064d", id)),
 	}
@@ -58,7 +59,7 @@ func (n *Node) writeAgents() {
 	t.Helper()
 	var keys strings.Builder
 	for id := agent.ID(1); id <= lastAgent; id++ {
-		keys.WriteString(strings.TrimSpace(agentKey(id).Line()) + "\n")
+		keys.WriteString(strings.TrimSpace(AgentKey(id).Line()) + "\n")
 	}
 	n.Write(layout.Keys, keys.String())
 	for group := range members {
@@ -92,7 +93,7 @@ func insertAgents(ctx context.Context, store *agentdb.Store) (err error) {
 	}
 	change := agentdb.GroupChange{Mode: agentdb.GroupsOverride, Sync: "synced"}
 	for id := agent.ID(1); id <= lastAgent; id++ {
-		key := agentKey(id)
+		key := AgentKey(id)
 		err = errors.Join(err, store.InsertAgent(ctx, agentdb.NewAgent{
 			ID: id, Name: key.Name, DateAdd: registered(id).Unix(), RegisterIP: &key.Address, InternalKey: new(key.Secret.Reveal()),
 		}))
@@ -138,7 +139,7 @@ func (f *Fixture) connectAgents() {
 		running.Wait()
 	})
 	for id := agent.ID(1); id <= lastActive; id++ {
-		key, version, system := agentKey(id), "v4.7.5", "20.04.6 LTS (Focal Fossa)"
+		key, version, system := AgentKey(id), "v4.7.5", "20.04.6 LTS (Focal Fossa)"
 		if id > lastCurrent {
 			version, system = "v3.13.2", "18.04.6 LTS (Bionic Beaver)"
 		}
@@ -170,7 +171,7 @@ func (f *Fixture) Connections(id agent.ID) int {
 func (f *Fixture) AgentsOf(node string) (ids []agent.ID) {
 	keys := f.Master().Read(layout.Keys)
 	for _, a := range f.agents {
-		if a.node.Name == node && strings.Contains(keys, a.id.String()+" "+agentKey(a.id).Name+" ") {
+		if a.node.Name == node && strings.Contains(keys, a.id.String()+" "+AgentKey(a.id).Name+" ") {
 			ids = append(ids, a.id)
 		}
 	}

@@ -16,8 +16,8 @@ const (
 	AdminPassword = "wazuh"
 )
 
-// certificateFile is the path of the API's certificate in a home.
-const certificateFile = "api/configuration/ssl/server.crt"
+// CertificateFile is the path of the API's certificate in a home.
+const CertificateFile = "api/configuration/ssl/server.crt"
 
 // Client calls the API of one node. Its methods end the test if a request gets no answer.
 type Client struct {
@@ -41,8 +41,8 @@ type Answer struct {
 func (n *Node) TLS() *tls.Config {
 	n.cluster.t.Helper()
 	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM([]byte(n.Read(certificateFile))) {
-		n.cluster.t.Fatalf("%s of %s holds no certificate", certificateFile, n.Name)
+	if !roots.AppendCertsFromPEM([]byte(n.Read(CertificateFile))) {
+		n.cluster.t.Fatalf("%s of %s holds no certificate", CertificateFile, n.Name)
 	}
 	return &tls.Config{RootCAs: roots, ServerName: "localhost", MinVersion: tls.VersionTLS12}
 }

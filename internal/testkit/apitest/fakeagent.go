@@ -43,6 +43,9 @@ type fakeAgent struct {
 	received []byte // the upgrade package received
 }
 
+// AgentAnswers returns a fakeagent.Config.Answer that answers like the fixture's agents.
+func AgentAnswers() func(target, text string) string { return new(fakeAgent).answer }
+
 // Connected implements fakeagent.Watcher.
 func (a *fakeAgent) Connected(fakeagent.Server, time.Duration) { a.connections.Add(1) }
 

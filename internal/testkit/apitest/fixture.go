@@ -51,7 +51,7 @@ func StartFixture(t testing.TB, o FixtureOptions) *Fixture {
 			n.copyRuleset(o.Ruleset)
 		}
 		if n.Name == MasterName {
-			n.writeUsers(o.Users)
+			n.WriteUsers(o.Users)
 		}
 		if prepare != nil {
 			prepare(n)

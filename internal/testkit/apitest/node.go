@@ -88,7 +88,7 @@ func (n *Node) serve(ctx context.Context, cfg *config.Config, built chan<- error
 		run, stop := context.WithCancel(ctx)
 		o := node.Options{Config: cfg, Log: log, Metrics: node.NewRegistry(n.Name, string(cfg.Cluster.Role)), UID: -1, GID: -1}
 		o.Host, o.PasswordCost, cfg = hostName(n.Name), password.Cheap, nil
-		o.Downloads = downloads
+		o.Downloads = Downloads
 		o.Restart = func(next *config.Config, _ []config.Problem) {
 			cfg = next
 			stop()
@@ -189,6 +189,9 @@ func (n *Node) ready() bool {
 	conn, err := dialer.DialContext(n.cluster.t.Context(), "tcp", strings.TrimPrefix(n.URL, "https://"))
 	return err == nil && conn.Close() == nil
 }
+
+// Cluster returns the cluster of the node.
+func (n *Node) Cluster() *Cluster { return n.cluster }
 
 // Log returns what the node has logged so far.
 func (n *Node) Log() string { return n.log.String() }

@@ -7,10 +7,10 @@ import (
 	"net/url"
 )
 
-// downloads is the HTTP transport with which nodes fetch upgrade packages for agents. It
+// Downloads is the HTTP transport with which nodes fetch upgrade packages for agents. It
 // refuses all but loopback addresses, so that no repository named in a test's ossec.conf or
 // request can cause real network traffic.
-var downloads = &http.Transport{Proxy: onlyLoopback}
+var Downloads = &http.Transport{Proxy: onlyLoopback}
 
 // onlyLoopback is an http.Transport.Proxy that refuses requests to other machines.
 func onlyLoopback(r *http.Request) (proxy *url.URL, err error) {

@@ -31,8 +31,8 @@ type Users struct {
 	Extra bool
 }
 
-// writeUsers writes the master's user database and security settings.
-func (n *Node) writeUsers(u Users) {
+// WriteUsers writes the master's user database and security settings.
+func (n *Node) WriteUsers(u Users) {
 	t := n.cluster.t
 	t.Helper()
 	hasher := password.New(password.Config{Cost: password.Cheap})

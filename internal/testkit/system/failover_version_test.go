@@ -1,0 +1,52 @@
+package system
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/release"
+	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
+)
+
+// A new master gets the cluster's version from the ledger, even if it never saw that
+// version as a standby.
+func TestFailover_KeepsTheVersion(t *testing.T) {
+	long.Only(t)
+	c := startElection(t, 3)
+	pinned := c.others(c.master(c.Nodes...))[0]
+	pinned.Stop()
+	pinned.Replace(layout.Settings, "version: auto", "version: 4.11.2")
+	pinned.Start()
+	for _, n := range c.Nodes {
+		c.Wait(n.Name+" presents the version", func() bool { return strings.Contains(n.Log(), "presents version 4.11.2") })
+	}
+	rest := c.others(pinned)
+	for _, n := range c.Nodes {
+		n.Stop()
+	}
+	for _, n := range rest {
+		if err := os.Remove(n.Path(release.SavedPath)); err != nil {
+			t.Fatal(err)
+		}
+		n.Start()
+	}
+	master := c.master(rest...)
+	c.Wait("the master takes the version from the ledger", func() bool {
+		return strings.Contains(master.Log(), "presents version 4.11.2 instead of 4.7.5, from the previous master")
+	})
+}
+
+func TestFailover_KeepsTheVersionOfANewCluster(t *testing.T) {
+	long.Only(t)
+	c := startElectionWith(t, apitest.Options{Eligible: 3, Newest: true})
+	c.waitMembers(c.Nodes[0], 3)
+	first := c.master(c.Nodes...)
+	first.Stop()
+	master := c.master(c.others(first)...)
+	if choice, err := release.Choose(master.Home, release.Auto); err != nil || choice.Presented != release.Newest {
+		t.Errorf("the next master presents %s: %v", choice.Presented, err)
+	}
+}

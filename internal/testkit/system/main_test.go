@@ -1,0 +1,61 @@
+package system
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"testudo/internal/cli"
+	"testudo/internal/testkit/long"
+)
+
+// TestMain runs the testudo program instead of the tests if the binary is called
+// "testudo".
+func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) == "testudo" {
+		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
+	}
+	if os.Getenv(soakVariable) == "" { // a soak needs a real disk
+		long.UseMemory()
+	}
+	long.Parallel(long.Pick(8, 3))
+	goleak.VerifyTestMain(m)
+}
+
+// soakVariable sets the duration of TestSoak.
+const soakVariable = "TESTUDO_SOAK"
+
+// patience is the timeout of a wait. It is long because the machine may be busy.
+const patience = time.Minute
+
+// within returns a context that ends after limit, or with the test.
+func within(t *testing.T, limit time.Duration) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// pause sleeps for d, for example to kill a node at a random moment.
+func pause(t *testing.T, d time.Duration) {
+	t.Helper()
+	select {
+	case <-time.After(d):
+	case <-t.Context().Done():
+		t.FailNow()
+	}
+}
+
+var fullLoad sync.Mutex
+
+// takeTurns marks a test as CPU-intensive. Such tests run one at a time, but in parallel
+// with the tests that mostly wait.
+func takeTurns(t *testing.T) {
+	t.Parallel()
+	fullLoad.Lock()
+	t.Cleanup(fullLoad.Unlock)
+}

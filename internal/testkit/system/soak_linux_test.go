@@ -1,0 +1,364 @@
+package system
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/indexertest"
+	"testudo/internal/testkit/long"
+	"testudo/internal/testkit/need"
+)
+
+// Three master-eligible nodes and a worker run with everything on, for the duration in
+// TESTUDO_SOAK. Each round changes rules and settings, and kills a node. One node, the survivor,
+// is never killed, and is the master in the middle third. It must not grow, and the counts must
+// add up.
+func TestSoak(t *testing.T) {
+	s := &soak{t: t, random: rand.New(rand.NewPCG(seedOf(t), 0)), pace: 100 * time.Millisecond, round: 2 * time.Second}
+	rounds := 3
+	if text := os.Getenv(soakVariable); text == "" {
+		long.Only(t)
+	} else {
+		duration, err := time.ParseDuration(text)
+		check.Must(t, err)
+		rounds = max(6, int(duration/(3*time.Minute)))
+		s.pace, s.round = 500*time.Millisecond, duration/time.Duration(rounds)
+	}
+	s.start()
+	defer s.checkLogs()
+	stopSampling := poll.Start(t.Context(), func(ctx context.Context) { poll.Every(ctx, s.round/12, func() { s.sample(ctx) }) })
+	defer stopSampling()
+	stopLoad := s.startLoad()
+	defer stopLoad()
+	for i := range rounds {
+		s.change()
+		pause(t, time.Until(s.began.Add(time.Duration(i)*s.round+s.round/2)))
+		s.kill(s.chooseVictim(i*3/rounds == 1, i%2 == 0))
+	}
+	s.change()
+	pause(t, time.Until(s.began.Add(time.Duration(rounds)*s.round)))
+	stopSampling()
+	stopLoad()
+	s.checkGrowth()
+	s.checkCounts()
+	s.checkAgents()
+}
+
+// soakPatience bounds each wait.
+const soakPatience = 2 * time.Minute
+
+type soak struct {
+	t           *testing.T
+	random      *rand.Rand
+	pace        time.Duration // between two events of a source
+	round       time.Duration
+	began       time.Time
+	fleet       *fleet.Fleet
+	survivor    *fleet.Node
+	syslogPorts map[*fleet.Node]int
+	search      *indexertest.Server // nil if documents reads from a mock
+	documents   func() []indexertest.Document
+	revision    int // of the rules and settings
+	sources     []*eventSource
+	residents   []*resident
+	samples     []soakSample
+	kills       []killWindow
+	victim      atomic.Pointer[fleet.Node] // its sources send faster
+	disturbed   atomic.Int64               // odd during a kill or a handover
+	visitors    atomic.Int64
+	calls       atomic.Int64
+	failedCalls atomic.Int64
+	revisions   sync.Map // by node: the revisions of rule and setting in its latest post
+
+	mu    sync.Mutex
+	posts map[storedAlert]int
+}
+
+// soakSigma raises an alert for each event, and one more for every tenth of a source.
+const soakSigma = `title: One
+name: one
+logsource: {product: linux, service: syslog}
+detection: {keywords: [numbered-event], condition: keywords}
+---
+title: Ten
+correlation: {type: event_count, rules: [one], group-by: [_program], timespan: 30d, condition: {gte: 10}, generate: true}
+`
+
+const sigmaOne, sigmaTen = "613125559", "416912518" // the ids of these rules
+
+const soakConf = `<global><rotate_interval>10m</rotate_interval></global>
+<localfile><log_format>syslog</log_format><location>var/soak.log</location><only-future-events>no</only-future-events></localfile>
+<integration><name>soak</name><type>webhook</type><hook_url>%s</hook_url><rule_id>100901</rule_id><header>Revision: 0</header></integration>
+</ossec_config>`
+
+const soakSyslog = `  <remote><connection>syslog</connection><protocol>%s</protocol><port>%d</port><local_ip>127.0.0.1</local_ip><allowed-ips>127.0.0.1</allowed-ips></remote>
+`
+
+func (s *soak) start() {
+	t := s.t
+	var indexer string
+	if _, err := need.OpenSearch.Find(); err == nil && os.Getenv(soakVariable) != "" {
+		s.search = indexertest.Start(t)
+		indexer, s.documents = s.search.URL, func() []indexertest.Document { return s.search.Documents(t, alertIndices, storedFields...) }
+	} else {
+		mock := indexertest.NewMock(t)
+		indexer, s.documents = mock.URL, func() []indexertest.Document { return mock.Documents(alertIndices) }
+	}
+	hook := httptest.NewServer(http.HandlerFunc(s.receivePost))
+	t.Cleanup(hook.Close)
+	dir, err := os.MkdirTemp(fleet.TempDir(), "soak")
+	check.Must(t, err)
+	t.Logf("the homes and the survivor's heap profiles are in %s, and stay there after a failure", dir)
+	t.Cleanup(func() {
+		if !t.Failed() {
+			check.Must(t, os.RemoveAll(dir))
+		}
+	})
+	s.fleet, err = fleet.New(t.Context(), fleet.Options{Workers: 3, Masters: 3, Join: true, API: true, Dir: dir, Keep: true})
+	check.Must(t, err)
+	t.Cleanup(func() { check.Must(t, s.fleet.Close()) })
+	s.survivor, s.syslogPorts, s.posts = s.fleet.Nodes()[1], map[*fleet.Node]int{}, map[storedAlert]int{}
+	for _, n := range s.fleet.Nodes() {
+		port := freeport.New(t)
+		s.syslogPorts[n] = port
+		put(t, n, "var/soak.log", "")
+		put(t, n, "etc/overrides.yaml", "metrics.profiles: true\nossec.conf: |\n"+fmt.Sprintf(soakSyslog+soakSyslog, "tcp", port, "udp", port))
+	}
+	master := s.fleet.Master()
+	put(t, master, "etc/rules/soak.yml", soakSigma)
+	put(t, master, "etc/shared/red/agent.conf", "<agent_config></agent_config>\n")
+	put(t, master, "etc/shared/blue/agent.conf", "<agent_config></agent_config>\n")
+	put(t, master, layout.Settings, strings.Replace(readFile(master, layout.Settings), "\nindexer:\n",
+		fmt.Sprintf("\nindexer:\n  hosts: [%q]\n  alerts: true\n  inventory: %t\n", indexer, s.search != nil), 1))
+	check.Must(t, enableArchives(master), editConf(master, "</ossec_config>", fmt.Sprintf(soakConf, hook.URL)))
+	put(t, master, "etc/rules/soak.xml", numberedRules)
+	check.Must(t, s.fleet.Start(within(t, soakPatience), nil))
+	for _, n := range s.fleet.Nodes() {
+		s.await(n.Name+" has its rules, its indexer and the alert about its start", func() bool {
+			return metricOf(t.Context(), n, `testudo_notification_backlog_bytes{destination="indexer"}`) >= 0 &&
+				readFile(n, "etc/rules/soak.yml") == soakSigma && strings.HasPrefix(readFile(n, layout.AlertsJSON), "{")
+		})
+	}
+	s.began = time.Now().Truncate(time.Second).Add(time.Second)
+	pause(t, time.Until(s.began))
+}
+
+func (s *soak) receivePost(_ http.ResponseWriter, r *http.Request) {
+	var body json.RawMessage
+	var alert storedAlert
+	var post struct{ Rule struct{ Description string } }
+	if json.NewDecoder(r.Body).Decode(&body) != nil || json.Unmarshal(body, &alert) != nil || json.Unmarshal(body, &post) != nil {
+		return // the node was killed; checkCounts notices the missing post
+	}
+	s.revisions.Store(alert.Cluster.Node, post.Rule.Description+" "+r.Header.Get("Revision"))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.posts[alert]++
+}
+
+func (s *soak) await(what string, holds func() bool) {
+	s.t.Helper()
+	if !check.Poll(soakPatience, 100*time.Millisecond, holds) {
+		s.t.Fatalf("timed out waiting until %s", what)
+	}
+}
+
+func (s *soak) master() *fleet.Node {
+	check.Must(s.t, s.fleet.WaitMembers(within(s.t, soakPatience)))
+	return s.fleet.Master()
+}
+
+// change edits a rule and a setting on the master, and waits until every node uses both.
+func (s *soak) change() {
+	master, old, next := s.master(), strconv.Itoa(s.revision), strconv.Itoa(s.revision+1)
+	s.revision++
+	put(s.t, master, "etc/rules/soak.xml", strings.Replace(numberedRules, ">Ten<", ">"+next+"<", 1))
+	check.Must(s.t, editConf(master, "Revision: "+old, "Revision: "+next))
+	for _, n := range s.fleet.Nodes() {
+		s.await(n.Name+" uses revision "+next, func() bool { got, _ := s.revisions.Load(n.Name); return got == next+" "+next })
+	}
+}
+
+// chooseVictim gives the survivor its role, and returns another node.
+func (s *soak) chooseVictim(survivorIsMaster, preferMaster bool) *fleet.Node {
+	s.setRole(survivorIsMaster)
+	if preferMaster && !survivorIsMaster {
+		return s.master()
+	}
+	others := slices.DeleteFunc(slices.Clone(s.fleet.Nodes()), func(n *fleet.Node) bool { return n == s.survivor })
+	return others[s.random.IntN(len(others))]
+}
+
+func (s *soak) setRole(survivorIsMaster bool) {
+	for master := s.master(); (master == s.survivor) != survivorIsMaster; master = s.master() {
+		next := s.survivor
+		if master == next {
+			next = s.fleet.Nodes()[0]
+		}
+		s.disturbed.Add(1)
+		mustRun(s.t, master, "ctl", "masters", "transfer", next.Name)
+		s.awaitCluster()
+		s.disturbed.Add(1)
+	}
+}
+
+func (s *soak) awaitCluster() {
+	s.master()
+	for _, n := range s.fleet.Nodes() {
+		check.Must(s.t, n.WaitReady(within(s.t, soakPatience)))
+	}
+}
+
+// A killWindow is the time in which events sent to a node can be lost.
+type killWindow struct {
+	node        *fleet.Node
+	from        time.Time // from then on, events may still be in a socket at the kill
+	dead, ready time.Time
+}
+
+// socketTime is how long an event may wait in a socket, and how long a sender may take to
+// notice that its connection is gone. An idle machine needs 10 ms for either.
+const socketTime = time.Second
+
+// kill kills a node during a burst of events, and starts it again.
+func (s *soak) kill(n *fleet.Node) {
+	role := map[bool]string{true: "the master ", false: ""}[n == s.master()]
+	s.victim.Store(n)
+	pause(s.t, min(s.round/4, 3*socketTime))
+	k := killWindow{node: n}
+	s.await(n.Name+" answers", func() bool { // a node that gets no processor time also reads nothing
+		k.from = time.Now().Add(-socketTime)
+		_, err := n.Get(s.t.Context(), "/readyz")
+		return err == nil
+	})
+	s.disturbed.Add(1)
+	check.Must(s.t, n.Kill())
+	k.dead = time.Now()
+	s.victim.Store(nil)
+	pause(s.t, time.Duration(s.random.Int64N(int64(s.round/10))))
+	check.Must(s.t, n.Start(), n.WaitReady(within(s.t, soakPatience)))
+	k.ready = time.Now()
+	s.kills = append(s.kills, k)
+	s.awaitCluster()
+	s.disturbed.Add(1)
+	s.t.Logf("%6s: killed %s%s; it was back after %.1f s, and the master is %s",
+		k.dead.Sub(s.began).Round(time.Second), role, n.Name, k.ready.Sub(k.dead).Seconds(), s.fleet.Master().Name)
+}
+
+// gauges lists what must stay flat. A gauge may grow by a tenth of its value plus its slack.
+var gauges = [...]struct {
+	metric      string
+	unit, slack float64
+}{
+	{"go_memstats_heap_alloc_bytes", 1 << 20, 2},
+	{"process_resident_memory_bytes", 1 << 20, 16},
+	{"process_open_fds", 1, 2},
+	{"go_goroutines", 1, 2},
+}
+
+// A soakSample holds the survivor's gauges.
+type soakSample struct {
+	at     time.Duration
+	role   string
+	values [len(gauges)]float64
+}
+
+func (s *soak) sample(ctx context.Context) {
+	profile, err := s.survivor.Get(ctx, "/debug/pprof/heap?gc=1") // only the live heap remains
+	election, _ := s.survivor.Election(ctx)
+	m := soakSample{at: time.Since(s.began), role: election.Role}
+	for i, g := range gauges {
+		m.values[i] = metricOf(ctx, s.survivor, g.metric) / g.unit
+	}
+	if err == nil && m.role != "" && slices.Min(m.values[:]) > 0 {
+		s.samples = append(s.samples, m)
+		_ = os.WriteFile(filepath.Join(s.fleet.Dir(), fmt.Sprintf("heap-%03.0f.pprof", m.at.Minutes())), profile, 0o600) // only for diagnosis
+	}
+}
+
+func medians(samples []soakSample) (values [len(gauges)]float64) {
+	for i := range values {
+		values[i] = slices.SortedFunc(slices.Values(samples), func(a, b soakSample) int { return cmp.Compare(a.values[i], b.values[i]) })[len(samples)/2].values[i]
+	}
+	return values
+}
+
+// warmUp is how long the survivor's caches may take to fill.
+const warmUp = 10 * time.Minute
+
+// checkGrowth compares the first quarter of the survivor's samples with the last, in each role.
+func (s *soak) checkGrowth() {
+	table := "the survivor, in medians:\nminute  role    heap MiB   RSS MiB  descriptors  goroutines\n"
+	for row := range slices.Chunk(s.samples, len(s.samples)/12+1) {
+		middle, m := row[len(row)/2], medians(row)
+		table += fmt.Sprintf("%6.1f  %-6s  %8.1f  %8.1f  %11.0f  %10.0f\n", middle.at.Minutes(), middle.role, m[0], m[1], m[2], m[3])
+	}
+	usage, err := s.survivor.Usage()
+	check.Must(s.t, err)
+	s.t.Logf("%sit used %.1f%% of a core", table, 100*usage.CPU.Seconds()/time.Since(s.began).Seconds())
+	for _, role := range []string{"worker", "master"} {
+		samples := slices.DeleteFunc(slices.Clone(s.samples), func(m soakSample) bool { return m.role != role || m.at < warmUp })
+		quarter := len(samples) / 4
+		if quarter < 3 {
+			s.t.Logf("too few samples as a %s after the warm-up of %v to judge growth", role, warmUp)
+			continue
+		}
+		first, last := medians(samples[:quarter]), medians(samples[len(samples)-quarter:])
+		for i, g := range gauges {
+			if last[i] > 1.1*first[i]+g.slack {
+				s.t.Errorf("as a %s, the survivor's %s grew from %.1f to %.1f", role, g.metric, first[i], last[i])
+			}
+		}
+	}
+}
+
+var (
+	complaint  = regexp.MustCompile(`(?m)^\S+ \S+ (WARNING|ERROR): (?:\[[^]]*\] )*(.*)`)
+	logDetails = regexp.MustCompile(` \w+=.*|\d+`)
+	// expected matches what nodes rightly say about a kill, a handover, a busy machine or a visitor
+	// that came or went while they were down.
+	expectedComplaint = regexp.MustCompile(`Could not connect to master|not connected to master|Cannot comunicate with master|Can't replicate to|` +
+		`can't relay it|crashed during a delivery|has connected again|connection reset|broken pipe|: EOF|Can't find a master|` +
+		`Error 3032|Still waiting for a task|deadline exceeded|[tT]imeout|no answer within|locked by another process|` +
+		`Invalid ID|Agent ('\d+' )?not found`)
+)
+
+// checkLogs lists the nodes' unexpected warnings and errors, and fails on the errors.
+func (s *soak) checkLogs() {
+	counts, examples := map[string]int{}, map[string]string{}
+	for _, n := range s.fleet.Nodes() {
+		for _, line := range complaint.FindAllStringSubmatch(logText(n), -1) {
+			kind := line[1] + logDetails.ReplaceAllString(line[2], "")
+			if !expectedComplaint.MatchString(line[2]) {
+				counts[kind]++
+				examples[kind] = n.Name + ": " + line[0]
+			}
+		}
+	}
+	for kind, n := range counts {
+		s.t.Logf("%d unexpected lines like %s", n, examples[kind])
+		if strings.HasPrefix(kind, "ERROR") {
+			s.t.Fail()
+		}
+	}
+}
