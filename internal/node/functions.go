@@ -18,6 +18,7 @@ import (
 	"testudo/internal/api/functions/moduleapi"
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/page/survey"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/filecheck"
@@ -51,7 +52,7 @@ type nodeState interface {
 	storeConf(ctx context.Context, text []byte, write func() error) error
 }
 
-func newFunctions(b *base, files *files, db *database, tokens *auth.Service, state nodeState, calls dapi.Caller) *apiFunctions {
+func newFunctions(b *base, files *files, db *database, tokens *auth.Service, state nodeState, calls dapi.Caller, handlers operator.Handlers) *apiFunctions {
 	s, cfg := &apiFunctions{manager: managerFunctions(b, state, calls)}, b.cfg
 	analyses := b.plan.Embeds(config.AnalysisService)
 	agents, changes := agentFunctions(b, db)
@@ -63,7 +64,7 @@ func newFunctions(b *base, files *files, db *database, tokens *auth.Service, sta
 		// Requests about vulnerabilities are refused, unless an executor may be able to answer them.
 		moduleapi.NoScanner{Agents: changes, Off: cfg.Testudo.Executor.Program != ""},
 	}
-	commands := remotectl.New(b.current, b.options.Doctor)
+	commands := remotectl.New(b.current, handlers, b.options.Doctor)
 	s.parts = append(s.parts, commands)
 	s.run("remote commands", commands.Run)
 	s.addAlertStore(b, agents, state.analysisTime)

@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/functions/managerapi"
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/unixsock"
 )
@@ -19,12 +19,12 @@ type localSocket struct {
 }
 
 // newLocalSocket opens the socket for local programs.
-func newLocalSocket(b *base, election *election, functions *apiFunctions, roles *roleSwitch, alerts query) (*localSocket, error) {
+func newLocalSocket(b *base, functions *apiFunctions, roles *roleSwitch, handlers operator.Handlers) (*localSocket, error) {
 	s, set := &localSocket{service: service{stage: stageLocalSocket}}, b.cfg.Testudo.Local
 	commands := func(r *role) localsock.Commands {
 		c := roles.localCommands(r)
-		c.Status, c.Masters, c.Alerts = b.metrics.MarshalJSON, election.controller.Handle, alerts
-		c.Restart = rollout.ServeLocal(b.cfg.Cluster.NodeName, b.restarts, c.Restart)
+		c.Status = b.metrics.MarshalJSON
+		c.Operator = handlers
 		return c
 	}
 	server := localsock.NewServer(localsock.Options{
@@ -67,17 +67,7 @@ func (s *localSocket) serveAsExecd(b *base, manager *managerapi.API) {
 // runs.
 func (s *roleSwitch) localCommands(r *role) localsock.Commands {
 	c := localsock.Commands{
-		Config:   r.clusterSection,
-		Nodes:    s.query(func(c *localsock.Commands) query { return c.Nodes }),
-		Health:   s.query(func(c *localsock.Commands) query { return c.Health }),
-		Why:      s.query(func(c *localsock.Commands) query { return c.Why }),
-		Forget:   s.query(func(c *localsock.Commands) query { return c.Forget }),
-		Identity: s.query(func(c *localsock.Commands) query { return c.Identity }),
-		Key:      s.query(func(c *localsock.Commands) query { return c.Key }),
-		History:  s.query(func(c *localsock.Commands) query { return c.History }),
-		Restart:  s.query(func(c *localsock.Commands) query { return c.Restart }),
-		Balance:  s.query(func(c *localsock.Commands) query { return c.Balance }),
-		Hash:     s.hash, DAPI: s.handle,
+		Config: r.clusterSection, Nodes: s.getNodes, Health: s.getHealth, Hash: s.hash, DAPI: s.handle,
 		Known: r.commands.Known, Relayed: r.commands.Relayed, Connected: r.commands.Connected, Reload: r.commands.Reload,
 	}
 	if r.master != nil {

@@ -22,8 +22,10 @@ import (
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/cluster/exchange/sharedkey"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/files/bundle"
 	"testudo/internal/installation/config"
@@ -53,6 +55,8 @@ type masterRole struct {
 	tasks     *upgrade.TaskManager // nil unless this node handles agent upgrades
 	haproxy   *haproxy.Helper      // nil unless <haproxy_helper> is enabled
 	balance   *balance.Master
+	reasons   *why.Master
+	restarts  *rollout.Master
 	sharedKey *sharedkey.Master
 	history   *history.History
 	member    *member.Master

@@ -53,8 +53,8 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 		Name: cfg.Cluster.NodeName, Node: s.agentPort, HasHAProxy: cfg.Cluster.HAProxy.Enabled(), Log: s.taskLog("Agents"),
 		Recalls: func() bool { return s.current().Testudo.AutoRebalance },
 	})
-	reasons := s.masterWhy(r)
-	r.survey = s.functions.surveyOf(r, &survey.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: reasons.All}, nil)
+	m.reasons = s.masterWhy(r)
+	r.survey = s.functions.surveyOf(r, &survey.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: m.reasons.All}, nil)
 	alerts := alertapi.Functions{Store: s.functions.alerts, Nodes: func() []alertapi.Node { return s.alertNodes(m) }}
 	registry, err := s.functions.registry(s.base, r, functions.Deps{
 		Nodes: m.nodes, Files: workersFiles{m.files, m}, Parts: []functions.Part{securityapi.New(m.users, m.hasher), alerts, r.survey},
@@ -66,19 +66,21 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	requestsConfig := s.functions.requestsConfig(s.base)
 	requestsConfig.Settle, requestsConfig.Writing = m.settle, m.history.Writing
 	requestsConfig.MayHaveWritten = s.files.tree.InvalidateAll
-	restarts := s.masterRestarts(r)
+	m.restarts = s.masterRestarts(r)
 	requestsConfig.Guard = guard.New(guard.Config{Node: cfg.Cluster.NodeName, Tokens: s.tokens, Nodes: nodes, Relays: s.relays}).Check
 	requests := dapi.NewMaster(requestsConfig, registry, s.db.nodeOf, nodes)
 	r.requests, r.nodeNames = requests, m.nodes.Names
 	r.commands = localsock.Commands{
-		Nodes: m.nodes.GetNodes, Health: m.nodes.GetHealth, Hash: m.nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget, Identity: m.authority.Handle,
-		Key: m.sharedKey.Handle, DAPI: requests.Handle, Forward: requests.Forward,
-		History: m.history.Handle, Restart: restarts.Handle, Balance: m.balance.Handle,
+		Nodes: m.nodes.GetNodes, Health: m.nodes.GetHealth, Hash: m.nodes.GetHash,
+		Operator: m.handlers(), DAPI: requests.Handle, Forward: requests.Forward,
 		Known: func(node string) bool {
 			return slices.ContainsFunc(m.members(), func(w member.Member) bool { return w.Name == node })
 		},
 	}
-	return []member.Exchange{m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, reasons, m.authority, restarts, m.balance}, nil
+	return []member.Exchange{
+		m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, m.reasons, m.authority, m.restarts, m.balance,
+		relayedTo(r.commands.Operator), // last, because it takes the commands that the others leave
+	}, nil
 }
 
 // masterHistory builds the history of the master's settings and synchronised files.

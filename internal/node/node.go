@@ -163,7 +163,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 		return err
 	}
 	n.db.observe(n.election.controller.Feed())
-	n.functions = newFunctions(b, n.files, n.db, n.tokens, n, roles) // Late: n reports on the listener, analysis and HTTP API, which are built later
+	n.functions = newFunctions(b, n.files, n.db, n.tokens, n, roles, n.remoteHandlers()) // Late: n reports on the listener, analysis and HTTP API, which are built later
 	n.add(n.functions)
 	n.sightings = newSightingQueue(b, func() *analyser.Service { return n.analysis.analyser }) // Late: n.analysis is built later
 	n.runner, err = newRoleRunner(ctx, b, roles, roleParts{
@@ -179,9 +179,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	n.local, err = newLocalSocket(b, n.election, n.functions, roles, func(ctx context.Context, request []byte) ([]byte, error) {
-		return n.http.alerts.Handle(ctx, request) // Late: n.http is built later
-	})
+	n.local, err = newLocalSocket(b, n.functions, roles, n.handlers())
 	n.add(n.local)
 	return err
 }

@@ -6,9 +6,9 @@ import (
 
 	"testudo/internal/agents/upgrade"
 	"testudo/internal/api/call/dapi"
-	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
 )
 
@@ -68,15 +68,23 @@ func (s *roleSwitch) answer(ctx context.Context, send sendAnswer, f func(context
 	return err
 }
 
-// query is the handler of a local socket command that both masters and workers support.
-type query = func(ctx context.Context, payload []byte) ([]byte, error)
-
-// query returns a handler that forwards each request to the current role. pick selects the
-// role's command to call.
-func (s *roleSwitch) query(pick func(*localsock.Commands) query) query {
+// handler returns a handler that passes each request of an operator's command to the current role.
+func (s *roleSwitch) handler(name string) operator.Handler {
 	return func(ctx context.Context, payload []byte) ([]byte, error) {
-		return withRole(ctx, s, func(ctx context.Context, r *role) ([]byte, error) { return pick(&r.commands)(ctx, payload) })
+		return withRole(ctx, s, func(ctx context.Context, r *role) ([]byte, error) {
+			return r.commands.Operator.Answer(ctx, name, payload)
+		})
 	}
+}
+
+// getNodes implements localsock.Commands.Nodes.
+func (s *roleSwitch) getNodes(ctx context.Context, filter []byte) ([]byte, error) {
+	return withRole(ctx, s, func(ctx context.Context, r *role) ([]byte, error) { return r.commands.Nodes(ctx, filter) })
+}
+
+// getHealth implements localsock.Commands.Health.
+func (s *roleSwitch) getHealth(ctx context.Context, filter []byte) ([]byte, error) {
+	return withRole(ctx, s, func(ctx context.Context, r *role) ([]byte, error) { return r.commands.Health(ctx, filter) })
 }
 
 // hash implements localsock.Commands.Hash.

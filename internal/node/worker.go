@@ -13,10 +13,14 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/cluster/exchange/agentgroups"
 	"testudo/internal/cluster/exchange/agentinfo"
+	"testudo/internal/cluster/exchange/authority"
+	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/keysync"
+	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/exchange/sendsync"
 	"testudo/internal/cluster/exchange/settings"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/files/bundle"
@@ -40,6 +44,10 @@ type workerRole struct {
 	enrolments  *sendsync.Watch  // sends enrolment requests to the master
 	groups      *control.WorkerGroups
 	memberships *agentgroups.Worker
+	reasons     *why.Worker
+	identities  *authority.Worker
+	balance     *balance.Worker
+	relay       rollcall.Relay
 	member      *member.Worker
 	reload      chan struct{} // asks for a reload of the ruleset
 }

@@ -12,13 +12,13 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/api/page/survey"
-	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
 )
@@ -28,7 +28,8 @@ import (
 func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	w := r.worker
 	nodes := nodeinfo.NewWorker(nodeinfo.WorkerConfig{Tree: s.files.tree, Items: s.cfg.Items})
-	reasons, identities := s.workerWhy(r), s.workerAuthority(r)
+	w.reasons = s.workerWhy(r)
+	w.identities = s.workerAuthority(r)
 	r.survey = s.functions.surveyOf(r, nil, &survey.WorkerConfig{Link: w.link, MasterIsTestudo: func() bool { return w.requests.MasterIsTestudo() }})
 	registry, err := s.functions.registry(s.base, r, functions.Deps{
 		Nodes: nodes, Parts: []functions.Part{securityapi.New(nil, nil), alertapi.Functions{Store: s.functions.alerts}, r.survey},
@@ -39,12 +40,10 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	w.requests = dapi.NewWorker(s.functions.requestsConfig(s.base), registry)
 	r.requests, r.nodeNames = w.requests, nodes.Names
 	restarts := &rollout.Worker{Node: s.restarts, FollowState: func() (bool, string) { return w.settings.FollowState() }}
-	moves := &balance.Worker{Name: s.cfg.Cluster.NodeName, Node: s.agentPort}
-	masterOnly := s.nameMaster(w, identities, nodes)
+	w.balance = &balance.Worker{Name: s.cfg.Cluster.NodeName, Node: s.agentPort}
 	r.commands = localsock.Commands{
-		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget, Identity: identities.Handle,
-		Key: masterOnly, DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },
-		History: masterOnly, Restart: restarts.Handle, Balance: moves.Handle,
+		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Operator: w.handlers(s.nameMaster(w, nodes)),
+		DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },
 		Connected: func() error {
 			if w.isConnected() {
 				return nil
@@ -52,14 +51,14 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 			return fault.New(fault.NotConnected, nil)
 		},
 	}
-	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, &sharedkey.Worker{Holder: s.key}, reasons, identities, restarts, moves}, nil
+	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, &sharedkey.Worker{Holder: s.key}, w.reasons, w.identities, restarts, w.balance, &w.relay}, nil
 }
 
 // nameMaster returns the handler of a command that only the master answers.
-func (s *roleRunner) nameMaster(w *workerRole, identities *authority.Worker, nodes *nodeinfo.Worker) query {
+func (s *roleRunner) nameMaster(w *workerRole, nodes *nodeinfo.Worker) operator.Handler {
 	return func(ctx context.Context, _ []byte) ([]byte, error) {
 		master, _ := s.election.standbyOf()
-		if master = cmp.Or(master, identities.MasterName()); master == "" { // a worker with the shared key has to ask
+		if master = cmp.Or(master, w.identities.MasterName()); master == "" { // a worker with the shared key has to ask
 			if found, _, _ := nodes.Nodes(ctx, nodeinfo.NodeFilter{Type: "master"}); len(found) > 0 {
 				master = logging.Quote(found[0].Name)
 			}

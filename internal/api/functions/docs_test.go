@@ -64,7 +64,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 	agents := agentapi.New(agentapi.Config{})
 	registry, err := dapi.NewRegistry(Table(Deps{Parts: []Part{
 		agents, agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}), managerapi.New(managerapi.Config{}), rulesetapi.New(rulesetapi.Config{}),
-		auth.New(auth.Config{}), survey.New(survey.Config{}), alertapi.Functions{}, remotectl.New(nil, nil),
+		auth.New(auth.Config{}), survey.New(survey.Config{}), alertapi.Functions{}, remotectl.New(nil, nil, nil),
 		moduleapi.New(moduleapi.Config{}), moduleapi.NoScanner{}, mitreapi.New(mitreapi.Config{}), securityapi.New(nil, nil),
 	}})...)
 	if err != nil {

@@ -2,7 +2,6 @@ package failover
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -11,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -56,9 +56,13 @@ type Report struct {
 	Message string              `json:"message,omitempty"` // the outcome of a command
 }
 
-// CommandTime is the timeout for a command. The slowest operation is copying the ledger to
+// Command shows or changes the master-eligible nodes. A client waits longer than the node, whose
+// timeout gives the better error.
+var Command = operator.Command[Request, Report]{Name: "t_masters", Timeout: commandTime + time.Minute, OnWorker: operator.Answered}
+
+// commandTime is the timeout for a command. The slowest operation is copying the ledger to
 // a new node.
-const CommandTime = 5 * time.Minute
+const commandTime = 5 * time.Minute
 
 // electionTime is how long a command waits for the election of a master.
 const electionTime = 30 * time.Second
@@ -82,19 +86,15 @@ func (c *Controller) Report() Report {
 	return r
 }
 
-// Handle runs a Request and returns a Report, both as JSON.
-func (c *Controller) Handle(ctx context.Context, payload []byte) ([]byte, error) {
-	var request Request
-	if err := json.Unmarshal(payload, &request); err != nil {
-		return nil, fmt.Errorf("read the command: %w", err)
-	}
-	ctx, cancel := context.WithTimeout(ctx, CommandTime)
+// Handle answers Command.
+func (c *Controller) Handle(ctx context.Context, request Request) (Report, error) {
+	ctx, cancel := context.WithTimeout(ctx, commandTime)
 	defer cancel()
 	var message string
 	if request.Op != OpStatus {
 		var err error
 		if message, err = c.change(ctx, request); err != nil {
-			return nil, err
+			return Report{}, err
 		}
 		c.cfg.Log.Info("Ran an operator's command: "+message, slog.String("command", "masters "+request.Op))
 	}
@@ -103,7 +103,7 @@ func (c *Controller) Handle(ctx context.Context, payload []byte) ([]byte, error)
 		report.Replica = new(own.Survey(ctx))
 	}
 	report.Message = message
-	return json.Marshal(report)
+	return report, nil
 }
 
 // change runs a command and returns a message about its outcome. Only one command can run

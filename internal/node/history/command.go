@@ -2,18 +2,18 @@ package history
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 )
 
-// Command is the command of the local socket that takes a Request and returns a Report.
-const Command = "t_history"
+// Command shows the history, rolls it back, or names the author of a change.
+var Command = operator.Command[Request, Report]{Name: "t_history", OnWorker: operator.Refused}
 
 // The values of Request.Op.
 const (
@@ -84,12 +84,8 @@ func (c change) action() string {
 	return "changed"
 }
 
-// Handle runs a Request and returns a Report, both as JSON.
-func (h *History) Handle(ctx context.Context, payload []byte) ([]byte, error) {
-	var r Request
-	if err := json.Unmarshal(payload, &r); err != nil {
-		return nil, fmt.Errorf("read the command: %w", err)
-	}
+// Handle answers Command.
+func (h *History) Handle(ctx context.Context, r Request) (Report, error) {
 	var report Report
 	var err error
 	switch r.Op {
@@ -107,9 +103,9 @@ func (h *History) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 		})
 	}
 	if err != nil {
-		return nil, err
+		return Report{}, err
 	}
-	return json.Marshal(report)
+	return report, nil
 }
 
 func (h *History) answer(ctx context.Context, r Request) (report Report, err error) {

@@ -102,7 +102,7 @@ func (f *fixture) start(dir string, lease ledger.Lease) {
 
 func (f *fixture) ask(r Request) (report Report, _ error) {
 	request, _ := json.Marshal(r)
-	answer, err := f.Handle(f.Context(), request)
+	answer, err := Command.Handler(f.Handle)(f.Context(), request)
 	if err != nil {
 		return report, err
 	}

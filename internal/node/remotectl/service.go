@@ -9,16 +9,14 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"testudo/internal/agents/enrol/agentsetup"
 	"testudo/internal/analysis/author/logtest"
 	"testudo/internal/api/call/dapi"
-	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/call/result"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
-	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/history"
@@ -47,6 +45,7 @@ type DoctorQuery struct {
 // Service offers the commands as functions of the distributed API.
 type Service struct {
 	settings func() *config.Config
+	handlers operator.Handlers
 	doctor   func(context.Context, DoctorQuery) any // nil if the node can't examine itself
 
 	examining   chan struct{} // holds a token while doctor runs
@@ -62,9 +61,9 @@ type job struct {
 	err    error
 }
 
-// New returns a Service. The caller must call Run.
-func New(settings func() *config.Config, doctor func(context.Context, DoctorQuery) any) *Service {
-	return &Service{settings: settings, doctor: doctor, examining: make(chan struct{}, 1), jobs: make(chan func(context.Context))}
+// New returns a Service that passes admitted requests to the node's handlers. The caller must call Run.
+func New(settings func() *config.Config, handlers operator.Handlers, doctor func(context.Context, DoctorQuery) any) *Service {
+	return &Service{settings: settings, handlers: handlers, doctor: doctor, examining: make(chan struct{}, 1), jobs: make(chan func(context.Context))}
 }
 
 // Run runs the changes until ctx ends. They don't run in their calls, because a call ends with
@@ -138,14 +137,14 @@ func (s *Service) call(ctx context.Context, c *dapi.Call, a arguments, changes b
 }
 
 // change runs a request as a job, and waits for its outcome.
-func (s *Service) change(ctx context.Context, c *dapi.Call, command string, request any) ([]byte, error) {
+func (s *Service) change(ctx context.Context, c *dapi.Call, name string, request any) ([]byte, error) {
 	masters, _ := request.(MastersRequest)
 	j := s.lastMasters.Load()
 	switch {
 	case !masters.Again:
 		j = &job{id: masters.ID, done: make(chan struct{})}
 		select {
-		case s.jobs <- func(ctx context.Context) { j.answer, j.err = s.run(ctx, c, command, request); close(j.done) }:
+		case s.jobs <- func(ctx context.Context) { j.answer, j.err = s.run(ctx, c, name, request); close(j.done) }:
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
@@ -153,7 +152,7 @@ func (s *Service) change(ctx context.Context, c *dapi.Call, command string, requ
 			s.lastMasters.Store(j)
 		}
 	case j == nil || j.id != masters.ID:
-		return s.run(ctx, c, command, failover.Request{Op: failover.OpStatus})
+		return s.run(ctx, c, name, failover.Request{Op: failover.OpStatus})
 	}
 	select {
 	case <-j.done:
@@ -164,7 +163,7 @@ func (s *Service) change(ctx context.Context, c *dapi.Call, command string, requ
 }
 
 // run answers a request that the table has admitted.
-func (s *Service) run(ctx context.Context, c *dapi.Call, command string, request any) ([]byte, error) {
+func (s *Service) run(ctx context.Context, c *dapi.Call, name string, request any) ([]byte, error) {
 	dir := s.settings().Home
 	switch r := request.(type) {
 	case history.Request:
@@ -184,22 +183,23 @@ func (s *Service) run(ctx context.Context, c *dapi.Call, command string, request
 		reply, err := logtest.Ask(ctx, filepath.Join(dir, layout.LogtestSocket), r.Message)
 		return encode(Test{reply}, err)
 	}
-	if command == Export {
+	if name == Export.Name {
 		return encode(export(c, dir))
 	}
 	payload, isRaw := request.([]byte)
 	if !isRaw {
 		payload, _ = json.Marshal(request) // can't fail: it was decoded from JSON
 	}
-	patient := localsock.ClientOptions{ResultTime: failover.CommandTime + time.Minute}
-	return localsock.Ask(ctx, filepath.Join(dir, home.LocalSocket), patient, command, payload)
+	ctx, cancel := context.WithTimeout(ctx, Masters.Timeout) // the longest; a change has no other limit
+	defer cancel()
+	return s.handlers.Answer(ctx, name, payload)
 }
 
 // examine runs one doctor at a time, because each loads the ruleset and reads whole databases in
 // the node's process. It fails if ctx ends, because the doctor then skips checks.
 func (s *Service) examine(ctx context.Context, q DoctorQuery) ([]byte, error) {
 	if s.doctor == nil {
-		return nil, Unknown(Doctor)
+		return nil, operator.Unknown(Doctor.Name)
 	}
 	select {
 	case s.examining <- struct{}{}:

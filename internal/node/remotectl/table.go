@@ -1,6 +1,6 @@
 // Package remotectl runs the commands of "testudo ... --url" for users of the HTTP API
 // (docs/reference/remote.md). A fixed table says which requests a user may send, and with which
-// permissions. Most requests are those of the local socket, and are passed on to it.
+// permissions. Most requests are those of the local socket, and go to the same handlers.
 package remotectl
 
 import (
@@ -8,30 +8,45 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"time"
 
 	"testudo/internal/agents/enrol/agentsetup"
+	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/history"
 )
 
-// The commands that the local socket lacks.
-const (
-	Doctor  = "t_doctor"  // takes a DoctorQuery, and returns the report of "testudo doctor"
-	Files   = "t_files"   // takes a FileQuery, and returns FileStates
-	Setup   = "t_setup"   // takes agentsetup.Options, and returns an agentsetup.Setup
-	Add     = "t_add"     // takes a NewAgent, and returns it without its key
-	Import  = "t_import"  // takes Keys, and returns an Imported for each
-	Export  = "t_export"  // returns Keys
-	Logtest = "t_logtest" // takes a Test, and returns the reply of the logtest socket as a Test
+// slow is the timeout of the commands that read or change much.
+const slow = 3 * time.Minute
+
+// The commands that the local socket lacks, because a local program does their work itself.
+var (
+	// Doctor returns the report of "testudo doctor".
+	Doctor = operator.Command[DoctorQuery, json.RawMessage]{Name: "t_doctor", Timeout: slow, OnWorker: operator.Answered}
+	// Files returns the state of the synchronised files.
+	Files = operator.Command[FileQuery, FileStates]{Name: "t_files", Timeout: slow, OnWorker: operator.Relayed}
+	// Setup returns the commands that install an agent.
+	Setup = operator.Command[agentsetup.Options, agentsetup.Setup]{Name: "t_setup", Timeout: slow, OnWorker: operator.Answered}
+	// Add registers an agent, and returns it without its key.
+	Add = operator.Command[NewAgent, NewAgent]{Name: "t_add", Timeout: slow, OnWorker: operator.Relayed}
+	// Import registers agents with their keys, and returns a result for each.
+	Import = operator.Command[Keys, []Imported]{Name: "t_import", Timeout: slow, OnWorker: operator.Relayed}
+	// Export returns the keys of all agents.
+	Export = operator.Command[operator.None, Keys]{Name: "t_export", Timeout: slow, OnWorker: operator.Relayed}
+	// Logtest passes a message to the logtest socket, and returns its reply.
+	Logtest = operator.Command[Test, Test]{Name: "t_logtest", Timeout: slow, OnWorker: operator.Relayed}
 )
+
+// Masters is failover.Command as a user of the API sends it.
+var Masters = operator.Command[MastersRequest, failover.Report](failover.Command)
 
 // need is an action that a user must be allowed. The id "*" stands for every resource of the
 // kind, and "" for any.
@@ -89,9 +104,9 @@ func fixed(r rule) row {
 	return row{parse: func(request []byte) (rule, any, error) { return r, request, nil }}
 }
 
-// typed returns a row for requests of type R. Only the decoded request is run, so the node can't
+// typed returns a row whose rule depends on the request. Only the decoded request is run, so the node can't
 // read anything in it that decide hasn't seen.
-func typed[R any](secret string, decide func(R) rule) row {
+func typed[R, A any](_ operator.Command[R, A], secret string, decide func(R) rule) row {
 	return row{secret, func(request []byte) (rule, any, error) {
 		var r R
 		decoder := json.NewDecoder(bytes.NewReader(request))
@@ -106,21 +121,21 @@ func typed[R any](secret string, decide func(R) rule) row {
 // table lists all commands that a user of the API can send. No request may name a file for the
 // node to open.
 var table = map[string]row{
-	"get_nodes":       fixed(read(nodes)),
-	"get_health":      fixed(read(nodes)),
-	"t_status":        fixed(local(nodes)),
-	why.Command:       fixed(local(nodes)),
-	why.ForgetCommand: fixed(change(admin)),
-	Export:            fixed(change(admin)),
+	localsock.GetNodes:     fixed(read(nodes)),
+	localsock.GetHealth:    fixed(read(nodes)),
+	localsock.GetStatus:    fixed(local(nodes)),
+	why.Command.Name:       fixed(local(nodes)),
+	why.ForgetCommand.Name: fixed(change(admin)),
+	Export.Name:            fixed(change(admin)),
 
-	Doctor:            typed("", func(DoctorQuery) rule { return local(admin) }), // it names weak passwords and unprotected files
-	Setup:             typed("", func(agentsetup.Options) rule { return local(nodes) }),
-	Import:            typed("keys", func(Keys) rule { return change(admin) }),
-	sharedkey.Command: typed("key", func(sharedkey.Request) rule { return change(admin) }),
-	Logtest: typed("message", func(Test) rule { // an explanation quotes the ruleset
+	Doctor.Name:            typed(Doctor, "", func(DoctorQuery) rule { return local(admin) }), // it names weak passwords and unprotected files
+	Setup.Name:             typed(Setup, "", func(agentsetup.Options) rule { return local(nodes) }),
+	Import.Name:            typed(Import, "keys", func(Keys) rule { return change(admin) }),
+	sharedkey.Command.Name: typed(sharedkey.Command, "key", func(sharedkey.Request) rule { return change(admin) }),
+	Logtest.Name: typed(Logtest, "message", func(Test) rule { // an explanation quotes the ruleset
 		return change(slices.Concat([]need{{"logtest:run", "*:*", "*"}}, ruleset))
 	}),
-	Add: typed("key", func(a NewAgent) rule {
+	Add.Name: typed(Add, "key", func(a NewAgent) rule {
 		needs := []need{{"agent:create", "*:*", "*"}}
 		for _, group := range a.Groups {
 			needs = append(needs, need{"group:modify_assignments", "group:id", group})
@@ -130,7 +145,7 @@ var table = map[string]row{
 		}
 		return change(needs)
 	}),
-	Files: typed("", func(q FileQuery) rule {
+	Files.Name: typed(Files, "", func(q FileQuery) rule {
 		switch {
 		case q.AcceptShrink:
 			return change(admin)
@@ -139,13 +154,13 @@ var table = map[string]row{
 		}
 		return read(allFiles)
 	}),
-	rollout.Command: typed("", func(r rollout.Request) rule {
+	rollout.Command.Name: typed(rollout.Command, "", func(r rollout.Request) rule {
 		if r == (rollout.Request{}) {
 			return read(nodes)
 		}
 		return restarts(r.Restart)
 	}),
-	balance.Command: typed("", func(r balance.Request) rule {
+	balance.Command.Name: typed(balance.Command, "", func(r balance.Request) rule {
 		switch {
 		case r == balance.Request{}:
 			return read(nodes)
@@ -154,30 +169,41 @@ var table = map[string]row{
 		}
 		return restarts(r.Node)
 	}),
-	authority.Command: typed("", func(r authority.Request) rule {
+	authority.Command.Name: typed(authority.Command, "", func(r authority.Request) rule {
 		changes := change(admin)
 		return map[string]rule{
 			authority.OpList: read(nodes), authority.OpInvite: changes, authority.OpRevoke: changes, authority.OpRotate: changes, authority.OpMigrate: changes,
 		}[r.Op]
 	}),
-	history.Command: typed("", func(r history.Request) rule {
+	history.Command.Name: typed(history.Command, "", func(r history.Request) rule {
 		return map[string]rule{
 			history.OpList: read(allFiles), history.OpDiff: read(allFiles), history.OpPlan: read(admin), history.OpRollback: change(admin),
 		}[r.Op]
 	}),
-	"t_masters": typed("", func(r MastersRequest) rule {
+	Masters.Name: typed(Masters, "", func(r MastersRequest) rule {
 		return map[string]rule{
 			failover.OpStatus: read(nodes), failover.OpAdd: change(admin), failover.OpRemove: change(admin), failover.OpTransfer: change(admin),
 		}[r.Op]
 	}),
 }
 
+// socketOnly lists the commands of the local socket that are left out of table on purpose.
+var socketOnly = []string{
+	alertsearch.Command.Name, // it ignores permissions; users have the operations below /alerts
+}
+
+// HasDecisionOn reports whether a command is listed as either open or closed to users of the API.
+func HasDecisionOn(name string) bool {
+	_, isOpen := table[name]
+	return isOpen != slices.Contains(socketOnly, name)
+}
+
 // parse returns the rule for a request and the request as it is run. It fails for a request that
 // no user may send.
-func parse(command string, request []byte) (rule, any, error) {
-	row, known := table[command]
+func parse(name string, request []byte) (rule, any, error) {
+	row, known := table[name]
 	if !known {
-		return rule{}, nil, Unknown(command)
+		return rule{}, nil, operator.Unknown(name)
 	}
 	r, parsed, err := row.parse(request)
 	r.Secret = row.secret
@@ -187,13 +213,8 @@ func parse(command string, request []byte) (rule, any, error) {
 	return r, parsed, err
 }
 
-// Unknown returns the error of a node that lacks a command; see why.IsUnknownCommand.
-func Unknown(command string) error {
-	return fault.New(fault.RemoteText, session.UnknownCommand(command).Error())
-}
-
 // RouteOf tells a client how to send a request. It fails for a request that no user may send.
-func RouteOf(command string, request []byte) (Route, error) {
-	r, _, err := parse(command, request)
+func RouteOf(name string, request []byte) (Route, error) {
+	r, _, err := parse(name, request)
 	return r.Route, err
 }

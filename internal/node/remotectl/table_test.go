@@ -51,10 +51,10 @@ var requests = func() [][3]string {
 	const readers, everyReader = "readonly operator cluster tester", "nodes readonly operator cluster tester"
 	return [][3]string{
 		{"get_nodes", "", everyReader}, {"get_health", "null", everyReader}, {"t_status", "", everyReader}, {"t_why", "w", everyReader},
-		{"t_forget", "w"}, {Doctor, "null"}, {Export, ""}, {Import, `{}`}, {"t_key", `{}`}, {"t_key", `{"rotate": true}`},
-		{Setup, `{}`, everyReader}, {Logtest, `{}`, "tester"},
-		{Add, `{"name": "a", "groups": ["web"]}`, "agents"}, {Add, `{"groups": ["web", "db"]}`}, {Add, `{"replace": true}`},
-		{Files, `{"summary": true}`, everyReader}, {Files, `{}`, readers}, {Files, `{"summary": true, "accept_shrink": true}`},
+		{"t_forget", "w"}, {Doctor.Name, "null"}, {Export.Name, ""}, {Import.Name, `{}`}, {"t_key", `{}`}, {"t_key", `{"rotate": true}`},
+		{Setup.Name, `{}`, everyReader}, {Logtest.Name, `{}`, "tester"},
+		{Add.Name, `{"name": "a", "groups": ["web"]}`, "agents"}, {Add.Name, `{"groups": ["web", "db"]}`}, {Add.Name, `{"replace": true}`},
+		{Files.Name, `{"summary": true}`, everyReader}, {Files.Name, `{}`, readers}, {Files.Name, `{"summary": true, "accept_shrink": true}`},
 		{"t_restart", `{}`, everyReader}, {"t_restart", `{"settle": true}`, "operator cluster"},
 		{"t_restart", `{"restart": "w"}`, "operator cluster"}, {"t_restart", `{"restart": "w", "RESTART": "m"}`, "cluster"},
 		{"t_balance", `{}`, everyReader}, {"t_balance", `{"node": "w", "drained": true}`, "operator cluster"}, {"t_balance", `{"node": "m"}`, "cluster"},
@@ -70,7 +70,7 @@ var requests = func() [][3]string {
 func refusal(t *testing.T, p rbac.Permissions, command, request string) error {
 	t.Helper()
 	route, _ := RouteOf(command, []byte(request))
-	_, err := New(nil, nil).call(t.Context(), &dapi.Call{Permissions: p}, arguments{Command: command, Request: request}, !route.Changes)
+	_, err := New(nil, nil, nil).call(t.Context(), &dapi.Call{Permissions: p}, arguments{Command: command, Request: request}, !route.Changes)
 	return err
 }
 
@@ -98,7 +98,7 @@ func TestTable_Permissions(t *testing.T) {
 
 func TestTable_RefusesAllElse(t *testing.T) {
 	for _, r := range [][2]string{
-		{"get_config", ""}, {"dapi", "{}"}, {"sendsync", "{}"}, {"t_history", `{"op": "writing"}`}, {"t_identity", `{}`}, {"t_balance", `{"new": 1}`},
+		{"get_config", ""}, {"t_alerts", "{}"}, {"dapi", "{}"}, {"sendsync", "{}"}, {"t_history", `{"op": "writing"}`}, {"t_identity", `{}`}, {"t_balance", `{"new": 1}`},
 		{"t_masters", `{"op": "backup", "file": "/a"}`}, {"t_masters", `{"op": "restore", "file": "/a"}`},
 		{"t_masters", `{"op": "status", "Op": "promote"}`}, {"t_masters", `{"op": "disable"}`},
 	} {
@@ -122,7 +122,7 @@ func TestExamine_OneAtATimeAndNeverInPart(t *testing.T) {
 		runs := 0
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		s = New(nil, func(ctx context.Context, q DoctorQuery) any {
+		s = New(nil, nil, func(ctx context.Context, q DoctorQuery) any {
 			runs++
 			if runs == 1 {
 				_, _ = s.examine(ctx, q) // waits for this run, until ctx ends

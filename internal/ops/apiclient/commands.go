@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/api/client"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
 	"testudo/internal/node/remotectl"
 )
@@ -18,8 +19,8 @@ import (
 const answerTime = 90 * time.Second
 
 // Ask implements ctl.Remote.
-func (c Cluster) Ask(ctx context.Context, command string, request []byte, timeout time.Duration) ([]byte, error) {
-	route, err := remotectl.RouteOf(command, request)
+func (c Cluster) Ask(ctx context.Context, name string, request []byte, timeout time.Duration) ([]byte, error) {
+	route, err := remotectl.RouteOf(name, request)
 	if err != nil {
 		return nil, err
 	}
@@ -38,18 +39,18 @@ func (c Cluster) Ask(ctx context.Context, command string, request []byte, timeou
 	}
 	var answer *client.CommandAnswer
 	if route.Changes {
-		answer, err = c.API.RunCommand(ctx, command, &client.RunCommandParams{Request: string(request)}, body)
+		answer, err = c.API.RunCommand(ctx, name, &client.RunCommandParams{Request: string(request)}, body)
 	} else {
-		answer, err = c.API.GetCommandReport(ctx, command, &client.GetCommandReportParams{Request: string(request), Local: route.Local})
+		answer, err = c.API.GetCommandReport(ctx, name, &client.GetCommandReportParams{Request: string(request), Local: route.Local})
 	}
 	if err != nil {
-		return nil, asLocal(err, command)
+		return nil, asLocal(err, name)
 	}
 	return []byte(answer.Data), nil
 }
 
 // asLocal converts the API's refusal of a command to the error that the local socket returns.
-func asLocal(err error, command string) error {
+func asLocal(err error, name string) error {
 	refusal, ok := errors.AsType[*client.Error](err)
 	if !ok {
 		return err
@@ -57,7 +58,7 @@ func asLocal(err error, command string) error {
 	switch code := fault.Code(refusal.Code); {
 	case code == 0 && refusal.Status == http.StatusNotFound, // the node lacks the operation
 		code == fault.NotForWorkers, strings.HasSuffix(refusal.Message, "is not there on this node"): // its master does
-		return remotectl.Unknown(command)
+		return operator.Unknown(name)
 	case code == 0:
 		return err
 	case refusal.Message == code.Text():

@@ -5,16 +5,13 @@ import (
 	"errors"
 
 	"testudo/internal/api/functions/alertsearch"
-	"testudo/internal/cluster/exchange/why"
 )
 
 // Alerts has the node search the alerts of its cluster. The error is an *alertsearch.Refusal
 // if the request has no answer, and ErrTooOld if the node lacks the command.
 func (c *Client) Alerts(ctx context.Context, request alertsearch.Request) (*alertsearch.Answer, error) {
-	var reply alertsearch.Reply
-	switch err := c.command(ctx, alertsearch.Command, 0, request, &reply); {
-	case why.IsUnknownCommand(err):
-		return nil, ErrTooOld
+	reply, err := Send(ctx, c, alertsearch.Command, request)
+	switch {
 	case err != nil:
 		return nil, err
 	case reply.Refusal != nil:

@@ -10,15 +10,11 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/balance"
-	"testudo/internal/cluster/exchange/why"
 )
 
 // Balance returns the nodes' counts of agents, after doing what request asks for.
-func (c *Client) Balance(ctx context.Context, request balance.Request) (report balance.Report, err error) {
-	if err = c.command(ctx, balance.Command, 0, request, &report); why.IsUnknownCommand(err) {
-		err = ErrTooOld
-	}
-	return report, err
+func (c *Client) Balance(ctx context.Context, request balance.Request) (balance.Report, error) {
+	return Send(ctx, c, balance.Command, request)
 }
 
 // Mover drains and rebalances nodes, and reports the progress.

@@ -10,14 +10,15 @@ import (
 
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/transport/operator"
 )
 
 // moverOf returns a Mover whose node always gives the same report, and calls asked for each request.
 func moverOf(t *testing.T, report balance.Report, asked func(request string)) (*Mover, *strings.Builder) {
-	home := serveHome(t, localsock.Commands{Balance: func(_ context.Context, payload []byte) ([]byte, error) {
+	home := serveHome(t, localsock.Commands{Operator: operator.Handlers{balance.Command.Name: func(_ context.Context, payload []byte) ([]byte, error) {
 		asked(string(payload))
 		return json.Marshal(report)
-	}})
+	}}})
 	said := new(strings.Builder)
 	return &Mover{Client: New(home), Progress: func(line string) { said.WriteString(line + "\n") }}, said
 }
@@ -55,7 +56,7 @@ func TestMover_AwaitsTheReturnThroughAFailover(t *testing.T) {
 	reports <- balance.Report{Nodes: []balance.State{{Node: "a", Agents: 20}, {Node: "b", Had: 10}}}
 	reports <- balance.Report{Nodes: []balance.State{{Node: "a", Agents: 20}}, Alone: "it isn't connected to a master"}
 	reports <- balance.Report{Nodes: []balance.State{{Node: "a", Agents: 10}, {Node: "b", Agents: 10}}}
-	home := serveHome(t, localsock.Commands{Balance: func(context.Context, []byte) ([]byte, error) { return json.Marshal(<-reports) }})
+	home := serveHome(t, localsock.Commands{Operator: operator.Handlers{balance.Command.Name: func(context.Context, []byte) ([]byte, error) { return json.Marshal(<-reports) }}})
 	var last string
 	m := &Mover{Client: New(home), Timeout: time.Hour, Progress: func(line string) { last = line }}
 	if err := m.AwaitReturn(t.Context()); err != nil || last != "Agents now: a 10, b 10." {
@@ -67,7 +68,7 @@ func TestMover_AFailoverFailsTheRebalancing(t *testing.T) {
 	reports := make(chan balance.Report, 2)
 	reports <- balance.Report{Nodes: []balance.State{{Node: "a", Agents: 20}, {Node: "b"}}, Progress: balance.Progress{Running: true}}
 	reports <- balance.Report{Nodes: []balance.State{{Node: "b"}, {Node: "a", Agents: 20}}, Progress: balance.Progress{Ended: true}}
-	home := serveHome(t, localsock.Commands{Balance: func(context.Context, []byte) ([]byte, error) { return json.Marshal(<-reports) }})
+	home := serveHome(t, localsock.Commands{Operator: operator.Handlers{balance.Command.Name: func(context.Context, []byte) ([]byte, error) { return json.Marshal(<-reports) }}})
 	m := &Mover{Client: New(home), Timeout: time.Hour, Progress: func(string) {}}
 	if err := m.Rebalance(t.Context()); err == nil || !strings.Contains(err.Error(), "the master has changed") {
 		t.Errorf("error %v", err)

@@ -142,7 +142,7 @@ func (c *Client) Nodes(ctx context.Context, names []string) ([]nodeinfo.Node, er
 	if err != nil {
 		return nil, fmt.Errorf("names of nodes: %w", err)
 	}
-	answer, err := c.ask(ctx, "get_nodes", argument)
+	answer, err := c.ask(ctx, localsock.GetNodes, argument)
 	if c.needsOperation(err) {
 		return c.remote.Nodes(ctx, names)
 	} else if err != nil {
@@ -158,7 +158,7 @@ func (c *Client) Health(ctx context.Context, names []string) (nodeinfo.Health, e
 	if err != nil {
 		return nodeinfo.Health{}, fmt.Errorf("names of nodes: %w", err)
 	}
-	answer, err := c.ask(ctx, "get_health", argument)
+	answer, err := c.ask(ctx, localsock.GetHealth, argument)
 	if c.needsOperation(err) {
 		return c.remote.Health(ctx, names)
 	} else if err != nil {
@@ -170,12 +170,9 @@ func (c *Client) Health(ctx context.Context, names []string) (nodeinfo.Health, e
 // Why returns reports on the named node, or on all nodes if name is empty. For a local Wazuh
 // node, which lacks the command, it builds the reports from get_health.
 func (c *Client) Why(ctx context.Context, name string) ([]why.Report, error) {
-	answer, err := c.ask(ctx, why.Command, []byte(name))
-	if err == nil {
-		return why.Parse(answer)
-	}
+	answer, err := why.Command.Call(ctx, c.sender(why.Command.Spec()), name)
 	if !why.IsUnknownCommand(err) {
-		return nil, err
+		return answer.Reports, err
 	}
 	h, err := c.Health(ctx, nil)
 	if err != nil {

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
@@ -158,7 +159,8 @@ func TestClient_Why(t *testing.T) {
 	if err != nil || len(reports) != 1 || reports[0].Node != "w1" || reports[0].ToldBy != "m" {
 		t.Errorf("of an original node: %+v, %v", reports, err)
 	}
-	commands.Why = func(_ context.Context, name []byte) ([]byte, error) {
+	commands.Operator = operator.Handlers{}
+	commands.Operator[why.Command.Name] = func(_ context.Context, name []byte) ([]byte, error) {
 		if len(name) == 0 {
 			return nil, fault.New(fault.Unspecified, "no")
 		}

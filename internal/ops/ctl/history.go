@@ -10,17 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/node/history"
 	"testudo/internal/platform/screen"
 )
 
 // History sends a request about the master's history of changes.
-func (c *Client) History(ctx context.Context, request history.Request) (report history.Report, err error) {
-	if err = c.command(ctx, history.Command, 0, request, &report); why.IsUnknownCommand(err) {
-		err = ErrTooOld
-	}
-	return report, err
+func (c *Client) History(ctx context.Context, request history.Request) (history.Report, error) {
+	return Send(ctx, c, history.Command, request)
 }
 
 // announceTime limits how long the history may delay a command that writes files.

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/authority"
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/screen"
@@ -18,11 +17,12 @@ import (
 
 // Identities sends a request about invitations and identities, and waits until it is done.
 func (c *Client) Identities(ctx context.Context, request authority.Request) (report authority.Report, err error) {
-	timeout := authority.CommandTime + time.Minute // the node's own timeout gives the better error
+	cmd := authority.Command
 	if request.Op == authority.OpList {
-		timeout = 0
+		cmd = cmd.Quick()
 	}
-	if err = c.command(ctx, authority.Command, timeout, request, &report); why.IsUnknownCommand(err) {
+	report, err = Send(ctx, c, cmd, request)
+	if c.lacksCommand(err) {
 		err = errors.New("the node or its master runs Wazuh or an older Testudo, whose nodes can only share a key")
 	}
 	return report, err

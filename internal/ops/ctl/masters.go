@@ -1,9 +1,7 @@
 package ctl
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,7 +12,6 @@ import (
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/installation/fault"
 	"testudo/internal/node/failover"
 	"testudo/internal/platform/screen"
 )
@@ -22,21 +19,17 @@ import (
 // ErrNoElections is returned by Client.Masters if the node lacks the command.
 var ErrNoElections = errors.New("the node runs Wazuh or an older Testudo, which can't elect a master")
 
-// mastersTimeout is longer than the node's own timeout, so that the user gets the node's
-// more informative error.
-const mastersTimeout = failover.CommandTime + time.Minute
-
 // Masters sends a request about the master-eligible nodes, and waits until it is done.
 func (c *Client) Masters(ctx context.Context, request failover.Request) (report failover.Report, err error) {
 	switch {
 	case request.Op == failover.OpStatus:
-		err = c.command(ctx, "t_masters", 0, request, &report)
+		report, err = Send(ctx, c, failover.Command.Quick(), request)
 	case c.IsRemote():
 		report, err = c.changeMasters(ctx, request)
 	default:
-		err = c.command(ctx, "t_masters", mastersTimeout, request, &report)
+		report, err = Send(ctx, c, failover.Command, request)
 	}
-	if why.IsUnknownCommand(err) {
+	if c.lacksCommand(err) {
 		err = ErrNoElections
 	}
 	return report, err
@@ -62,30 +55,6 @@ func (r Roles) Word(name, role string) string {
 		return "standby"
 	}
 	return role
-}
-
-// command sends an operator's request as JSON, and decodes the answer into report. A timeout
-// of 0 means the usual one.
-func (c *Client) command(ctx context.Context, name string, timeout time.Duration, request, report any) error {
-	argument, err := json.Marshal(request)
-	if err != nil {
-		return fmt.Errorf("encode the request: %w", err)
-	}
-	patient := *c
-	patient.options.ResultTime = cmp.Or(timeout, c.options.ResultTime)
-	answer, err := patient.ask(ctx, name, argument)
-	if f, ok := errors.AsType[*fault.Error](err); ok && f.Code == fault.Unspecified && !why.IsUnknownCommand(err) {
-		if text, ok := f.Extra.(string); ok { // the node refused the command; return only the reason, because the code would suggest an internal error
-			return errors.New(text)
-		}
-	}
-	if err != nil {
-		return err
-	}
-	if err := json.Unmarshal(answer, report); err != nil {
-		return fmt.Errorf("read the answer to %s: %w", name, err)
-	}
-	return nil
 }
 
 // MastersText formats a report for "testudo ctl masters", with times relative to now.

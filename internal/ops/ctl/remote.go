@@ -3,6 +3,7 @@ package ctl
 import (
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
@@ -12,6 +13,7 @@ import (
 	"testudo/api/client"
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/remotectl"
@@ -46,18 +48,21 @@ func (c *Client) needsOperation(err error) bool {
 
 // Ask sends one of the commands that package remotectl declares to a remote node, and decodes the
 // answer into report.
-func (c *Client) Ask(ctx context.Context, command string, request, report any) error {
-	return c.command(ctx, command, 3*time.Minute, request, report)
+func (c *Client) Ask(ctx context.Context, cmd interface{ Spec() operator.Spec }, request, report any) error {
+	answer, err := Send(ctx, c, operator.Command[any, json.RawMessage](cmd.Spec()), request)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(answer, report)
 }
 
 // Files returns the state of the synchronised files: the master's view if the node is remote, and
 // otherwise the node's own, without the rows.
-func (c *Client) Files(ctx context.Context, q remotectl.FileQuery) (s remotectl.FileStates, err error) {
+func (c *Client) Files(ctx context.Context, q remotectl.FileQuery) (remotectl.FileStates, error) {
 	if !c.IsRemote() {
 		return q.Summarise(ctx, c.home)
 	}
-	err = c.Ask(ctx, remotectl.Files, q, &s)
-	return s, err
+	return Send(ctx, c, remotectl.Files, q)
 }
 
 // pause waits between two requests of a command that polls, and returns false if ctx ends. A
@@ -91,8 +96,7 @@ const outcomeRequests = 120
 func (c *Client) changeMasters(ctx context.Context, request failover.Request) (failover.Report, error) {
 	r := remotectl.MastersRequest{Request: request, ID: rand.Text()}
 	for range outcomeRequests {
-		var report failover.Report
-		err := c.command(ctx, "t_masters", mastersTimeout, r, &report)
+		report, err := Send(ctx, c, remotectl.Masters, r)
 		if s := report.Replica; err == nil && report.Message == "" && s != nil { // another node has become the master
 			switch _, isMember := s.Member(r.Name); {
 			case r.Op == failover.OpTransfer && s.Master == r.Name:

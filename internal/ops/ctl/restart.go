@@ -9,17 +9,12 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/rollout"
-	"testudo/internal/cluster/exchange/why"
 )
-
-// ErrTooOld is returned for a command that the node or its master doesn't know.
-var ErrTooOld = errors.New("the node or its master runs Wazuh or an older Testudo, which lack this command")
 
 // Restart returns the state of the nodes' settings, and begins a restart if request names a node.
 func (c *Client) Restart(ctx context.Context, request rollout.Request) (report rollout.Report, err error) {
-	if err = c.command(ctx, rollout.Command, 0, request, &report); why.IsUnknownCommand(err) {
-		err = ErrTooOld
-	} else if err == nil && len(report.Nodes) == 0 {
+	report, err = Send(ctx, c, rollout.Command, request)
+	if err == nil && len(report.Nodes) == 0 {
 		err = errors.New("the master lists no nodes")
 	}
 	return report, err

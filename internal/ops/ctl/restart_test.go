@@ -11,13 +11,14 @@ import (
 
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/transport/operator"
 )
 
 func TestRollout_WaitsForASlowFollower(t *testing.T) {
 	for _, arrives := range []bool{true, false} {
 		var mu sync.Mutex
 		slow := rollout.State{Node: "w", Run: "first", Ready: true, Behind: "they haven't arrived yet", Arriving: true}
-		home := serveHome(t, localsock.Commands{Restart: func(_ context.Context, payload []byte) ([]byte, error) {
+		home := serveHome(t, localsock.Commands{Operator: operator.Handlers{rollout.Command.Name: func(_ context.Context, payload []byte) ([]byte, error) {
 			mu.Lock()
 			defer mu.Unlock()
 			answer, err := json.Marshal(rollout.Report{Nodes: []rollout.State{{Node: "m", Run: "first", Ready: true}, slow}})
@@ -27,7 +28,7 @@ func TestRollout_WaitsForASlowFollower(t *testing.T) {
 				slow.Behind, slow.Arriving, slow.NeedsRestart = "", false, []string{"log.format"}
 			}
 			return answer, err
-		}})
+		}}})
 		r := Rollout{Client: New(home), Timeout: time.Nanosecond, Progress: func(string) {}}
 		err := r.Run(t.Context())
 		if arrives && (err != nil || !slices.Equal(r.Restarted, []string{"w"})) || !arrives && (err == nil || !strings.Contains(err.Error(), "w hasn't applied")) {

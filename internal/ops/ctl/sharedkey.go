@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"testudo/internal/cluster/exchange/sharedkey"
-	"testudo/internal/cluster/exchange/why"
 )
 
 // SharedKey sends a request about the shared key to a master.
 func (c *Client) SharedKey(ctx context.Context, request sharedkey.Request) (report sharedkey.Report, err error) {
-	if err = c.command(ctx, sharedkey.Command, 0, request, &report); why.IsUnknownCommand(err) {
+	report, err = Send(ctx, c, sharedkey.Command, request)
+	if c.lacksCommand(err) {
 		err = errors.New("the node runs Wazuh or an older Testudo; change <key> on each node by hand")
 	}
 	return report, err

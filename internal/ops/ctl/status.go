@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"testudo/internal/api/call/localsock"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/platform/status"
 )
@@ -21,7 +22,7 @@ type Status struct {
 // Status returns the node's report on itself. For a local node without the command t_status,
 // such as a Wazuh node, only Node and Role are set.
 func (c *Client) Status(ctx context.Context) (Status, error) {
-	answer, err := c.ask(ctx, "t_status", nil)
+	answer, err := c.ask(ctx, localsock.GetStatus, nil)
 	if why.IsUnknownCommand(err) {
 		cfg, err := c.Config(ctx)
 		return Status{Node: cfg.Node, Role: cfg.Type}, err

@@ -36,7 +36,7 @@ func TestMasters_StoppedNode(t *testing.T) {
 func TestMasters_StandbyWithoutMajority(t *testing.T) {
 	b := newEligibleHome(t)
 	commands := fakeNode(`{"name": "wazuh", "node_name": "m", "node_type": "worker"}`)
-	commands.Masters = func(context.Context, []byte) ([]byte, error) {
+	commands.Operator[failover.Command.Name] = func(context.Context, []byte) ([]byte, error) {
 		return json.Marshal(failover.Report{Replica: &replica.Status{Name: "m", State: replica.StateCandidate, Members: []replica.Member{
 			{Name: "b", Address: "192.0.2.9:1516", Voter: true}, {Name: "c", Address: "192.0.2.3:1516", Voter: true},
 		}}})

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
@@ -28,7 +29,9 @@ func fakeNode(config string, reports ...why.Report) localsock.Commands {
 		Nodes: func(context.Context, []byte) ([]byte, error) {
 			return []byte(`{"items": [{"name": "m", "type": "master", "version": "4.7.5", "ip": "x"}, {"name": "w1", "type": "worker", "version": "4.7.4", "ip": "x"}], "totalItems": 2}`), nil
 		},
-		Why: func(context.Context, []byte) ([]byte, error) { return json.Marshal(map[string]any{"reports": reports}) },
+		Operator: operator.Handlers{
+			why.Command.Name: func(context.Context, []byte) ([]byte, error) { return json.Marshal(map[string]any{"reports": reports}) },
+		},
 	}
 }
 
@@ -73,7 +76,9 @@ func TestExamine_NodeWithoutAnswers(t *testing.T) {
 	b := newHome(t, nil)
 	b.serve(localsock.Commands{
 		Config: func() ([]byte, error) { return nil, fault.New(fault.Unspecified, "stuck") },
-		Why:    func(context.Context, []byte) ([]byte, error) { return nil, fault.New(fault.RequestTimeout, nil) },
+		Operator: operator.Handlers{
+			why.Command.Name: func(context.Context, []byte) ([]byte, error) { return nil, fault.New(fault.RequestTimeout, nil) },
+		},
 	})
 	r := Examine(t.Context(), b.dir)
 	wantFinding(t, r, "process", Error, "answers with an error", "log")
@@ -137,7 +142,7 @@ func TestExamine_ClockOfTheMaster(t *testing.T) {
 	} {
 		b := newHome(t, func(s *home.Spec) { s.Role, s.Name, s.Master = "worker", "w1", "127.0.0.1" })
 		commands := fakeNode(strings.ReplaceAll(asConfigured, "m", "w1"))
-		commands.Why = func(context.Context, []byte) ([]byte, error) {
+		commands.Operator[why.Command.Name] = func(context.Context, []byte) ([]byte, error) {
 			return json.Marshal(map[string]any{"reports": []why.Report{{ToldBy: "w1", At: time.Now().Add(time.Hour)}, {ToldBy: "m", At: time.Now().Add(c.ahead)}}})
 		}
 		b.serve(commands)

@@ -28,7 +28,7 @@ func BenchmarkAsk(b *testing.B) {
 	}
 	_, path := serve(b, Commands{Nodes: constant(nodes), Health: constant(health), DAPI: api})
 	filter := []byte(`{"filter_node": null, "offset": 0, "limit": 500, "sort": null, "search": null, "select": null, "filter_type": "all", "distinct": false}`)
-	for name, payload := range map[string][]byte{cmdNodes: filter, cmdHealth: []byte("null"), cmdDAPI: filter} {
+	for name, payload := range map[string][]byte{GetNodes: filter, GetHealth: []byte("null"), cmdDAPI: filter} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			b.SetParallelism(5)

@@ -57,8 +57,8 @@ func TestCall_GivesUp(t *testing.T) {
 		after   time.Duration
 		echoes  int
 	}{
-		{cmdNodes, "", 20 * time.Second, 0},
-		{cmdNodes, textRelayed, 200 * time.Second, 3},
+		{GetNodes, "", 20 * time.Second, 0},
+		{GetNodes, textRelayed, 200 * time.Second, 3},
 		{cmdDAPI, "", 200 * time.Second, 3},
 		{cmdDAPI, textQueued, 200 * time.Second, 3},
 		{cmdForward, textForwarded, 200 * time.Second, 3},
@@ -92,7 +92,7 @@ func TestCall_Ends(t *testing.T) {
 		do      func(p *peertest.Peer, cancel func())
 		check   func(err error) bool
 	}{
-		{"node closes", cmdNodes, func(p *peertest.Peer, _ func()) { p.Close() },
+		{"node closes", GetNodes, func(p *peertest.Peer, _ func()) { p.Close() },
 			func(err error) bool { return fault.Has(err, fault.DistributedAPI) && errors.Is(err, io.EOF) }},
 		{"node closes before the result", cmdDAPI, func(p *peertest.Peer, _ func()) {
 			p.Send(p.Last, "ok", textQueued)
@@ -111,7 +111,7 @@ func TestCall_Ends(t *testing.T) {
 			p.Send(p.Last, "ok", textQueued)
 			p.Send(1, cmdAPIError, "'rbac_mode'")
 		}, func(err error) bool { return fault.Has(err, fault.RemoteText) }},
-		{"error as result", cmdNodes, func(p *peertest.Peer, _ func()) {
+		{"error as result", GetNodes, func(p *peertest.Peer, _ func()) {
 			p.Send(p.Last, "ok", textRelayed)
 			p.Send(1, cmdControlResult, string(fault.New(fault.NodeAbsent, nil).JSON()))
 		}, func(err error) bool { return fault.Has(err, fault.NodeAbsent) }},

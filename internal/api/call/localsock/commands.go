@@ -3,6 +3,7 @@ package localsock
 import (
 	"context"
 
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
 )
 
@@ -20,10 +21,10 @@ type Commands struct {
 	Hash          func(ctx context.Context) ([]byte, error)
 	// Status returns the JSON of /status, for Testudo's own clients.
 	Status func() ([]byte, error)
-	// These handle the requests of Testudo's own clients (docs/internals/local-socket.md). On both
+	// Operator handles the commands of Testudo's own clients (docs/internals/local-socket.md). On both
 	// master and worker, the request is acknowledged first, and the answer follows in a
 	// control_res message.
-	Why, Forget, Masters, Identity, Key, History, Restart, Balance, Alerts func(ctx context.Context, payload []byte) ([]byte, error)
+	Operator operator.Handlers
 	// DAPI handles a request to the distributed API. It passes the answer, in one or
 	// more pieces, to the "take" callback, which sends it to the client.
 	DAPI func(ctx context.Context, client string, request []byte, take func(answer ...[]byte) error) error
@@ -45,29 +46,24 @@ type Commands struct {
 	Connected func() error
 }
 
-// Command names (docs/internals/local-socket.md).
+// The names of the queries that Commands.Nodes, Health and Status answer.
 const (
-	cmdConfig   = "get_config"
-	cmdNodes    = "get_nodes"
-	cmdHealth   = "get_health"
-	cmdHash     = "get_hash"
-	cmdStatus   = "t_status"
-	cmdWhy      = "t_why"
-	cmdForget   = "t_forget"
-	cmdMasters  = "t_masters"
-	cmdIdentity = "t_identity"
-	cmdKey      = "t_key"
-	cmdHistory  = "t_history"
-	cmdRestart  = "t_restart"
-	cmdBalance  = "t_balance"
-	cmdAlerts   = "t_alerts"
-	cmdDAPI     = "dapi"
-	cmdForward  = "dapi_fwd"
-	cmdSync     = "sendsync"
-	cmdAsync    = "sendasync"
-	cmdReload   = "sendrreload"
-	cmdFile     = "send_file"
-	cmdEcho     = "echo-c"
+	GetNodes  = "get_nodes"
+	GetHealth = "get_health"
+	GetStatus = "t_status"
+)
+
+// The other command names (docs/internals/local-socket.md).
+const (
+	cmdConfig  = "get_config"
+	cmdHash    = "get_hash"
+	cmdDAPI    = "dapi"
+	cmdForward = "dapi_fwd"
+	cmdSync    = "sendsync"
+	cmdAsync   = "sendasync"
+	cmdReload  = "sendrreload"
+	cmdFile    = "send_file"
+	cmdEcho    = "echo-c"
 
 	cmdAPIResult     = "dapi_res"
 	cmdAPIError      = "dapi_err"

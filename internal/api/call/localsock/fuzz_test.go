@@ -28,7 +28,7 @@ func seeds(f *testing.F, commands ...string) {
 // FuzzServer checks that, whatever a client sends, the server finishes with it once it
 // disconnects.
 func FuzzServer(f *testing.F) {
-	seeds(f, cmdConfig, cmdNodes, cmdDAPI, cmdForward, cmdFile, cmdEcho, cmdNewString, cmdStringUpdate, cmdStringError, "cancel_task", "ok", "err")
+	seeds(f, cmdConfig, GetNodes, cmdDAPI, cmdForward, cmdFile, cmdEcho, cmdNewString, cmdStringUpdate, cmdStringError, "cancel_task", "ok", "err")
 	answer := func(context.Context, []byte) ([]byte, error) { return []byte("x"), nil }
 	api := func(_ context.Context, _ string, request []byte, take func(...[]byte) error) error {
 		return take(request)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/fault"
@@ -40,7 +41,7 @@ func (h *Commands) table() map[string]route {
 		t[cmdConfig] = immediate(h.Config)
 	}
 	if h.Status != nil {
-		t[cmdStatus] = immediate(h.Status)
+		t[GetStatus] = immediate(h.Status)
 	}
 	if h.Hash != nil {
 		t[cmdHash] = route{answer: func(c *conn, f wire.Frame) {
@@ -49,18 +50,13 @@ func (h *Commands) table() map[string]route {
 		}}
 	}
 	if h.Nodes != nil {
-		t[cmdNodes] = h.control(h.Nodes)
+		t[GetNodes] = h.control(h.Nodes)
 	}
 	if h.Health != nil {
-		t[cmdHealth] = h.control(h.Health)
+		t[GetHealth] = h.control(h.Health)
 	}
-	for name, ask := range map[string]func(context.Context, []byte) ([]byte, error){
-		cmdWhy: h.Why, cmdForget: h.Forget, cmdMasters: h.Masters, cmdIdentity: h.Identity, cmdKey: h.Key,
-		cmdHistory: h.History, cmdRestart: h.Restart, cmdBalance: h.Balance, cmdAlerts: h.Alerts,
-	} {
-		if ask != nil {
-			t[name] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, ask) }}
-		}
+	for name, ask := range h.Operator {
+		t[name] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, ask) }}
 	}
 	if h.DAPI != nil {
 		t[cmdDAPI] = route{answer: h.dapi, keeps: true}
@@ -91,7 +87,7 @@ func immediate(data func() ([]byte, error)) route {
 
 // control returns the route for a query about the cluster. A master answers the query
 // directly; a worker passes it on to the master.
-func (h *Commands) control(ask func(context.Context, []byte) ([]byte, error)) route {
+func (h *Commands) control(ask operator.Handler) route {
 	if !h.Relayed {
 		return route{answer: func(c *conn, f wire.Frame) {
 			data, err := ask(c.server.ctx, f.Payload)
@@ -107,7 +103,7 @@ func (h *Commands) control(ask func(context.Context, []byte) ([]byte, error)) ro
 
 // relay acknowledges a request, runs the given handler in the background, and sends the
 // handler's result in a control_res message.
-func (c *conn) relay(f wire.Frame, ask func(context.Context, []byte) ([]byte, error)) {
+func (c *conn) relay(f wire.Frame, ask operator.Handler) {
 	c.startTask(f, textRelayed, func(ctx context.Context) {
 		data, err := ask(ctx, f.Payload)
 		if ctx.Err() != nil {

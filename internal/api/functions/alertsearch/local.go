@@ -9,11 +9,12 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
 )
 
-// Command is the command of the local socket that takes a Request and returns a Reply.
-const Command = "t_alerts"
+// Command searches the cluster's alerts for a local program.
+var Command = operator.Command[Request, Reply]{Name: "t_alerts", OnWorker: operator.Answered}
 
 // Reply is the answer to Command. One of its members is set.
 type Reply struct {

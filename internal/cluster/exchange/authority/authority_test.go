@@ -203,10 +203,10 @@ func TestWorker_OnlyAStandbyForwardsCommands(t *testing.T) {
 	m := newNode(t, "a").lead(nil)
 	invite := Request{Op: OpInvite, Role: identity.Eligible, Uses: 1, Valid: time.Hour}
 	for _, n := range []*node{m.joined("w", identity.Worker), newNode(t, "key")} {
-		_, err := ask(t.Context(), n.connected(m).Handle, invite)
+		_, err := Command.Call(t.Context(), n.connected(m).Handle, invite)
 		wantError(t, err, "run it on the master, a")
 	}
-	if report, err := ask(t.Context(), m.joined("b", identity.Eligible).connected(m).Handle, invite); err != nil || report.Token == "" {
+	if report, err := Command.Call(t.Context(), m.joined("b", identity.Eligible).connected(m).Handle, invite); err != nil || report.Token == "" {
 		t.Errorf("on a standby: %+v, %v", report, err)
 	}
 }
@@ -236,9 +236,9 @@ func TestMaster_Migrates(t *testing.T) {
 	})
 	w := newNode(t, "w").connected(m)
 	newNode(t, "off").connected(m).leave(m)
-	_, err := ask(t.Context(), m.Handle, Request{Op: OpMigrate})
+	_, err := m.Handle(t.Context(), Request{Op: OpMigrate})
 	wantError(t, err, "nothing was changed, because the master-eligible node b")
-	_, err = ask(t.Context(), m.Handle, Request{Op: OpInvite, Role: identity.Worker, Uses: 1, Valid: time.Hour})
+	_, err = m.Handle(t.Context(), Request{Op: OpInvite, Role: identity.Worker, Uses: 1, Valid: time.Hour})
 	wantError(t, err, "testudo ctl migrate")
 	if m.HasAuthority() {
 		t.Error("a refused command has made an authority")
@@ -276,7 +276,7 @@ func TestMaster_TheRegisterIsBounded(t *testing.T) {
 			r.invitations[strconv.Itoa(i)] = &invitation{Invitation: Invitation{Expires: tomorrow}}
 		}
 	})
-	_, err := ask(t.Context(), m.Handle, Request{Op: OpInvite, Role: identity.Worker, Uses: 1, Valid: time.Hour})
+	_, err := m.Handle(t.Context(), Request{Op: OpInvite, Role: identity.Worker, Uses: 1, Valid: time.Hour})
 	wantError(t, err, "revoke some")
 	wantError(t, newNode(t, "w").join(token), "rotate authority")
 	m.ask(Request{Op: OpRotate})
@@ -308,7 +308,7 @@ func TestInvite_TheFirstVoterNeedsTheClustersPort(t *testing.T) {
 	q := Request{Op: OpInvite, Role: identity.Worker, Uses: 1, Valid: time.Hour, Addresses: []string{"192.0.2.1:11516"}}
 	m.ask(q)
 	q.Role = identity.Witness
-	_, err := ask(t.Context(), m.Handle, q)
+	_, err := m.Handle(t.Context(), q)
 	wantError(t, err, "must have the cluster's port, 1516")
 	q.Addresses = []string{"192.0.2.1"}
 	m.ask(q)

@@ -2,7 +2,6 @@ package authority
 
 import (
 	"context"
-	"encoding/json"
 	"net"
 	"strings"
 	"sync"
@@ -98,17 +97,9 @@ func (n *node) lead(lease ledger.Lease, change ...func(*MasterConfig)) *master {
 	return m
 }
 
-func ask(ctx context.Context, handle func(context.Context, []byte) ([]byte, error), q Request) (report Report, err error) {
-	text, _ := json.Marshal(q)
-	if text, err = handle(ctx, text); err == nil {
-		err = json.Unmarshal(text, &report)
-	}
-	return report, err
-}
-
 func (m *master) ask(q Request) Report {
 	m.Helper()
-	report, err := ask(m.Context(), m.Handle, q)
+	report, err := Command.Call(m.Context(), Command.Handler(m.Handle), q)
 	check.Must(m, err)
 	return report
 }

@@ -3,15 +3,16 @@ package authority
 import (
 	"time"
 
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/identity"
 )
 
-// Command is the name of the operators' command, on the local socket and between nodes. Its
-// payload is a Request and its answer a Report, both as JSON.
-const Command = "t_identity"
+// Command manages invitations and identities. A client waits longer than the master, whose timeout
+// gives the better error.
+var Command = operator.Command[Request, Report]{Name: "t_identity", Timeout: commandTime + time.Minute, OnWorker: operator.Relayed}
 
-// CommandTime is the timeout for a command. The slowest is a migration.
-const CommandTime = 2 * time.Minute
+// commandTime is the timeout for a command. The slowest is a migration.
+const commandTime = 2 * time.Minute
 
 // The values of Request.Op.
 const (

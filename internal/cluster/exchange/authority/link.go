@@ -57,7 +57,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		m.change(func() { l.self = described })
 		return session.OK("Thanks"), nil
 	})
-	mux.HandleLate(Command, func(_ context.Context, _ *session.Session, payload []byte, respond func(session.Reply, error)) {
+	mux.HandleLate(Command.Name, func(_ context.Context, _ *session.Session, payload []byte, respond func(session.Reply, error)) {
 		m.serveCommand(l, payload, respond)
 	})
 	return func(ctx context.Context) {
@@ -154,7 +154,7 @@ func (m *Master) serveCommand(l *link, payload []byte, respond func(session.Repl
 	}
 	payload = bytes.Clone(payload)
 	l.session.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
-		report, err := m.Handle(ctx, payload)
+		report, err := Command.Handler(m.Handle)(ctx, payload)
 		if err != nil {
 			err = session.PlainError(err.Error())
 		}

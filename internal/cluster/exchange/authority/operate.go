@@ -3,7 +3,6 @@ package authority
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,13 +15,9 @@ import (
 // certificates.
 const deliveryTime = 10 * time.Second
 
-// Handle runs a Request and returns a Report, both as JSON.
-func (m *Master) Handle(ctx context.Context, payload []byte) (_ []byte, err error) {
-	var q Request
-	if err := json.Unmarshal(payload, &q); err != nil {
-		return nil, fmt.Errorf("read the command: %w", err)
-	}
-	ctx, cancel := context.WithTimeout(ctx, CommandTime)
+// Handle answers Command.
+func (m *Master) Handle(ctx context.Context, q Request) (_ Report, err error) {
+	ctx, cancel := context.WithTimeout(ctx, commandTime)
 	defer cancel()
 	report := Report{Master: m.cfg.Name}
 	switch q.Op {
@@ -39,10 +34,10 @@ func (m *Master) Handle(ctx context.Context, payload []byte) (_ []byte, err erro
 		err = fmt.Errorf("the master doesn't know the command %s; upgrade it", logging.Quote(q.Op))
 	}
 	if err != nil {
-		return nil, err
+		return Report{}, err
 	}
 	m.describe(&report)
-	return json.Marshal(report)
+	return report, nil
 }
 
 // describe adds the invitations and nodes to a report.

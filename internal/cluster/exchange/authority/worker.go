@@ -162,7 +162,7 @@ func (w *Worker) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 	case !s.PeerHas(feature):
 		return nil, errors.New("the master runs Wazuh or an older Testudo, which have no identities; upgrade it, and run the command there")
 	default:
-		report, err := s.Request(ctx, Command, payload)
+		report, err := s.Request(ctx, Command.Name, payload)
 		if remote, ok := errors.AsType[*session.RemoteError](err); ok {
 			err = errors.New(logging.Quote(fmt.Sprint(remote.Fault.Extra)))
 		}

@@ -4,14 +4,16 @@
 // works in rounds and checks the effect of each.
 package balance
 
-import "testudo/internal/cluster/exchange/rollcall"
+import (
+	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/operator"
+)
 
-// Command takes a Request and returns a Report. Local programs send it to their node, and a
-// worker passes it on to the master.
-const Command = "t_balance"
+// Command counts the nodes' agents, drains a node, or rebalances.
+var Command = operator.Command[Request, Report]{Name: "t_balance", OnWorker: operator.Relayed}
 
 // The master sends a worker an Order, and gets its State.
-var protocol = rollcall.Protocol{Feature: "balance", Command: Command, NodeCommand: "t_agents"}
+var protocol = rollcall.Protocol{Feature: "balance", Command: Command.Name, NodeCommand: "t_agents"}
 
 // Request asks for the state of all connected nodes.
 type Request struct {

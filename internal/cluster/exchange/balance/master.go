@@ -2,7 +2,6 @@ package balance
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -53,22 +52,20 @@ func NewMaster(cfg MasterConfig) *Master {
 
 // Offer implements member.Exchange. A restricted worker may drain and undrain only itself.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	return m.calls.Offer(protocol, s, mux, func(ctx context.Context, payload []byte) ([]byte, error) {
-		r, _ := rollcall.Parse[Request](payload) // Handle reports the error
+	return m.calls.Offer(protocol, s, mux, Command.Handler(func(ctx context.Context, r Request) (Report, error) {
 		if s.PeerIsRestricted() && (r.Rebalance || r.Stop || r.Node != "" && r.Node != s.Name()) {
-			return nil, fault.RunOnMaster(m.cfg.Name)
+			return Report{}, fault.RunOnMaster(m.cfg.Name)
 		}
-		return m.Handle(ctx, payload)
-	})
+		return m.Handle(ctx, r)
+	}))
 }
 
 const byHAProxy = "the HAProxy helper spreads the agents, by HAProxy's weights"
 
 // Handle answers Command.
-func (m *Master) Handle(ctx context.Context, payload []byte) ([]byte, error) {
-	r, err := rollcall.Parse[Request](payload)
+func (m *Master) Handle(ctx context.Context, r Request) (Report, error) {
+	var err error
 	switch {
-	case err != nil:
 	case r.Node != "":
 		err = m.setDrained(ctx, r)
 	case r.Rebalance && m.cfg.HasHAProxy:
@@ -77,11 +74,11 @@ func (m *Master) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 		m.request(!r.Stop)
 	}
 	if err != nil {
-		return nil, err
+		return Report{}, err
 	}
 	report := Report{NoRecall: m.whyNoRecall(), Progress: m.currentProgress()} // first, so that the states are at least as new
 	report.Nodes = m.survey(ctx, nil)
-	return json.Marshal(report)
+	return report, nil
 }
 
 func (m *Master) whyNoRecall() string {

@@ -8,11 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
@@ -38,13 +38,20 @@ type Protocol struct {
 
 // Parse decodes a request.
 func Parse[R any](payload []byte) (request R, err error) {
-	if len(payload) > MaxRequest {
-		return request, fmt.Errorf("a request of %d bytes is too long", len(payload))
+	if err := checkSize(payload); err != nil {
+		return request, err
 	}
 	if err := json.Unmarshal(payload, &request); err != nil {
 		return request, fmt.Errorf("read the request: %w", err)
 	}
 	return request, nil
+}
+
+func checkSize(payload []byte) error {
+	if len(payload) > MaxRequest {
+		return fmt.Errorf("a request of %d bytes is too long", len(payload))
+	}
+	return nil
 }
 
 // Ask sends a request to a worker, and decodes the reply into state. Otherwise it returns why the
@@ -85,23 +92,9 @@ type Master struct {
 }
 
 // Offer does the work of member.Exchange. answer handles the commands that the worker passes on.
-func (m *Master) Offer(p Protocol, s *session.Session, mux *session.Mux, answer func(ctx context.Context, payload []byte) ([]byte, error)) func(context.Context) {
-	open := make(chan struct{}, maxRelayed)
+func (m *Master) Offer(p Protocol, s *session.Session, mux *session.Mux, answer operator.Handler) func(context.Context) {
 	mux.Offer(p.Feature)
-	mux.HandleLate(p.Command, func(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
-		select {
-		case open <- struct{}{}:
-		default:
-			respond(session.Reply{}, errors.New("too many requests of this worker are open"))
-			return
-		}
-		payload = slices.Clone(payload[:min(len(payload), MaxRequest+1)]) // the session reuses its buffer
-		s.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
-			report, err := answer(ctx, payload)
-			<-open
-			return session.OK(report), err
-		})
-	})
+	handleRelayed(mux, p.Command, answer)
 	return func(ctx context.Context) {
 		m.mu.Lock()
 		if m.workers == nil {
@@ -138,6 +131,11 @@ func (w *Worker) Offer(p Protocol, s *session.Session, mux *session.Mux, answer 
 		state, err := answer(payload)
 		return session.OK(state), err
 	})
+	return w.track(s)
+}
+
+// track returns a task that remembers s as the master's session until that ends.
+func (w *Worker) track(s *session.Session) func(context.Context) {
 	return func(ctx context.Context) {
 		w.master.Store(s)
 		<-ctx.Done()
@@ -165,7 +163,7 @@ func (w *Worker) Relay(ctx context.Context, p Protocol, payload []byte) ([]byte,
 	case s == nil:
 		return nil, fault.New(fault.NotConnected, nil)
 	case !s.PeerHas(p.Feature):
-		return nil, fault.New(fault.RemoteText, session.UnknownCommand(p.Command).Error())
+		return nil, operator.Unknown(p.Command)
 	default:
 		return s.Request(ctx, p.Command, payload)
 	}

@@ -2,7 +2,6 @@ package rollout
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -49,20 +48,16 @@ func NewMaster(cfg MasterConfig) *Master {
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	return m.calls.Offer(protocol, s, mux, func(ctx context.Context, payload []byte) ([]byte, error) {
-		if r, _ := rollcall.Parse[Request](payload); s.PeerIsRestricted() && r != (Request{}) { // Handle reports the error
-			return nil, fault.RunOnMaster(m.cfg.Name)
+	return m.calls.Offer(protocol, s, mux, Command.Handler(func(ctx context.Context, r Request) (Report, error) {
+		if s.PeerIsRestricted() && r != (Request{}) {
+			return Report{}, fault.RunOnMaster(m.cfg.Name)
 		}
-		return m.Handle(ctx, payload)
-	})
+		return m.Handle(ctx, r)
+	}))
 }
 
 // Handle answers Command.
-func (m *Master) Handle(ctx context.Context, payload []byte) ([]byte, error) {
-	r, err := rollcall.Parse[Request](payload)
-	if err != nil {
-		return nil, err
-	}
+func (m *Master) Handle(ctx context.Context, r Request) (Report, error) {
 	if r.Settle {
 		m.cfg.Settings.Rescan(ctx)
 	}
@@ -83,7 +78,7 @@ func (m *Master) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 	if r.Restart != "" && !slices.ContainsFunc(report.Nodes, hasRestarted) {
 		report.Wait = m.restart(ctx, r.Restart, workers[r.Restart], report.Nodes)
 	}
-	return json.Marshal(report)
+	return report, nil
 }
 
 // describeElection fills in Report.Blocked and Report.Witnesses.

@@ -8,14 +8,14 @@ import (
 	"encoding/json"
 
 	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/operator"
 )
 
-// Command takes a Request and returns a Report. Local programs send it to their node, and a
-// worker passes it on to the master.
-const Command = "t_restart"
+// Command reports which nodes need a restart, or restarts one.
+var Command = operator.Command[Request, Report]{Name: "t_restart", OnWorker: operator.Relayed}
 
 // The master sends a worker a Request, and gets its State.
-var protocol = rollcall.Protocol{Feature: "restart", Command: Command, NodeCommand: "t_node"}
+var protocol = rollcall.Protocol{Feature: "restart", Command: Command.Name, NodeCommand: "t_node"}
 
 // Request asks for the state of all connected nodes.
 type Request struct {
@@ -68,7 +68,7 @@ type Node interface {
 
 // ServeLocal returns the handler of Command for local programs. It answers a Request with Local
 // set, which needs no master, and passes all others to next.
-func ServeLocal(name string, node Node, next func(context.Context, []byte) ([]byte, error)) func(context.Context, []byte) ([]byte, error) {
+func ServeLocal(name string, node Node, next operator.Handler) operator.Handler {
 	return func(ctx context.Context, payload []byte) ([]byte, error) {
 		r, _ := rollcall.Parse[Request](payload) // next reports the error
 		if !r.Local {

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/identity"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/pairtest"
@@ -42,19 +43,20 @@ func newMaster(own Node) *Master {
 	})
 }
 
-func connect(t *testing.T, m *Master, name string, role identity.Role, node Node) *Worker {
+func connect(t *testing.T, m *Master, name string, role identity.Role, node Node) operator.Handler {
+	var relay rollcall.Relay
 	w := &Worker{Node: node, FollowState: func() (bool, string) { return true, "e1" }}
 	pairtest.Connect(t, name, false, func(e *pairtest.End) {
 		e.SetIdentity(&identity.Peer{Name: name, Role: role})
 		pairtest.Of(m.Offer)(e)
-	}, pairtest.Of(w.Offer))
+	}, pairtest.Of(w.Offer, relay.Offer))
 	synctest.Wait()
-	return w
+	return relay.Handler(Command.Name)
 }
 
-func report(t *testing.T, w *Worker, request string) (r Report) {
+func report(t *testing.T, send operator.Handler, request string) (r Report) {
 	t.Helper()
-	answer, err := w.Handle(t.Context(), []byte(request))
+	answer, err := send(t.Context(), []byte(request))
 	check.Must(t, err)
 	check.Must(t, json.Unmarshal(answer, &r))
 	return r
@@ -82,7 +84,7 @@ func TestMaster_RestartsOneNodeForATrustedPeer(t *testing.T) {
 		own, a := new(fakeNode), new(fakeNode)
 		m := newMaster(own)
 		plain, standby := connect(t, m, "a", identity.Worker, a), connect(t, m, "b", identity.Eligible, new(fakeNode))
-		if _, err := plain.Handle(t.Context(), []byte(`{"restart":"m"}`)); err == nil || !strings.Contains(err.Error(), "on the master, m") {
+		if _, err := plain(t.Context(), []byte(`{"restart":"m"}`)); err == nil || !strings.Contains(err.Error(), "on the master, m") {
 			t.Errorf("a plain worker got %v", err)
 		}
 		for _, c := range [][2]string{{"c", "it isn't connected"}, {"a", ""}, {"m", "a is restarting"}} {
@@ -129,7 +131,7 @@ func TestKeepsMajority(t *testing.T) {
 func FuzzHandle(f *testing.F) {
 	f.Add([]byte(`{"restart":"m","settle":true}`))
 	f.Fuzz(func(t *testing.T, payload []byte) {
-		if answer, err := newMaster(new(fakeNode)).Handle(t.Context(), payload); err == nil && (len(payload) > rollcall.MaxRequest || !json.Valid(answer)) {
+		if answer, err := Command.Handler(newMaster(new(fakeNode)).Handle)(t.Context(), payload); err == nil && !json.Valid(answer) {
 			t.Errorf("answer %q", answer)
 		}
 	})

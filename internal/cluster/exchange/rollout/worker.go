@@ -35,8 +35,3 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		return json.Marshal(state)
 	})
 }
-
-// Handle passes Command on to the master.
-func (w *Worker) Handle(ctx context.Context, payload []byte) ([]byte, error) {
-	return w.calls.Relay(ctx, protocol, payload)
-}

@@ -3,7 +3,6 @@ package sharedkey
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
@@ -18,9 +18,8 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// Command is the local socket's command for the shared key. It takes a Request and returns a
-// Report, both as JSON.
-const Command = "t_key"
+// Command reports which nodes have the shared key, or rotates it.
+var Command = operator.Command[Request, Report]{Name: "t_key", OnWorker: operator.Refused}
 
 // Request is the argument of Command. The zero value only asks for a Report.
 type Request struct {
@@ -131,11 +130,7 @@ func (m *Master) report() Report {
 }
 
 // Handle answers Command.
-func (m *Master) Handle(ctx context.Context, payload []byte) ([]byte, error) {
-	var request Request
-	if json.Unmarshal(payload, &request) != nil { // the decoder's error could quote the key
-		return nil, errors.New(Command + ": the request isn't valid JSON")
-	}
+func (m *Master) Handle(ctx context.Context, request Request) (Report, error) {
 	var err error
 	if request.Rotate {
 		if err = m.rotate(ctx, request.Key); err == nil {
@@ -149,9 +144,9 @@ func (m *Master) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 		err = errors.New("the master has changed, and the key may have changed too; 'testudo doctor' on the new master names the nodes that lack it")
 	}
 	if err != nil {
-		return nil, err
+		return Report{}, err
 	}
-	return json.Marshal(m.report())
+	return m.report(), nil
 }
 
 func (m *Master) rotate(ctx context.Context, key string) error {

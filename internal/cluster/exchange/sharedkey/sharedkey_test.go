@@ -138,7 +138,7 @@ func (c *cluster) work(name string) {
 func (c *cluster) ask(request Request, want string) (r Report) {
 	c.t.Helper()
 	payload, _ := json.Marshal(request)
-	answer, err := c.Handle(c.t.Context(), payload)
+	answer, err := Command.Handler(c.Handle)(c.t.Context(), payload)
 	check.Must(c.t, err, json.Unmarshal(answer, &r))
 	got := fmt.Sprint(r.Previous)
 	for _, n := range r.Nodes {

@@ -13,7 +13,7 @@ import (
 )
 
 // For each Command, the master asks the workers concerned for their conditions.
-var protocol = rollcall.Protocol{Feature: "conditions", Command: Command, NodeCommand: "t_health"}
+var protocol = rollcall.Protocol{Feature: "conditions", Command: Command.Name, NodeCommand: "t_health"}
 
 const (
 	// conditionsTime is how long the master waits for them. It is short, because commands such as

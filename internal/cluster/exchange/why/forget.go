@@ -4,13 +4,14 @@ import (
 	"context"
 	"encoding/json"
 
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/identity"
 )
 
 // ForgetCommand makes a master revoke a node's identity, and delete its records of the node. A
-// node with the shared key must be disconnected. The argument is the node's name, and the answer is a [ForgetResult].
-const ForgetCommand = "t_forget"
+// node with the shared key must be disconnected. The argument is the node's name.
+var ForgetCommand = operator.Command[string, ForgetResult]{Name: "t_forget", OnWorker: operator.Relayed}
 
 // Outcome says whether a node was forgotten, or why not.
 type Outcome string
@@ -71,7 +72,7 @@ func (w *Worker) Forget(ctx context.Context, payload []byte) ([]byte, error) {
 		return nil, fault.New(fault.NotConnected, nil)
 	}
 	if s.PeerIsTestudo() {
-		if text, err := s.Request(ctx, ForgetCommand, payload); !IsUnknownCommand(err) {
+		if text, err := s.Request(ctx, ForgetCommand.Name, payload); !IsUnknownCommand(err) {
 			return text, err
 		}
 	}

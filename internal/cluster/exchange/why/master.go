@@ -55,13 +55,9 @@ type Master struct {
 // NewMaster returns a Master that reports from the sources in cfg.
 func NewMaster(cfg MasterConfig) *Master { return &Master{cfg: cfg} }
 
-// Offer implements [member.Exchange]. It registers handlers for Command and
-// ForgetCommand, which workers forward on behalf of their local clients.
+// Offer implements [member.Exchange]. It answers Command,
+// which workers forward on behalf of their local clients.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	mux.Handle(ForgetCommand, func(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
-		text, err := m.Forget(ctx, payload)
-		return session.OK(text), err
-	})
 	return m.calls.Offer(protocol, s, mux, func(ctx context.Context, payload []byte) ([]byte, error) {
 		return m.answer(ctx, payload, s.Name())
 	})

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -21,7 +22,7 @@ import (
 
 // Command requests reports from a Testudo node. The argument is the name of a node, or
 // empty for all nodes.
-const Command = "t_why"
+var Command = operator.Command[string, Answer]{Name: "t_why", OnWorker: operator.Answered}
 
 // maxName bounds the length of the node name in a request, in bytes.
 const maxName = 256
@@ -98,8 +99,8 @@ type Report struct {
 	Known    []string   `json:"known,omitempty"`  // names of all known nodes; set only if Node is unknown
 }
 
-// answer is the JSON reply to Command.
-type answer struct {
+// Answer is the JSON reply to Command.
+type Answer struct {
 	Reports []Report `json:"reports"`
 }
 
@@ -110,7 +111,7 @@ func encode(by string, reports []Report) ([]byte, error) {
 			reports[i].At = now
 		}
 	}
-	text, err := json.Marshal(answer{reports})
+	text, err := json.Marshal(Answer{reports})
 	if err != nil {
 		return nil, fmt.Errorf("write reports: %w", err)
 	}
@@ -119,7 +120,7 @@ func encode(by string, reports []Report) ([]byte, error) {
 
 // Parse parses an answer to Command.
 func Parse(text []byte) ([]Report, error) {
-	var a answer
+	var a Answer
 	if err := json.Unmarshal(text, &a); err != nil {
 		return nil, fmt.Errorf("read reports: %w", err)
 	}
@@ -129,7 +130,7 @@ func Parse(text []byte) ([]Report, error) {
 // parseName returns the node name in a request, or an error if it is too long.
 func parseName(payload []byte) (name string, err error) {
 	if len(payload) > maxName {
-		return "", fault.New(fault.Unspecified, fmt.Sprintf("%s: the name has more than %d bytes", Command, maxName))
+		return "", fault.New(fault.Unspecified, fmt.Sprintf("%s: the name has more than %d bytes", Command.Name, maxName))
 	}
 	return string(payload), nil
 }

@@ -235,7 +235,7 @@ func TestOffer_RefusesLongNames(t *testing.T) {
 		got := make(chan error, 1)
 		pairtest.Connect(t, "w1", true, pairtest.Of(healthyWorld().master().Offer), pairtest.Of(func(s *session.Session, _ *session.Mux) func(context.Context) {
 			return func(ctx context.Context) {
-				_, err := s.Request(ctx, Command, []byte(strings.Repeat("x", maxName+1)))
+				_, err := s.Request(ctx, Command.Name, []byte(strings.Repeat("x", maxName+1)))
 				got <- err
 			}
 		}))

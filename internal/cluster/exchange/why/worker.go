@@ -81,7 +81,7 @@ func (w *Worker) fromMaster(ctx context.Context, name string) []Report {
 	if !s.PeerIsTestudo() {
 		return w.fromHealth(ctx, name)
 	}
-	text, err := s.Request(ctx, Command, []byte(name))
+	text, err := s.Request(ctx, Command.Name, []byte(name))
 	if err == nil {
 		var reports []Report
 		if reports, err = Parse(text); err == nil {

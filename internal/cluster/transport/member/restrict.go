@@ -1,6 +1,8 @@
 package member
 
 import (
+	"slices"
+
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 )
@@ -29,6 +31,14 @@ var workerCommands = []string{
 	// requests, whose content dapi.Guard and sendsync.Screen check, and answers to the master's requests
 	"dapi", "t_dapi", "t_dapi_end", "sendsync",
 	"dapi_res", "t_dapi_res", "dapi_err",
+}
+
+// closedCommands lists the operators' commands that are left out of workerCommands on purpose.
+var closedCommands = []string{"t_alerts", "t_forget", "t_history", "t_identity", "t_key", "t_masters"}
+
+// HasDecisionOn reports whether an operator's command is listed as either open or closed to restricted workers.
+func HasDecisionOn(command string) bool {
+	return slices.Contains(workerCommands, command) != slices.Contains(closedCommands, command)
 }
 
 // restrict closes the commands that aren't a worker's work, if the peer of s is restricted.

@@ -102,6 +102,12 @@ func (m *Mux) HandleControl(command string, h Handler) {
 // HandleLate registers a handler that replies asynchronously.
 func (m *Mux) HandleLate(command string, h LateHandler) { m.add(command, route{late: h}) }
 
+// Handles reports whether a command has a handler.
+func (m *Mux) Handles(command string) bool {
+	_, ok := m.routes[command]
+	return ok
+}
+
 // handleSealed registers a handler for a command that must arrive in a sealed (AES-GCM)
 // frame.
 func (m *Mux) handleSealed(command string, h Handler) { m.add(command, route{handle: h, sealed: true}) }

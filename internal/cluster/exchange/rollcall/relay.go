@@ -1,0 +1,70 @@
+package rollcall
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/fault"
+)
+
+// Relayed is the master's end for the commands that workers pass on. An exchange that must know
+// which worker sent a command handles that command itself, and must come before Relayed.
+type Relayed operator.Handlers
+
+// Offer implements member.Exchange.
+func (r Relayed) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
+	for name, answer := range r {
+		if !mux.Handles(name) {
+			handleRelayed(mux, name, answer)
+		}
+	}
+	return nil
+}
+
+// handleRelayed answers a worker's requests in the background, within MaxRequest and maxRelayed.
+func handleRelayed(mux *session.Mux, name string, answer operator.Handler) {
+	open := make(chan struct{}, maxRelayed)
+	mux.HandleLate(name, func(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
+		if err := checkSize(payload); err != nil {
+			respond(session.Reply{}, err)
+			return
+		}
+		select {
+		case open <- struct{}{}:
+		default:
+			respond(session.Reply{}, errors.New("too many requests of this worker are open"))
+			return
+		}
+		payload = slices.Clone(payload) // the session reuses its buffer
+		s.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
+			report, err := answer(ctx, payload)
+			<-open
+			return session.OK(report), err
+		})
+	})
+}
+
+// Relay is a worker's end for the commands that it passes on unchanged. The zero value is ready to use.
+type Relay struct{ calls Worker }
+
+// Offer implements member.Exchange.
+func (r *Relay) Offer(s *session.Session, _ *session.Mux) func(context.Context) {
+	return r.calls.track(s)
+}
+
+// Handler returns a handler that sends the named command to the master.
+func (r *Relay) Handler(name string) operator.Handler {
+	return func(ctx context.Context, payload []byte) ([]byte, error) {
+		switch s := r.calls.Master(); {
+		case s == nil:
+			return nil, fault.New(fault.NotConnected, nil)
+		case !s.PeerIsTestudo():
+			return nil, operator.Unknown(name)
+		default:
+			return s.Request(ctx, name, payload)
+		}
+	}
+}

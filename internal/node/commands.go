@@ -1,0 +1,104 @@
+package node
+
+import (
+	"context"
+
+	"testudo/internal/api/call/localsock"
+	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/cluster/exchange/authority"
+	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/sharedkey"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/node/failover"
+	"testudo/internal/node/history"
+)
+
+// operatorCommands lists the commands that a node takes from operators, on its local socket and
+// through package remotectl. Each needs a decision in member/restrict.go and in remotectl/table.go.
+var operatorCommands = []operator.Spec{
+	alertsearch.Command.Spec(),
+	authority.Command.Spec(),
+	balance.Command.Spec(),
+	failover.Command.Spec(),
+	history.Command.Spec(),
+	rollout.Command.Spec(),
+	sharedkey.Command.Spec(),
+	why.Command.Spec(),
+	why.ForgetCommand.Spec(),
+}
+
+// handlers returns the master's handlers of operators' commands.
+func (m *masterRole) handlers() operator.Handlers {
+	return operator.Handlers{
+		authority.Command.Name: authority.Command.Handler(m.authority.Handle),
+		balance.Command.Name:   balance.Command.Handler(m.balance.Handle),
+		history.Command.Name:   history.Command.Handler(m.history.Handle),
+		rollout.Command.Name:   rollout.Command.Handler(m.restarts.Handle),
+		sharedkey.Command.Name: sharedkey.Command.Handler(m.sharedKey.Handle),
+		why.Command.Name:       m.reasons.Ask,
+		why.ForgetCommand.Name: m.reasons.Forget,
+	}
+}
+
+// handlers returns a worker's handlers of operators' commands. A relayed command needs a line here
+// only if the worker does more than pass it on, such as standing in for an older master.
+func (w *workerRole) handlers(refuse operator.Handler) operator.Handlers {
+	h := operator.Handlers{
+		authority.Command.Name: w.identities.Handle,
+		balance.Command.Name:   w.balance.Handle,
+		why.Command.Name:       w.reasons.Ask,
+		why.ForgetCommand.Name: w.reasons.Forget,
+	}
+	for _, c := range operatorCommands {
+		switch {
+		case c.OnWorker == operator.Refused:
+			h[c.Name] = refuse
+		case c.OnWorker == operator.Relayed && h[c.Name] == nil:
+			h[c.Name] = w.relay.Handler(c.Name)
+		}
+	}
+	return h
+}
+
+// handlers returns the node's handlers of operators' commands. Most pass a request to the role that
+// is current at that moment. The others answer in any role, and outlast a change of role.
+func (n *Node) handlers() operator.Handlers {
+	own := operator.Handlers{
+		alertsearch.Command.Name: func(ctx context.Context, request []byte) ([]byte, error) {
+			return n.http.alerts.Handle(ctx, request) // Late: n.http is built later
+		},
+		failover.Command.Name: failover.Command.Handler(n.election.controller.Handle),
+		rollout.Command.Name:  rollout.ServeLocal(n.cfg.Cluster.NodeName, n.restarts, n.roles.handler(rollout.Command.Name)),
+	}
+	h := operator.Handlers{}
+	for _, c := range operatorCommands {
+		h[c.Name] = own[c.Name]
+		if h[c.Name] == nil {
+			h[c.Name] = n.roles.handler(c.Name)
+		}
+	}
+	return h
+}
+
+// remoteHandlers returns handlers, and the queries of the local socket that also work with --url.
+func (n *Node) remoteHandlers() operator.Handlers {
+	h := n.handlers()
+	h[localsock.GetNodes] = n.roles.getNodes
+	h[localsock.GetHealth] = n.roles.getHealth
+	h[localsock.GetStatus] = func(context.Context, []byte) ([]byte, error) { return n.metrics.MarshalJSON() }
+	return h
+}
+
+// relayedTo returns the exchange in which the master's handlers answer the commands that workers pass on.
+func relayedTo(master operator.Handlers) rollcall.Relayed {
+	relayed := rollcall.Relayed{}
+	for _, c := range operatorCommands {
+		if c.OnWorker == operator.Relayed {
+			relayed[c.Name] = master[c.Name]
+		}
+	}
+	return relayed
+}
