@@ -88,12 +88,14 @@ func (c *commitLog) write(tickets []Ticket, outputs []Output) (err error) {
 		b = order.AppendUint64(b, t.sequence)
 	}
 	c.buffer = b
-	parts, size := [][]byte{b}, len(b)
+	parts := [][]byte{b}
+	size := len(b)
 	for _, o := range outputs {
 		path, _ := filepath.Rel(c.spool.o.Home, o.Path) // Recover skips the empty path of a file elsewhere
 		head := append(order.AppendUint64(nil, uint64(len(path))), path...)
 		head = order.AppendUint64(order.AppendUint64(head, uint64(o.Offset)), uint64(len(o.Data)))
-		parts, size = append(parts, head, o.Data), size+len(head)+len(o.Data)
+		parts = append(parts, head, o.Data)
+		size = size + len(head) + len(o.Data)
 	}
 	order.PutUint64(b[commitHeader-8:], uint64(size-commitHeader))
 	sum := crc32.Checksum(b[commitHeader-8:], castagnoli)
@@ -146,7 +148,8 @@ type reader struct {
 
 func (r *reader) take(n uint64) (data []byte) {
 	if n > uint64(len(r.rest)) {
-		r.rest, r.isShort = nil, true
+		r.rest = nil
+		r.isShort = true
 		return zeros[:8]
 	}
 	data, r.rest = r.rest[:n], r.rest[n:]
@@ -169,7 +172,8 @@ func (c *commitLog) load(files []fs.DirEntry) (finished map[uint64]bool, err err
 				finished[sequence] = true
 			}
 			if last.number > c.number {
-				c.number, c.pending = last.number, last.outputs
+				c.number = last.number
+				c.pending = last.outputs
 			}
 		}
 	}
@@ -226,7 +230,9 @@ func (c *commitLog) reopenDeleted() (isDeleted bool) {
 	for i, file := range c.files {
 		if file != nil && !openfile.HasName(file, filepath.Join(c.spool.dir, commitFiles[i])) {
 			_ = file.Close() // its content no longer matters
-			c.files[i], isDeleted, c.memory.limit = nil, true, 0
+			c.files[i] = nil
+			isDeleted = true
+			c.memory.limit = 0
 		}
 	}
 	return isDeleted
@@ -240,5 +246,6 @@ func (c *commitLog) close() {
 			_ = file.Close() // every write has reported its own error
 		}
 	}
-	c.files, c.memory.file = [2]*os.File{}, nil
+	c.files = [2]*os.File{}
+	c.memory.file = nil
 }

@@ -70,9 +70,11 @@ func (s *Spool) useInbox(data []byte, isStored func(sequence uint64) bool) error
 				h.size = isFree
 			}
 			atomic.StoreUint64(&in.storing[i], 0)
-			in.vectors[i].base, in.vectors[i].size = uintptr(unsafe.Pointer(&in.buffers[i])), MaxDatagram+1 //nolint:gosec // a mapping doesn't move
+			in.vectors[i].base = uintptr(unsafe.Pointer(&in.buffers[i])) //nolint:gosec // a mapping doesn't move
+			in.vectors[i].size = MaxDatagram + 1
 			h.name, h.control, h.controlSize = 0, 0, 0
-			h.vectors, h.vectorCount = uintptr(unsafe.Pointer(&in.vectors[i])), 1 //nolint:gosec // likewise
+			h.vectors = uintptr(unsafe.Pointer(&in.vectors[i])) //nolint:gosec // likewise
+			h.vectorCount = 1
 		}
 		in.magic = inboxVersion()
 	})
@@ -144,7 +146,8 @@ func (s *Spool) StoreReceived(pacing, ctx context.Context, report func(message [
 		return s.createInbox()
 	}
 	fault := guard(func() {
-		in, arrival := s.inbox(), int64(0)
+		in := s.inbox()
+		arrival := int64(0)
 		for i := range in.headers {
 			size := &in.headers[i].size
 			if *size > MaxDatagram+1 {

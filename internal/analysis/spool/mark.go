@@ -71,7 +71,8 @@ func (s *Spool) createMark() (err error) {
 // be committed. If the node crashes within responseTime, the next Open logs the text. The
 // ticket is zero for the alert of a cluster-wide rule.
 func (s *Spool) NoteResponse(event Ticket, text string) error {
-	m, line := &s.mark, fmt.Sprintf("%d %s", event.sequence, strings.ReplaceAll(text, "\n", " "))
+	m := &s.mark
+	line := fmt.Sprintf("%d %s", event.sequence, strings.ReplaceAll(text, "\n", " "))
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.responses = append(m.responses[max(0, len(m.responses)+1-maxResponses):], response{line[:min(len(line), maxLine-1)], time.Now()})

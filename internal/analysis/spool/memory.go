@@ -68,7 +68,8 @@ func (m *memoryLog) flush() error {
 		return nil
 	}
 	n, err := m.file.Write(m.unwritten)
-	m.size, m.unwritten = m.size+int64(n), m.unwritten[:copy(m.unwritten, m.unwritten[n:])]
+	m.size = m.size + int64(n)
+	m.unwritten = m.unwritten[:copy(m.unwritten, m.unwritten[n:])]
 	if err != nil {
 		return fmt.Errorf("write %s: %w", m.path(), errors.Unwrap(err))
 	}
@@ -91,7 +92,8 @@ func (s *Spool) LoadMemory(apply func([]byte) error) error {
 		rest, ok = bytes.CutPrefix(data, []byte(oldMemoryMagic))
 	}
 	for r.rest = rest; ok && len(r.rest) > 0; {
-		sum, frame := r.number(), r.field()
+		sum := r.number()
+		frame := r.field()
 		ok = !r.isShort && sum == uint64(crc32.Checksum(frame, castagnoli)) && apply(frame) == nil
 	}
 	if !ok {
@@ -120,7 +122,8 @@ func (s *Spool) SaveMemory(snapshot []byte) error {
 	old := &c.memory
 	header := appendFrameHeader([]byte(memoryMagic), snapshot)
 	next := memoryLog{dir: s.dir, generation: old.generation + 1, size: int64(len(header) + len(snapshot))}
-	next.limit, old.limit = 2*next.size+slack, old.size+slack // after a failure, don't retry at once
+	next.limit = 2*next.size + slack
+	old.limit = old.size + slack // after a failure, don't retry at once
 	var err error
 	next.file, err = s.create(filepath.Base(next.path()), func(file *os.File) error {
 		_, headerErr := file.Write(header)

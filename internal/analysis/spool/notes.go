@@ -66,7 +66,9 @@ func (s *Spool) Memo() Memo {
 
 // Begin makes an event the current one.
 func (m *Memo) Begin(event Ticket) {
-	m.event, m.earlier, m.tickets = event.sequence, m.spool.answers[event.sequence], append(m.tickets[:0], event)
+	m.event = event.sequence
+	m.earlier = m.spool.answers[event.sequence]
+	m.tickets = append(m.tickets[:0], event)
 	for _, n := range m.earlier {
 		m.tickets = append(m.tickets, n.ticket)
 	}
@@ -86,7 +88,8 @@ func (m *Memo) Settle(question, answer string) string {
 		answer, m.earlier = m.earlier[at].value, m.earlier[at+1:]
 		return answer
 	}
-	s, records := m.spool, []record{newRecord(answerRecord, m.event, noteText(question, []byte(answer)))}
+	s := m.spool
+	records := []record{newRecord(answerRecord, m.event, noteText(question, []byte(answer)))}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if sizeOf(records) <= maxRecord && s.store(mainLane, records) {

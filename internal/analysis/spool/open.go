@@ -96,7 +96,8 @@ func (l *loader) add(s *Spool, r *record, isCommitted bool) {
 		name := s.o.Sender(r.text)
 		index, ok := l.indexes[string(name)]
 		if !ok {
-			index, l.names = len(l.names), append(l.names, string(name))
+			index = len(l.names)
+			l.names = append(l.names, string(name))
 			l.indexes[l.names[index]] = index
 		}
 		l.events = append(l.events, found{r.entry(), r.ticket.sequence, index})
@@ -149,7 +150,9 @@ func (s *Spool) loadSegment(g *segment, yield func(*record)) error {
 		return err
 	}
 	s.segments = append(s.segments, make([]*segment, max(0, int(g.number)+1-len(s.segments)))...)
-	s.segments[g.number], s.total, g.end = g, s.total+info.Size(), len(g.data)
+	s.segments[g.number] = g
+	s.total = s.total + info.Size()
+	g.end = len(g.data)
 	if fault := guard(func() { err = s.scan(g, yield) }); fault != nil {
 		s.noteDamage(g.name(), len(g.data), fault.Error())
 		g.isRetired = true
@@ -164,7 +167,8 @@ func (s *Spool) loadSegment(g *segment, yield func(*record)) error {
 // scan reads a segment's header and records. After a damaged record it searches the next
 // valid one.
 func (s *Spool) scan(g *segment, yield func(*record)) error {
-	magic, field := string(g.data[:len(segmentMagic)]), order.Uint64(g.data[len(segmentMagic):])
+	magic := string(g.data[:len(segmentMagic)])
+	field := order.Uint64(g.data[len(segmentMagic):])
 	if version, ok := strings.CutPrefix(magic, segmentMagic[:len(segmentMagic)-1]); ok && version > "1" && version <= "9" {
 		return fmt.Errorf("%s has format %s of a later release", g.name(), version)
 	}
@@ -172,15 +176,18 @@ func (s *Spool) scan(g *segment, yield func(*record)) error {
 	hasHeader := magic == segmentMagic && field == endField(end) && end >= segmentHeader
 	skipped := 0
 	if hasHeader {
-		g.end, skipped = min(end, len(g.data)), max(0, end-len(g.data))
+		g.end = min(end, len(g.data))
+		skipped = max(0, end-len(g.data))
 	}
 	for at := segmentHeader; at < g.end; {
 		r, ok := parseRecord(g.data[:g.end], at)
 		if !ok {
-			at, skipped = at+1, skipped+1
+			at = at + 1
+			skipped = skipped + 1
 			continue
 		}
-		at, s.next = at+r.size(), max(s.next, r.ticket.sequence+1)
+		at = at + r.size()
+		s.next = max(s.next, r.ticket.sequence+1)
 		r.ticket.segment = g.number
 		if !r.isFinished {
 			yield(&r)

@@ -31,7 +31,8 @@ func (s *Spool) Pace(ctx context.Context, message []byte) error {
 	for !s.isClosed {
 		var resumed <-chan struct{}
 		if from := s.senders[string(name)]; from != nil && s.mustWait(from) {
-			from.hasWaited, resumed = true, from.resumed.Next()
+			from.hasWaited = true
+			resumed = from.resumed.Next()
 		} else if s.used < s.limit-s.limit/8 {
 			return nil
 		}
@@ -85,7 +86,8 @@ func (s *Spool) Unthrottle(worker int) {
 func (s *Spool) unthrottleStalled() {
 	for i := range s.queues {
 		q := &s.queues[i]
-		q.isRunning, q.hasTaken = q.isRunning && q.hasTaken, false
+		q.isRunning = q.isRunning && q.hasTaken
+		q.hasTaken = false
 	}
 }
 

@@ -56,9 +56,11 @@ func (s *Spool) enqueue(from *sender, name []byte, e entry) *sender {
 			from = new(sender)
 		}
 		*from = sender{name: string(name), queue: &s.queues[s.o.Worker(name)], since: e.second, entries: from.few[:0]}
-		s.senders[from.name], from.queue.turns = from, append(from.queue.turns, from)
+		s.senders[from.name] = from
+		from.queue.turns = append(from.queue.turns, from)
 	}
-	from.entries, from.bytes = append(from.entries, e), from.bytes+int(e.size)
+	from.entries = append(from.entries, e)
+	from.bytes = from.bytes + int(e.size)
 	from.queue.waiting++
 	return from
 }
@@ -99,16 +101,19 @@ const maxBatchBytes = 512 << 10
 // It returns how many it has taken, including damaged ones that b lacks.
 func (s *Spool) Take(worker, limit int, b *Batch) int {
 	bytes, isAll := s.pick(&s.queues[worker], limit, b)
-	b.Events, b.text = b.Events[:0], slices.Grow(b.text[:0], bytes)
+	b.Events = b.Events[:0]
+	b.text = slices.Grow(b.text[:0], bytes)
 	for rest := b.taken; len(rest) > 0; {
 		_ = guard(func() { // a fault, like a wrong checksum, leaves the damaged event first in rest
 			for ; len(rest) > 0; rest = rest[1:] {
-				t, start := &rest[0], len(b.text)
+				t := &rest[0]
+				start := len(b.text)
 				r, ok := parseRecord(t.data[:t.offset+t.size], int(t.offset))
 				if !ok {
 					return
 				}
-				b.text, r.ticket.segment = append(b.text, r.text...), t.segment
+				b.text = append(b.text, r.text...)
+				r.ticket.segment = t.segment
 				message := unsafe.String(unsafe.SliceData(b.text[start:]), len(r.text)) //nolint:gosec // see Event.Message
 				b.Events = append(b.Events, Event{r.ticket, int64(r.stamp), message})
 			}
@@ -130,19 +135,26 @@ func (s *Spool) Take(worker, limit int, b *Batch) int {
 func (s *Spool) pick(q *queue, limit int, b *Batch) (bytes int, isAll bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	b.taken, q.isRunning, q.hasTaken = b.taken[:0], true, true
+	b.taken = b.taken[:0]
+	q.isRunning = true
+	q.hasTaken = true
 	turn := max(1, limit/max(1, len(q.turns)))
 	for len(q.turns) > 0 && len(b.taken) < limit && bytes < maxBatchBytes {
-		from, share := q.turns[0], min(turn, limit-len(b.taken))
+		from := q.turns[0]
+		share := min(turn, limit-len(b.taken))
 		for ; share > 0 && len(from.entries) > 0 && bytes < maxBatchBytes; share-- {
 			e := from.entries[0]
-			b.taken, bytes = append(b.taken, taken{e, s.segments[e.segment].data}), bytes+int(e.size)
-			from.entries, from.bytes, q.waiting = from.entries[1:], from.bytes-int(e.size), q.waiting-1
+			b.taken = append(b.taken, taken{e, s.segments[e.segment].data})
+			bytes = bytes + int(e.size)
+			from.entries = from.entries[1:]
+			from.bytes = from.bytes - int(e.size)
+			q.waiting = q.waiting - 1
 		}
 		if from.hasWaited && !s.mustWait(from) {
 			from.resumed.Notify()
 		}
-		q.turns[0], q.turns = nil, q.turns[1:]
+		q.turns[0] = nil
+		q.turns = q.turns[1:]
 		if len(from.entries) > 0 {
 			q.turns = append(q.turns, from)
 		} else {
@@ -158,7 +170,8 @@ const maxSpareSenders = 1024
 func (s *Spool) removeSender(from *sender) {
 	delete(s.senders, from.name)
 	if len(s.spareSenders) < maxSpareSenders {
-		from.entries, s.spareSenders = nil, append(s.spareSenders, from)
+		from.entries = nil
+		s.spareSenders = append(s.spareSenders, from)
 	}
 }
 

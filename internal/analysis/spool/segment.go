@@ -81,7 +81,8 @@ func checksum(textSum uint32, header []byte, offset uint32) uint32 {
 func (r *record) put(data []byte) {
 	b := data[r.ticket.offset:]
 	copy(b[recordHeader:], r.text)
-	b[0], b[5] = isWaiting, r.kind
+	b[0] = isWaiting
+	b[5] = r.kind
 	order.PutUint32(b[6:], uint32(len(r.text)))
 	order.PutUint64(b[10:], r.ticket.sequence)
 	order.PutUint64(b[18:], r.stamp)
@@ -96,7 +97,8 @@ func parseRecord(data []byte, offset int) (r record, ok bool) {
 		return r, false
 	}
 	r = newRecord(b[5], order.Uint64(b[18:]), b[recordHeader:recordHeader+order.Uint32(b[6:])])
-	r.ticket, r.isFinished = Ticket{offset: uint32(offset), sequence: order.Uint64(b[10:])}, b[0] == isFinished
+	r.ticket = Ticket{offset: uint32(offset), sequence: order.Uint64(b[10:])}
+	r.isFinished = b[0] == isFinished
 	return r, order.Uint32(b[1:]) == checksum(r.textSum, b, r.ticket.offset)
 }
 
@@ -124,7 +126,8 @@ func (g *segment) append(records []record) error {
 		end := g.end
 		for i := range records {
 			r := &records[i]
-			r.ticket.segment, r.ticket.offset = g.number, uint32(end)
+			r.ticket.segment = g.number
+			r.ticket.offset = uint32(end)
 			r.put(g.data)
 			end += r.size()
 		}
@@ -135,7 +138,8 @@ func (g *segment) append(records []record) error {
 
 func (g *segment) setEnd(end int) {
 	order.PutUint64(g.data[len(segmentMagic):], endField(end))
-	g.end, g.isDirty = end, true
+	g.end = end
+	g.isDirty = true
 }
 
 var zeros [64 << 10]byte

@@ -77,7 +77,8 @@ func (s *Spool) grow(records int) *segment {
 	}
 	number := slices.Index(s.segments, nil)
 	if number < 0 {
-		number, s.segments = len(s.segments), append(s.segments, nil)
+		number = len(s.segments)
+		s.segments = append(s.segments, nil)
 	}
 	g := &segment{number: uint32(number), end: segmentHeader}
 	file, err := s.create(g.name(), func(file *os.File) error { return writeEmpty(file, size) })
@@ -88,14 +89,17 @@ func (s *Spool) grow(records int) *segment {
 		s.fail(err)
 		return nil
 	}
-	s.segments[number], s.total, s.hasNewFiles = g, s.total+int64(size), true
+	s.segments[number] = g
+	s.total = s.total + int64(size)
+	s.hasNewFiles = true
 	s.recovered()
 	return g
 }
 
 // fail reports that events can't be stored. The spool doesn't grow until the next Maintain.
 func (s *Spool) fail(err error) {
-	s.failure, s.limit = err, s.total
+	s.failure = err
+	s.limit = s.total
 	s.failures.Fail(s.o.Log, slog.LevelError, "Can't store more events in the spool; their senders wait.", slog.Any("err", err))
 	s.o.Health.Raise(notWritten, status.Critical, "Can't store more events in the spool: "+err.Error(),
 		"Free disk space, or make "+s.dir+" writable for the node's account. Senders wait until then.")
@@ -161,7 +165,8 @@ func (s *Spool) Sync() (err error) {
 	s.mu.Lock()
 	for _, g := range s.segments {
 		if g != nil && g.isDirty {
-			dirty, g.isDirty = append(dirty, g), false
+			dirty = append(dirty, g)
+			g.isDirty = false
 		}
 	}
 	hasNewFiles := s.hasNewFiles
@@ -208,7 +213,9 @@ func (s *Spool) trim(isDeleted bool) (deleted []*segment) {
 		}
 		if isSpare && spare > min(maxSpare, s.limit/4) || g != nil && g.isRetired && g.live == 0 {
 			_ = os.Remove(filepath.Join(s.dir, g.name())) // if the file stays, the next start finds no waiting record in it
-			deleted, s.segments[i], s.total = append(deleted, g), nil, s.total-int64(len(g.data))
+			deleted = append(deleted, g)
+			s.segments[i] = nil
+			s.total = s.total - int64(len(g.data))
 		}
 	}
 	s.setLimit()

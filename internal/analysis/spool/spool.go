@@ -105,7 +105,8 @@ func (s *Spool) AddAt(ctx context.Context, message []byte, source string, positi
 }
 
 func (s *Spool) add(ctx context.Context, message []byte, o origin) error {
-	now, name := o.arrival, s.o.Sender(message)
+	now := o.arrival
+	name := s.o.Sender(message)
 	if now == 0 {
 		now = time.Now().UnixNano()
 	}
@@ -119,7 +120,8 @@ func (s *Spool) add(ctx context.Context, message []byte, o origin) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for !s.isClosed {
-		from, lane := s.senders[string(name)], mainLane
+		from := s.senders[string(name)]
+		lane := mainLane
 		if from.isFlooding() {
 			lane = floodLane
 		}
@@ -223,7 +225,8 @@ func (s *Spool) Close() error {
 	s.room.Notify()
 	for i, g := range s.segments {
 		if g != nil {
-			err, s.segments[i] = errors.Join(err, g.unmap()), nil
+			err = errors.Join(err, g.unmap())
+			s.segments[i] = nil
 		}
 	}
 	return err

@@ -61,7 +61,8 @@ func (s *Spool) announce(q *queue, size int, now int64) {
 		return
 	}
 	delay := min(max(time.Duration(w.due-now), -spareWakeUps*wakeInterval), wakeInterval)
-	w.due, w.isArmed = now+int64(delay+wakeInterval), delay > 0
+	w.due = now + int64(delay+wakeInterval)
+	w.isArmed = delay > 0
 	switch {
 	case !w.isArmed:
 		q.wake()

@@ -175,8 +175,11 @@ func (s Source) readRest(record string, h head, scratch *cjson.Document) (a *Ale
 	}
 	root, ok := scratch.Parse(record)
 	rule, agent := root.Get("rule"), root.Get("agent")
-	a.Stamp, a.Description, a.Location = root.Get("timestamp").Text(), rule.Get("description").Text(), root.Get("location").Text()
-	a.SigmaID, a.SigmaAuthor = rule.Get("sigma").Get("id").Text(), rule.Get("sigma").Get("author").Text()
+	a.Stamp = root.Get("timestamp").Text()
+	a.Description = rule.Get("description").Text()
+	a.Location = root.Get("location").Text()
+	a.SigmaID = rule.Get("sigma").Get("id").Text()
+	a.SigmaAuthor = rule.Get("sigma").Get("author").Text()
 	for group := range rule.Get("groups").All() {
 		a.Groups = append(a.Groups, group.Text())
 	}
@@ -219,7 +222,8 @@ func (a *Alert) readText() bool {
 	}
 	a.Log, _, _ = strings.Cut(rest, "\n")
 	if strings.HasPrefix(a.Groups[0], "sigma,") {
-		a.SigmaID, a.SigmaAuthor = lastLine(rest, "\nsigma.id: "), lastLine(rest, "\nsigma.author: ")
+		a.SigmaID = lastLine(rest, "\nsigma.id: ")
+		a.SigmaAuthor = lastLine(rest, "\nsigma.author: ")
 	}
 	a.Details = rest
 	if labels != "" {

@@ -37,7 +37,8 @@ type Record struct {
 // there is one. After a crash, wazuh-analysisd appends its next record to the unfinished line.
 func (r *Record) skipTornStart() bool {
 	n := 1 + bytes.Index(r.Text[min(1, len(r.Text)):], []byte(`{"timestamp":"`))
-	r.Text, r.Offset = r.Text[n:], r.Offset+int64(n)
+	r.Text = r.Text[n:]
+	r.Offset = r.Offset + int64(n)
 	return n > 0
 }
 

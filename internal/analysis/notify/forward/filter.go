@@ -17,7 +17,8 @@ type Filter struct {
 
 // NewFilter compiles a filter whose group and location are OS_Match patterns.
 func NewFilter(c config.AlertFilter) (f Filter, err error) {
-	f.level, f.ruleIDs = c.Level, c.RuleIDs
+	f.level = c.Level
+	f.ruleIDs = c.RuleIDs
 	if c.Group != "" {
 		if f.group, err = match.Compile(match.OSMatch, c.Group); err != nil {
 			return f, fmt.Errorf("group: %w", err)

@@ -118,9 +118,11 @@ func (f *Forwarder) run(ctx context.Context) {
 
 // advance moves the position past the finished records.
 func (f *Forwarder) advance() {
-	f.state.position, f.state.Trail = f.finished(), f.in.trail
+	f.state.position = f.finished()
+	f.state.Trail = f.in.trail
 	f.mu.Lock()
-	f.done, f.isSettled = f.state.position, f.isSettled || f.atEnd
+	f.done = f.state.position
+	f.isSettled = f.isSettled || f.atEnd
 	f.mu.Unlock()
 	f.saveIfDue()
 	f.warnOfLosses()
@@ -218,10 +220,12 @@ func (f *Forwarder) gather(ctx context.Context, first *Alert) []*Alert {
 		f.wait(ctx, min(f.d.Delay, time.Until(first.Time.Add(f.d.Delay))))
 	}
 	f.waitForQuota(ctx)
-	alerts, size := []*Alert{first}, len(first.Record)
+	alerts := []*Alert{first}
+	size := len(first.Record)
 	for (f.d.Group || f.held) && len(alerts) < maxGroupAlerts && size < maxGroupBytes && ctx.Err() == nil {
 		if a := f.next(ctx); a != nil {
-			alerts, size = append(alerts, a), size+len(a.Record)
+			alerts = append(alerts, a)
+			size = size + len(a.Record)
 		} else if f.atEnd {
 			f.held = false
 			break
@@ -240,7 +244,8 @@ func (f *Forwarder) waitForQuota(ctx context.Context) {
 	for logged := false; ctx.Err() == nil; logged = true {
 		hour := time.Now().Truncate(time.Hour)
 		if f.state.Hour != hour.Unix() {
-			f.state.Hour, f.state.Sent = hour.Unix(), 0
+			f.state.Hour = hour.Unix()
+			f.state.Sent = 0
 		}
 		if f.state.Sent < f.d.PerHour {
 			return
@@ -270,7 +275,8 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 	if f.d.Splits {
 		return f.deliverInParts(ctx, sending, alerts)
 	}
-	retries, isOvertaken := f.d.Retries, false
+	retries := f.d.Retries
+	isOvertaken := false
 	for pause := firstPause; ctx.Err() == nil; pause = min(2*pause, maxPause) {
 		if alerts = slices.DeleteFunc(alerts, f.skipIfOld); len(alerts) == 0 {
 			return true
@@ -287,7 +293,8 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 			}
 			f.reportCuts(alerts)
 			f.state.Sent++
-			f.hasSent, f.mustNote = true, true
+			f.hasSent = true
+			f.mustNote = true
 			return true
 		}
 		if unavailable, ok := errors.AsType[*unavailableError](err); ok {
@@ -308,7 +315,8 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 			f.evidence.confirm(err)
 		default:
 			if isOvertaken = f.overtake(ctx, sending, ambiguous.pause); isOvertaken {
-				retries, pause = f.d.Retries, firstPause/2
+				retries = f.d.Retries
+				pause = firstPause / 2
 			} else {
 				f.wait(ctx, pause)
 			}

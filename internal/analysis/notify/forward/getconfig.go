@@ -140,7 +140,8 @@ func mailRuleSections(rules []config.MailRule) []*section {
 func integrationSections(integrations []config.Integration) []*section {
 	list := make([]*section, len(integrations))
 	for n := range integrations {
-		i, s := &integrations[n], new(section)
+		i := &integrations[n]
+		s := new(section)
 		s.Add("name", i.Name)
 		s.addText("hook_url", i.HookURL.Reveal())
 		s.addText("api_key", i.APIKey.Reveal())
@@ -158,7 +159,8 @@ func integrationSections(integrations []config.Integration) []*section {
 func syslogSections(outputs []config.SyslogOutput) []*section {
 	list := make([]*section, len(outputs))
 	for n := range outputs {
-		out, s := &outputs[n], new(section)
+		out := &outputs[n]
+		s := new(section)
 		s.Add("server", out.Server)
 		s.Add("port", out.Port)
 		s.Add("level", out.Level)

@@ -111,7 +111,8 @@ func (all forwarders) findOrphans(o Options) (orphans []*orphan, _ error) {
 	isHeir := map[*Forwarder]bool{}
 	for _, p := range pairs {
 		if p.old.heir == nil && !isHeir[p.heir] {
-			p.old.heir, isHeir[p.heir] = p.heir, true
+			p.old.heir = p.heir
+			isHeir[p.heir] = true
 		}
 	}
 	return orphans, err

@@ -51,7 +51,8 @@ func (d *Destination) try(ctx context.Context, sample Sample) Trial {
 	if d.Close != nil {
 		defer d.Close()
 	}
-	t, record := Trial{Destination: d.Name}, sample.JSON
+	t := Trial{Destination: d.Name}
+	record := sample.JSON
 	if d.Source == Text {
 		record = sample.Text
 	}
@@ -98,7 +99,8 @@ func Backlogs(ctx context.Context, home confine.Dir, destinations []Destination,
 		b := Backlog{Destination: f.d.Name, Expires: f.d.Bulk == nil}
 		if b.Err = f.load(); b.Err == nil {
 			b.Err = f.findOldest(ctx)
-			b.Oldest, b.Bytes = f.oldest, f.report().BacklogBytes
+			b.Oldest = f.oldest
+			b.Bytes = f.report().BacklogBytes
 		} else if isMissing(b.Err) { // a new destination starts after the existing alerts
 			b.Err = nil
 		}

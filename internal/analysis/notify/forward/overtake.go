@@ -69,7 +69,9 @@ func (f *Forwarder) overtake(ctx, sending context.Context, pause time.Duration) 
 		err := f.d.Send(sending, []*Alert{a})
 		f.reportSend(1, err)
 		if err == nil {
-			f.ahead, f.aheadBytes, f.hasSent = slices.Delete(f.ahead, at, at+1), f.aheadBytes-len(a.Record), true
+			f.ahead = slices.Delete(f.ahead, at, at+1)
+			f.aheadBytes = f.aheadBytes - len(a.Record)
+			f.hasSent = true
 			return true
 		}
 		if _, isDown := errors.AsType[*unavailableError](err); isDown {
@@ -84,7 +86,8 @@ func (f *Forwarder) readAhead(ctx context.Context) bool {
 	for f.aheadBytes < maxAheadBytes && ctx.Err() == nil {
 		from := f.in.at
 		if a := f.next(ctx); a != nil {
-			f.ahead, f.aheadBytes = append(f.ahead, queued{a, from}), f.aheadBytes+len(a.Record)
+			f.ahead = append(f.ahead, queued{a, from})
+			f.aheadBytes = f.aheadBytes + len(a.Record)
 			return true
 		} else if f.atEnd {
 			break
@@ -101,7 +104,8 @@ func (f *Forwarder) nextInTurn(ctx context.Context) *Alert {
 	}
 	a := f.ahead[0].alert
 	f.ahead[0] = queued{}
-	f.ahead, f.aheadBytes = f.ahead[1:], f.aheadBytes-len(a.Record)
+	f.ahead = f.ahead[1:]
+	f.aheadBytes = f.aheadBytes - len(a.Record)
 	return a
 }
 

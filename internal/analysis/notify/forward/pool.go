@@ -36,7 +36,8 @@ type Pool struct {
 // are configured again. An error means only that this deletion failed. Calls must not overlap.
 func (p *Pool) Use(o Options, destinations []Destination) error {
 	running, _ := p.current()
-	leaving, all := slices.Clone(running), newForwarders(o, destinations)
+	leaving := slices.Clone(running)
+	all := newForwarders(o, destinations)
 	var fresh forwarders
 	for i, f := range all {
 		f.digest, _ = credential.Digest(f.d.Files) // a delivery reports an unreadable file
@@ -87,8 +88,12 @@ func (f *Forwarder) isLike(other *Forwarder) bool {
 func (f *Forwarder) continueCounts(old *Forwarder) {
 	old.mu.Lock()
 	defer old.mu.Unlock()
-	f.status, f.lastLoss, f.losses = old.status, old.lastLoss, old.losses
-	f.status.Error, f.status.Fallbacks, f.losses.Health = "", maps.Clone(old.status.Fallbacks), f.o.Health
+	f.status = old.status
+	f.lastLoss = old.lastLoss
+	f.losses = old.losses
+	f.status.Error = ""
+	f.status.Fallbacks = maps.Clone(old.status.Fallbacks)
+	f.losses.Health = f.o.Health
 }
 
 // Run delivers alerts until ctx ends.

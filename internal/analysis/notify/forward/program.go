@@ -49,7 +49,9 @@ func (p Program) Run(ctx context.Context) error {
 	cmd := child.Command(ctx, pipeTime, p.Args[0], p.Args[1:]...)
 	cmd.Dir = p.Dir
 	cmd.Env = append(child.Environment(inherited...), p.Env...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(p.Input), &output, &output
+	cmd.Stdin = bytes.NewReader(p.Input)
+	cmd.Stdout = &output
+	cmd.Stderr = &output
 	MarkSending(ctx)
 	if err := cmd.Start(); errors.Is(err, fs.ErrPermission) {
 		return Unavailable(fmt.Errorf("%w; let the node's account execute the program and its interpreter", err), 0)

@@ -105,8 +105,13 @@ func (r *reader) openStream() error {
 	if err != nil {
 		return err
 	}
-	r.file, r.info, r.stream = file, info, stream
-	r.at, r.start, r.buffer, r.used = position{File: r.at.File}, r.start[:0], r.buffer[:0], 0
+	r.file = file
+	r.info = info
+	r.stream = stream
+	r.at = position{File: r.at.File}
+	r.start = r.start[:0]
+	r.buffer = r.buffer[:0]
+	r.used = 0
 	return nil
 }
 
@@ -236,14 +241,16 @@ func (r *reader) nextInFile(ctx context.Context) ([]byte, error) {
 	for atEnd := false; ; {
 		rest := r.buffer[r.used:]
 		if length := r.source.recordLength(rest, atEnd); length > 0 {
-			r.used, r.began = r.used+length, r.at.Offset
+			r.used = r.used + length
+			r.began = r.at.Offset
 			r.advance(rest[:length])
 			return rest[:length-1], nil
 		}
 		if atEnd {
 			return nil, r.discardPartial()
 		}
-		r.buffer, r.used = slices.Grow(r.buffer[:copy(r.buffer, rest)], readSize), 0
+		r.buffer = slices.Grow(r.buffer[:copy(r.buffer, rest)], readSize)
+		r.used = 0
 		n, err := r.stream.Read(r.buffer[len(r.buffer):cap(r.buffer)])
 		r.buffer = r.buffer[:len(r.buffer)+n]
 		if atEnd = n == 0; atEnd && !errors.Is(err, io.EOF) {
@@ -256,7 +263,8 @@ func (r *reader) nextInFile(ctx context.Context) ([]byte, error) {
 // may truncate it after a crash.
 func (r *reader) discardPartial() (err error) {
 	if r.used < len(r.buffer) && !r.isCompressed() {
-		r.buffer, r.used = r.buffer[:0], 0
+		r.buffer = r.buffer[:0]
+		r.used = 0
 		_, err = r.file.Seek(r.at.Offset, io.SeekStart)
 	}
 	return err

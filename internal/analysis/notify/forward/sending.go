@@ -46,7 +46,8 @@ func (f *Forwarder) sendOnce(ctx context.Context, alerts []*Alert, end position)
 // skipUnderWay gives up the delivery that a crash has interrupted, if any.
 func (f *Forwarder) skipUnderWay() {
 	if u := f.state.UnderWay; u.Alerts > 0 {
-		f.state.position, f.state.UnderWay = u.End, underWay{}
+		f.state.position = u.End
+		f.state.UnderWay = underWay{}
 		f.lose(&f.status.Failed, u.Alerts, "The node crashed during a delivery; it isn't repeated, because it may have arrived.",
 			fmt.Sprintf("a crash during the delivery of %d alerts from %s on, which may have arrived", u.Alerts, time.Unix(u.Since, 0).Format(time.DateTime)))
 	}

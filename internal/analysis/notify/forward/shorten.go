@@ -34,7 +34,8 @@ func Fit(limit, shortest int, render func(longest int) []byte) (best []byte) {
 	for low, high := shortest, limit; low <= high; {
 		middle := (low + high) / 2
 		if message := render(middle); len(message) <= limit {
-			best, low = message, middle+1
+			best = message
+			low = middle + 1
 		} else {
 			high = middle - 1
 		}
@@ -56,7 +57,8 @@ func (a *Alert) JSON(limit int) []byte {
 	if whole := escapeControls([]byte(a.Record)); len(whole) <= limit {
 		return whole
 	}
-	root, keep := a.Tree(), []string(nil)
+	root := a.Tree()
+	keep := []string(nil)
 	render := func(longest int) []byte {
 		object := appendShortened(nil, root, longest, keep)
 		return escapeControls(append(object[:len(object)-1], `,"truncated":true}`...))
@@ -115,6 +117,7 @@ func escapeControls(text []byte) (escaped []byte) {
 			return append(escaped, text...)
 		}
 		r, size := utf8.DecodeRune(text[at:])
-		escaped, text = fmt.Appendf(append(escaped, text[:at]...), `\u%04x`, r), text[at+size:]
+		escaped = fmt.Appendf(append(escaped, text[:at]...), `\u%04x`, r)
+		text = text[at+size:]
 	}
 }

@@ -35,7 +35,8 @@ func (f *Forwarder) deliverInParts(ctx, sending context.Context, alerts []*Alert
 		case err == nil:
 			f.settle(part, split.cause)
 			split.accepted(part)
-			alerts, pause = alerts[len(part):], firstPause
+			alerts = alerts[len(part):]
+			pause = firstPause
 		case ctx.Err() != nil:
 		case !split.isRefusal(err) || !split.refused(part, err):
 			if IsRejected(err) {
@@ -60,7 +61,9 @@ func (f *Forwarder) settle(part []*Alert, cause error) {
 	}
 	f.reportSend(len(part)-withheld, nil)
 	f.reportCuts(part[withheld:])
-	f.state.position, f.hasSent, f.mustNote = part[len(part)-1].end, true, true
+	f.state.position = part[len(part)-1].end
+	f.hasSent = true
+	f.mustNote = true
 	f.state.Sent++
 	f.saveIfDue()
 }
@@ -125,7 +128,8 @@ func (s *splitter) refused(part []*Alert, err error) bool {
 		*s = splitter{sizes: []int{1}} // retry with one alert, instead of bisecting again
 		return false
 	case 1:
-		part[len(part)-1].Withheld, s.cause = true, err
+		part[len(part)-1].Withheld = true
+		s.cause = err
 		// The notice alone shows whether the destination has begun to refuse everything, as
 		// at the end of a quota. In a flood, each notice stands for twice as many alerts.
 		if len(part) > s.noticed {

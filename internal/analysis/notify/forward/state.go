@@ -43,7 +43,8 @@ const ProgramMark = ".program"
 // NAME.SOURCE-SETTINGS.position, with hashes for the name and the settings. number
 // distinguishes identical destinations.
 func stateFile(d Destination, number int) string {
-	name, settings := sha256.Sum256([]byte(d.Name)), sha256.Sum256(fmt.Appendf(nil, "%d %s", number, d.Settings))
+	name := sha256.Sum256([]byte(d.Name))
+	settings := sha256.Sum256(fmt.Appendf(nil, "%d %s", number, d.Settings))
 	return path.Join(layout.NotifyPositions, fmt.Sprintf("%x.%s-%x%s", name[:8], d.Source, settings[:4], stateSuffix))
 }
 
@@ -60,7 +61,8 @@ func (f *Forwarder) restore() {
 	defer func() { f.done = f.state.position }()
 	err := f.load()
 	if err == nil {
-		f.saved, f.state.Destination = f.state, f.d.Name
+		f.saved = f.state
+		f.state.Destination = f.d.Name
 		f.skipUnderWay()
 		f.save() // writes only after a crash, or if the position is inherited
 		f.resume()
@@ -95,7 +97,8 @@ func (f *Forwarder) resume() {
 	if f.d.Bulk != nil && f.state.Trail == nil {
 		f.state.Trail = &trail{Since: f.state.File}
 	}
-	f.in.at, f.in.trail = f.state.position, f.state.Trail
+	f.in.at = f.state.position
+	f.in.trail = f.state.Trail
 }
 
 // load reads f.state from its file.
@@ -179,5 +182,8 @@ func (f *Forwarder) save() {
 		return
 	}
 	f.saveLog.Recovered(f.log, "Saving which alerts were sent works again.")
-	f.saved, f.savedSize, f.hasSent, f.mustNote = f.state, len(data), false, false
+	f.saved = f.state
+	f.savedSize = len(data)
+	f.hasSent = false
+	f.mustNote = false
 }

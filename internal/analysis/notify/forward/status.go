@@ -62,7 +62,8 @@ func (f *Forwarder) snapshot() (Status, position) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	s := f.status
-	s.Name, s.Fallbacks = f.d.Name, maps.Clone(s.Fallbacks)
+	s.Name = f.d.Name
+	s.Fallbacks = maps.Clone(s.Fallbacks)
 	if !f.oldest.IsZero() {
 		s.Behind = max(time.Since(f.oldest), time.Millisecond).Round(time.Millisecond).Seconds()
 	}
@@ -94,7 +95,9 @@ func (list Statuses) Measure(m status.Samples) {
 func (f *Forwarder) setOldest(t time.Time, file string, offset int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.oldest, f.done, f.isSettled = t, position{File: file, Offset: offset}, true
+	f.oldest = t
+	f.done = position{File: file, Offset: offset}
+	f.isSettled = true
 }
 
 // clearOldest records that no alert waits.
@@ -113,8 +116,10 @@ func (f *Forwarder) reportSend(alerts int, err error) {
 		f.status.Error = ""
 	} else {
 		f.status.Errors++
-		f.status.Error, f.remedy = err.Error(), Remedy(err)
-		f.status.LastError, f.status.LastErrorAt = f.status.Error, time.Now()
+		f.status.Error = err.Error()
+		f.remedy = Remedy(err)
+		f.status.LastError = f.status.Error
+		f.status.LastErrorAt = time.Now()
 	}
 	f.mu.Unlock()
 	switch {

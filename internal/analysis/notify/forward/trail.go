@@ -33,7 +33,8 @@ func (t trail) leave(dir string, names []string, at position) *trail {
 		t.Since = names[0]
 		return &t
 	}
-	days, oldest := map[string]dayEnd{}, dayOf(names[0])
+	days := map[string]dayEnd{}
+	oldest := dayOf(names[0])
 	maps.Copy(days, t.Days)
 	maps.DeleteFunc(days, func(day string, _ dayEnd) bool { return day < oldest })
 	days[dayOf(at.File)] = dayEnd{at, uint32(plainSize(filepath.Join(dir, at.File)))}

@@ -48,7 +48,9 @@ func (f *Forwarder) watch(ctx context.Context) {
 
 // warnIfBehind explains a backlog that neither a failure nor the hourly limit explains.
 func (f *Forwarder) warnIfBehind(s *Status, log *logging.Recurring) {
-	condition, limit, age := "alerts-behind:"+s.Name, farBehind, time.Duration(s.Behind)*time.Second
+	condition := "alerts-behind:" + s.Name
+	limit := farBehind
+	age := time.Duration(s.Behind) * time.Second
 	if f.d.PerHour > 0 {
 		limit += time.Hour
 	}

@@ -134,7 +134,9 @@ func (c *Cluster) search(ctx context.Context, who User, q Query) *Result {
 	}
 	found, more := merge(r.request, r.parts, r.unknown)
 	if f := newFallback(r, in); found.Done && in != nil && f.isNeeded() {
-		found.Done, found.Progress, found.Older = false, 0.99, ""
+		found.Done = false
+		found.Progress = 0.99
+		found.Older = ""
 		return c.cfg.Indexer.flights.start(ctx, string(key), found, f.finish)
 	}
 	r.Wanted = more
@@ -164,7 +166,8 @@ func (r *round) askFirst(ctx context.Context) bool {
 			}
 			first = cmp.Or(found.Oldest, last)
 		}
-		r.axesFrom, r.axesTo = slices.MinFunc([]time.Time{first, last}, time.Time.Compare), last
+		r.axesFrom = slices.MinFunc([]time.Time{first, last}, time.Time.Compare)
+		r.axesTo = last
 		r.setAxes(r.axesFrom, r.axesTo)
 	}
 	r.parts = r.cluster.askAll(ctx, r.who, nodes, r.request)

@@ -85,7 +85,8 @@ func (j *job) checkFiles() {
 
 // checkDays reports the deleted days between the files of a scan, and returns the results of start.
 func (s *Store) checkDays(sc *scan) (oldest time.Time, pruned bool) {
-	f, listing := sc.filter, sc.listing
+	f := sc.filter
+	listing := sc.listing
 	oldest, pruned = s.start(f.dir, listing, f.since)
 	since := slices.MaxFunc([]time.Time{f.since, oldest}, time.Time.Compare)
 	if days := listing.Deleted(since, f.until); len(days) == 1 {

@@ -155,7 +155,8 @@ func networkPattern(p netip.Prefix, isText bool) string {
 		if low == 0 || i == 14 { // "::" may stand for the group, or the address may end
 			return ""
 		}
-		group, last := "0*", fmt.Sprintf("%x", high)
+		group := "0*"
+		last := fmt.Sprintf("%x", high)
 		for n, first := range fmt.Sprintf("%x", low) {
 			const digits = "0123456789abcdef"
 			some := digits[strings.IndexRune(digits, first) : strings.IndexByte(digits, last[n])+1]

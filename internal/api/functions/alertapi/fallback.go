@@ -47,11 +47,14 @@ func (f *fallback) finish(ctx context.Context) *Result {
 	} else {
 		f.account(s)
 		if s != nil {
-			f.parts, oldest = append(f.parts, part{reply: indexed}), f.first()
+			oldest = f.first()
+			f.parts = append(f.parts, part{reply: indexed})
 		}
 	}
 	found, _ := merge(f.request, f.parts, f.unknown)
-	found.Notes, found.Gaps, found.Took = append(found.Notes, f.notes...), append(found.Gaps, f.gaps...), found.Took+time.Since(started)
+	found.Notes = append(found.Notes, f.notes...)
+	found.Gaps = append(found.Gaps, f.gaps...)
+	found.Took = found.Took + time.Since(started)
 	if !oldest.IsZero() && isBefore(oldest, found.Oldest) {
 		found.Oldest = oldest
 	}
@@ -110,9 +113,11 @@ func (f *fallback) divide(ctx context.Context) (err error) {
 		}
 	}
 	for name, held := range f.census.nodes {
-		limit, isSilent := f.former, f.unknown != nil
+		limit := f.former
+		isSilent := f.unknown != nil
 		if p := f.partOf(name); p != nil {
-			limit, isSilent = p.Oldest, p.err != nil // Oldest is zero after a failure
+			limit = p.Oldest // Oldest is zero after a failure
+			isSilent = p.err != nil
 		}
 		hasEnded := !isSilent && held.last.Add(2*keepCatalogue).Before(f.since)
 		if isBefore(held.first, limit) && isBefore(held.first, f.until) && isBefore(f.since, limit) && !hasEnded {

@@ -68,7 +68,9 @@ func (f *fallback) account(s *indexerSearch) {
 
 // accountFor handles a node of the cluster whose answer lacks something.
 func (f *fallback) accountFor(p *part) {
-	name, held, wasPruned := p.node.Name, f.census.nodes[p.node.Name], p.Pruned
+	name := p.node.Name
+	held := f.census.nodes[p.node.Name]
+	wasPruned := p.Pruned
 	limit, isSupplied := f.before[name]
 	beginsLate := !f.since.IsZero() && f.since.Before(held.first)
 	p.Pruned = false

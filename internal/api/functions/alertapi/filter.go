@@ -116,7 +116,11 @@ func (s *agentSet) has(id agent.ID) bool {
 // match finds the matching rows of a block. If hasText is set, s.reader has just read the block
 // from a stream; otherwise it is one of f.Blocks.
 func (s *scanner) match(f *alertindex.File, e alertindex.Extent, hasText bool) (err error) {
-	s.file, s.extent, s.hasText, s.rows, s.isDamaged = f, e, hasText, s.rows[:0], false
+	s.file = f
+	s.extent = e
+	s.hasText = hasText
+	s.rows = s.rows[:0]
+	s.isDamaged = false
 	if hasText {
 		s.block = s.reader.Build(&s.extent)
 	} else if s.block, err = s.reader.Load(f, e); err != nil {
@@ -169,7 +173,8 @@ func (s *scanner) line(row int) []byte {
 
 // fill sets what the index knows about a test.
 func (s *scanner) fill(test int, rows []alertquery.Truth) {
-	t, b := &s.matcher.Tests[test], s.block
+	t := &s.matcher.Tests[test]
+	b := s.block
 	s.truths = s.truths[:0]
 	switch {
 	case t.Op == alertquery.OnNode:

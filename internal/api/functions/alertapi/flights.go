@@ -45,7 +45,8 @@ func (all *flights) start(ctx context.Context, key string, sofar *Result, finish
 	if all.byKey[key] == nil && len(all.byKey) < maxFlights && !all.isClosed {
 		ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 		f := &flight{cancel: cancel, done: make(chan struct{}), sofar: sofar}
-		f.lease, all.byKey[key] = time.AfterFunc(flightLease, func() { all.drop(key, f) }), f
+		f.lease = time.AfterFunc(flightLease, func() { all.drop(key, f) })
+		all.byKey[key] = f
 		all.running.Go(func() {
 			defer close(f.done)
 			f.whole = finish(ctx)

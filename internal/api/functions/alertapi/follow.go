@@ -59,7 +59,8 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 		return nil, err
 	}
 	since, _, _ := alertquery.Period(cmp.Or(q.Since, "now"), "", orNow(time.Time{})) // the query is valid
-	places, atEnd := followCursor{Start: since, Nodes: map[string]followPlace{}}, cursor == "" && q.Since == ""
+	places := followCursor{Start: since, Nodes: map[string]followPlace{}}
+	atEnd := cursor == "" && q.Since == ""
 	q.Since = ""
 	if cursor != "" {
 		text, err := base64.RawURLEncoding.DecodeString(cursor)
@@ -130,7 +131,8 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 	if err != nil {
 		return nil, err
 	}
-	selected.since, selected.level = r.From.Since, r.Level
+	selected.since = r.From.Since
+	selected.level = r.Level
 	reader := readers.Get().(*alertindex.Reader)
 	defer readers.Put(reader)
 	f := &follower{request: r, scan: s.newScan(selected, nil), scanner: newScanner(selected, reader), room: maxReplyText, deadline: time.Now().Add(pollTime)}
@@ -226,7 +228,8 @@ func (f *follower) readFile(ctx context.Context, id dayfile.ID) error {
 }
 
 func (f *follower) readBlock(ctx context.Context, file *alertindex.File, e alertindex.Extent, hasText bool, since *time.Time) {
-	from, s := f.Next.Offset, f.scanner
+	from := f.Next.Offset
+	s := f.scanner
 	f.Next.Offset = e.End()
 	if f.request.AtEnd || !hasText && !s.overlaps(&e) {
 		return
@@ -249,7 +252,8 @@ func (f *follower) readBlock(ctx context.Context, file *alertindex.File, e alert
 			return
 		}
 		described, _ := f.lines.row(s.line(row), at, true) // the block has only records as rows
-		f.Rows, f.room = append(f.Rows, described), f.room-len(described.JSON)
+		f.Rows = append(f.Rows, described)
+		f.room = f.room - len(described.JSON)
 	}
 	f.scan.pacer.Rest(ctx, since)
 	f.More = ctx.Err() != nil || time.Now().After(f.deadline)

@@ -51,12 +51,14 @@ type countedGroup struct {
 
 func (c *groupCounter) add(s *scanner, a axis) {
 	if c.groups == nil {
-		c.groups, c.rules = map[groupKey]*countedGroup{}, map[int]int{}
+		c.groups = map[groupKey]*countedGroup{}
+		c.rules = map[int]int{}
 	}
 	b := s.block
 	perKind := make([]int, b.Kinds())
 	for _, row := range s.rows {
-		kind, ms := b.Kind(row), b.Time(row)
+		kind := b.Kind(row)
+		ms := b.Time(row)
 		rule, level := b.Rule(kind)
 		key := groupKey{int32(max(rule, 0)), b.Agent(b.Source(row))}
 		g := c.groups[key]
@@ -66,7 +68,9 @@ func (c *groupCounter) add(s *scanner, a axis) {
 		} else if ms > g.latest.time || ms == g.latest.time && s.position(row).compare(g.latest.at) > 0 {
 			g.latest = s.hit(row)
 		}
-		g.count, g.level, g.first = g.count+1, max(g.level, level), min(g.first, ms)
+		g.count = g.count + 1
+		g.level = max(g.level, level)
+		g.first = min(g.first, ms)
 		g.bars[a.index(ms)]++
 		perKind[kind]++
 	}
@@ -168,14 +172,18 @@ func (c *groupCounter) report(r *request, wanted []groupKey, past *history) node
 	list := func(key groupKey) {
 		g := nodeGroup{Group{Rule: int(key.Rule), Agent: key.Agent}, past.has(key)}
 		if own := c.groups[key]; own != nil {
-			g.Level, g.Count, g.Latest = own.level, own.count, own.latest.row()
-			g.First, g.Last = time.UnixMilli(own.first).UTC(), g.Latest.Time
+			g.Level = own.level
+			g.Count = own.count
+			g.Latest = own.latest.row()
+			g.First = time.UnixMilli(own.first).UTC()
+			g.Last = g.Latest.Time
 			for i, n := range own.bars {
 				g.Bars[i] = int(n)
 			}
 		}
 		if !listed[key] {
-			listed[key], out.List = true, append(out.List, g)
+			listed[key] = true
+			out.List = append(out.List, g)
 		}
 	}
 	offer := func(limit int, isRare func(int) bool, past *history) {
@@ -208,10 +216,14 @@ func mergeGroups(r *request, parts []nodeGroups, isWhole bool) (groups []Group, 
 		nodeGroup
 		nodes int
 	}
-	sums, rules := map[groupKey]*sum{}, map[int]int{}
-	knowsPast, hasPast := isWhole, false
+	sums := map[groupKey]*sum{}
+	rules := map[int]int{}
+	knowsPast := isWhole
+	hasPast := false
 	for _, p := range parts {
-		knowsPast, hasPast, more = knowsPast && p.KnowsPast, hasPast || p.HasPast, more || p.More
+		knowsPast = knowsPast && p.KnowsPast
+		hasPast = hasPast || p.HasPast
+		more = more || p.More
 		for rule, n := range p.Rules {
 			rules[rule] += n
 		}
@@ -222,13 +234,15 @@ func mergeGroups(r *request, parts []nodeGroups, isWhole bool) (groups []Group, 
 				sums[g.key()] = s
 			}
 			s.add(&g.Group)
-			s.nodes, s.InPast = s.nodes+1, s.InPast || g.InPast
+			s.nodes = s.nodes + 1
+			s.InPast = s.InPast || g.InPast
 		}
 	}
 	isRare := rareRules(rules)
 	var ranks []rank
 	for key, s := range sums {
-		s.Rare, s.New = isRare(s.Rule), knowsPast && hasPast && !s.InPast && !s.First.Before(r.weekStart())
+		s.Rare = isRare(s.Rule)
+		s.New = knowsPast && hasPast && !s.InPast && !s.First.Before(r.weekStart())
 		if s.Count > 0 {
 			ranks = append(ranks, rank{key: key, level: s.Level, last: s.Last.UnixMilli(), isRare: s.Rare, isNew: s.New})
 		}
@@ -256,7 +270,10 @@ func (g *Group) add(other *Group) {
 	if g.Count == 0 || other.Last.After(g.Last) {
 		g.Last, g.Latest = other.Last, other.Latest
 	}
-	g.Rule, g.Agent, g.Level, g.Count = other.Rule, other.Agent, max(g.Level, other.Level), g.Count+other.Count
+	g.Rule = other.Rule
+	g.Agent = other.Agent
+	g.Level = max(g.Level, other.Level)
+	g.Count = g.Count + other.Count
 	for i, n := range other.Bars {
 		g.Bars[i] += n
 	}

@@ -73,7 +73,9 @@ func (x *Indexer) indices(archives bool) *indices {
 		if x.client != nil {
 			x.client.Close()
 		}
-		x.options, x.client, x.kinds = settings.Client, opensearch.New(opensearch.Options(settings.Client)), map[bool]*indices{}
+		x.options = settings.Client
+		x.client = opensearch.New(opensearch.Options(settings.Client))
+		x.kinds = map[bool]*indices{}
 	}
 	if x.kinds[archives] == nil {
 		x.kinds[archives] = &indices{
@@ -121,7 +123,8 @@ type searchAnswer struct {
 // answer to p.
 func (in *indices) search(ctx context.Context, p *problems, match, body object) (*searchAnswer, error) {
 	ours := anyOf(term("cluster.name", in.Cluster), allOf(not(exists(nodeName)), term("manager.name", in.Host)))
-	body["query"], body["track_total_hits"] = allOf(ours, match), false
+	body["query"] = allOf(ours, match)
+	body["track_total_hits"] = false
 	// The indexer also cancels a search whose connection closes, but a proxy may hide that.
 	path := in.path(fmt.Sprintf("_search?cancel_after_time_interval=%dms", indexerTimeout.Milliseconds()))
 	var a searchAnswer

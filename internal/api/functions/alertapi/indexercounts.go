@@ -41,7 +41,8 @@ func (s *indexerSearch) addCounts(ctx context.Context, r *reply) error {
 	if len(r.Bars) > 0 {
 		for _, b := range found.at("chart").buckets("bars") {
 			bar := &r.Bars[s.Chart.index(b.number("key"))]
-			bar.All, bar.High = bar.All+b.count(), bar.High+b.at("high").count()
+			bar.All = bar.All + b.count()
+			bar.High = bar.High + b.at("high").count()
 		}
 	}
 	return err
@@ -68,15 +69,21 @@ func (s *indexerSearch) valuesOf(name string, options object) (values, missing o
 		present = append(present, exists(path))
 	}
 	label := func(field string) object { return object{"label": object{"terms": object{"field": field, "size": 1}}} }
-	values, missing = object{"terms": options}, not(anyOf(present...))
+	values = object{"terms": options}
+	missing = not(anyOf(present...))
 	switch field := paths[0]; {
 	case field == nodeField:
-		options["field"], options["missing"], missing = nodeName, s.Store.cfg.Node, anyOf()
+		options["field"] = nodeName
+		options["missing"] = s.Store.cfg.Node
+		missing = anyOf()
 	case field == alertquery.AgentID:
-		options["field"], options["missing"], missing = field, agent.Manager.String(), anyOf()
+		options["field"] = field
+		options["missing"] = agent.Manager.String()
+		missing = anyOf()
 		values["aggs"] = label(alertquery.AgentName)
 	case field == alertquery.RuleID:
-		options["field"], values["aggs"] = field, label("rule.description")
+		options["field"] = field
+		values["aggs"] = label("rule.description")
 	case len(paths) == 1 && len(s.types[field]) == 1 && s.types.is(field, "keyword"):
 		options["field"] = field
 	default:
@@ -107,7 +114,8 @@ func (s *indexerSearch) addTops(ctx context.Context, r *reply) error {
 		if err != nil {
 			return err
 		}
-		top.Missing, top.Lost = found.at("missing").count(), int(found.at("values").number("doc_count_error_upper_bound"))
+		top.Missing = found.at("missing").count()
+		top.Lost = int(found.at("values").number("doc_count_error_upper_bound"))
 		for _, b := range found.buckets("values") {
 			if len(top.Values) == spare {
 				top.Below = b.count()
@@ -135,7 +143,8 @@ func (s *indexerSearch) addValues(ctx context.Context, name string, top *nodeTop
 	values, _ := s.valuesOf(name, object{"size": len(wanted), "include": wanted})
 	found, err := s.aggregate(ctx, &s.problems, s.matches(), object{"values": values})
 	for _, b := range found.buckets("values") {
-		top.Values, asked[b.text("key")] = append(top.Values, valueOf(b)), false
+		top.Values = append(top.Values, valueOf(b))
+		asked[b.text("key")] = false
 	}
 	for _, value := range wanted {
 		if asked[value] {

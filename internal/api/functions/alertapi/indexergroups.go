@@ -28,17 +28,22 @@ func (s *indexerSearch) countGroups(ctx context.Context, _ *reply) error {
 		return nil
 	}
 	c := &s.groups
-	c.groups, c.rules = map[groupKey]*countedGroup{}, map[int]int{}
+	c.groups = map[groupKey]*countedGroup{}
+	c.rules = map[int]int{}
 	aggs := object{"level": object{"max": object{"field": alertquery.RuleLevel}}}
 	maps.Copy(aggs, holdingAggs)
 	isCut, err := s.eachBucket(ctx, s.matches(), groupFields, aggs, bucketsPerPage, maxCountedGroups, func(b tree) {
-		key, first, last := groupKeyOf(b), b.at("first").number("value"), b.at("last").number("value")
+		key := groupKeyOf(b)
+		first := b.at("first").number("value")
+		last := b.at("last").number("value")
 		if c.groups[key] == nil {
 			c.groups[key] = &countedGroup{first: first}
 		}
 		g := c.groups[key]
-		g.count, g.level = g.count+b.count(), max(g.level, int(b.at("level").number("value")))
-		g.first, g.latest.time = min(g.first, first), max(g.latest.time, last)
+		g.count = g.count + b.count()
+		g.level = max(g.level, int(b.at("level").number("value")))
+		g.first = min(g.first, first)
+		g.latest.time = max(g.latest.time, last)
 		c.rules[int(key.Rule)] += b.count()
 	})
 	if isCut {
@@ -70,9 +75,11 @@ func (s *indexerSearch) addGroups(ctx context.Context, r *reply) error {
 
 // describeGroups adds the bars and the newest match to groups.
 func (s *indexerSearch) describeGroups(ctx context.Context, groups []*Group) error {
-	byKey, agents := map[groupKey]*Group{}, map[int][]string{}
+	byKey := map[groupKey]*Group{}
+	agents := map[int][]string{}
 	for _, g := range groups {
-		byKey[g.key()], agents[g.Rule] = g, append(agents[g.Rule], g.Agent.String())
+		byKey[g.key()] = g
+		agents[g.Rule] = append(agents[g.Rule], g.Agent.String())
 	}
 	clauses := make([]object, 0, len(agents))
 	for rule, ids := range agents {

@@ -124,7 +124,8 @@ func (s *indexerSearch) read(ctx context.Context, places []Row, withJSON bool) (
 			s.report("Some of the indexer’s matches are counted but not shown, because they have changed or aren’t alerts.")
 			continue
 		}
-		row.Node, row.Time = place.Node, place.Time
+		row.Node = place.Node
+		row.Time = place.Time
 		rows = append(rows, row)
 	}
 	all := make([]*Row, len(rows))
@@ -193,6 +194,7 @@ func (in *indices) alert(ctx context.Context, who User, node string, at Position
 		return nil, ErrNoAlert
 	}
 	groups, err := in.Store.cfg.Agents.GroupsOf(ctx, []agent.ID{a.Agent})
-	a.Node, a.Groups = node, groups[a.Agent]
+	a.Node = node
+	a.Groups = groups[a.Agent]
 	return a, err
 }

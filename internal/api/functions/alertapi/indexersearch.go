@@ -56,7 +56,8 @@ func (in *indices) newSearch(ctx context.Context, who User, r *request, before m
 	}
 	t := translator{fields: s.types, node: in.Store.cfg.Node, agents: agents, members: selected.members, notes: &s.notes}
 	query, err := t.translate(selected.query)
-	s.visible, s.match = selected.visible, allOf(scope, query)
+	s.visible = selected.visible
+	s.match = allOf(scope, query)
 	if s.visible != nil {
 		s.match = allOf(s.match, agents(s.visible))
 	}

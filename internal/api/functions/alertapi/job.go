@@ -79,7 +79,8 @@ func (j *job) run(ctx context.Context) {
 func (j *job) waitWhilePaused(ctx context.Context) {
 	j.mu.Lock()
 	if j.resumed == nil && j.isLeft() {
-		j.paused, j.resumed = time.Now(), make(chan struct{})
+		j.paused = time.Now()
+		j.resumed = make(chan struct{})
 	}
 	resumed := j.resumed
 	j.mu.Unlock()
@@ -100,7 +101,8 @@ func (j *job) join() {
 	j.waiters++
 	if j.resumed != nil {
 		close(j.resumed)
-		j.started, j.resumed = j.started.Add(time.Since(j.paused)), nil
+		j.started = j.started.Add(time.Since(j.paused))
+		j.resumed = nil
 	}
 }
 
@@ -108,7 +110,8 @@ func (j *job) join() {
 func (j *job) leave(ctx context.Context) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.waiters, j.lease = j.waiters-1, time.Now()
+	j.waiters = j.waiters - 1
+	j.lease = time.Now()
 	if ctx.Err() == nil {
 		j.lease = j.lease.Add(leaseTime)
 	}
@@ -128,7 +131,9 @@ func (j *job) reply(ctx context.Context, w wanted) *reply {
 	r := &reply{Done: j.isDone(), Progress: 1}
 	j.mu.Lock()
 	past := j.past
-	r.Took, r.Oldest, r.Pruned = j.took, j.oldest, j.pruned
+	r.Took = j.took
+	r.Oldest = j.oldest
+	r.Pruned = j.pruned
 	if !r.Done {
 		r.Took = time.Since(j.started)
 	}

@@ -70,7 +70,8 @@ func (s *Store) join(ctx context.Context, user string, p rbac.Permissions, r *re
 	if err != nil {
 		return nil, err
 	}
-	key, all := string(text), &s.jobs
+	key := string(text)
+	all := &s.jobs
 	if j, hasRoom := all.find(key, user, nil); j != nil || !hasRoom {
 		return j, nil
 	}
@@ -105,7 +106,8 @@ func (all *jobs) find(key, user string, fresh *job) (j *job, hasRoom bool) {
 	}
 	all.sweep()
 	ctx, cancel := context.WithCancel(all.ctx)
-	fresh.cancel, fresh.size = cancel, sync.OnceValue(func() int64 { size, _ := fresh.scan.size(ctx); return size })
+	fresh.cancel = cancel
+	fresh.size = sync.OnceValue(func() int64 { size, _ := fresh.scan.size(ctx); return size })
 	fresh.join()
 	all.byKey[key] = fresh
 	all.running.Go(func() { fresh.run(ctx) })

@@ -24,7 +24,8 @@ func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
 	out = &Result{Done: true, Progress: 1, Now: r.Now, Bars: make([]Bar, r.Chart.Count)}
 	out.Since, out.Until, _ = alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
 	if r.Chart.Count > 0 {
-		out.FirstBar, out.Step = time.UnixMilli(r.Chart.Start).UTC(), time.Duration(r.Chart.Step)*time.Millisecond
+		out.FirstBar = time.UnixMilli(r.Chart.Start).UTC()
+		out.Step = time.Duration(r.Chart.Step) * time.Millisecond
 	}
 	query, _ := alertquery.Parse(r.Text)
 	var groups []nodeGroups
@@ -52,7 +53,8 @@ func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
 	out.mergeRows(r.Rows, parts)
 	for i, field := range r.Top {
 		top, values := mergeTop(field, r.Values, tops[i])
-		out.Top, more.Values = append(out.Top, top), append(more.Values, values)
+		out.Top = append(out.Top, top)
+		more.Values = append(more.Values, values)
 	}
 	if r.Groups > 0 {
 		out.Groups, out.MoreGroups, more.Groups = mergeGroups(r, groups, unknown == nil && len(groups) == len(parts))
@@ -99,7 +101,9 @@ const prunedFormat = "Its files before %s were deleted."
 
 // add merges one node's counts and problems into r.
 func (r *Result) add(p *part) {
-	r.Done, r.Progress, r.Took = r.Done && p.Done, min(r.Progress, p.Progress), max(r.Took, p.Took)
+	r.Done = r.Done && p.Done
+	r.Progress = min(r.Progress, p.Progress)
+	r.Took = max(r.Took, p.Took)
 	if !p.Oldest.IsZero() && (r.Oldest.IsZero() || p.Oldest.Before(r.Oldest)) {
 		r.Oldest = p.Oldest
 	}

@@ -68,13 +68,18 @@ func (r *lineReader) row(line []byte, at Position, withJSON bool) (row Row, ok b
 		}
 		for i, h := range hints[:best] {
 			if h.field == string(path) && !strings.Contains(row.Description, string(value)) {
-				best, row.Hint = i, h.prefix+shorten(value, maxHint)
+				best = i
+				row.Hint = h.prefix + shorten(value, maxHint)
 			}
 		}
 	})
 	rec := &r.record
-	row.Position, row.Time, row.Level, row.Rule = at, time.UnixMilli(rec.Time).UTC(), max(rec.Level, 0), max(rec.Rule, 0)
-	row.Agent, row.AgentName = rec.Agent, shorten(rec.Name, maxDescription)
+	row.Position = at
+	row.Time = time.UnixMilli(rec.Time).UTC()
+	row.Level = max(rec.Level, 0)
+	row.Rule = max(rec.Rule, 0)
+	row.Agent = rec.Agent
+	row.AgentName = shorten(rec.Name, maxDescription)
 	if withJSON {
 		row.JSON = string(bytes.TrimSpace(line))
 	}

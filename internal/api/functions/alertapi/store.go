@@ -93,7 +93,8 @@ func (s *Store) readRows(ctx context.Context, p *problems, hits []*Row, withJSON
 	rows := map[Position]*Row{}
 	var r lineReader
 	for len(hits) > 0 {
-		at, n := hits[0].Position, 1
+		at := hits[0].Position
+		n := 1
 		for n < len(hits) && hits[n].Position.file() == at.file() {
 			n++
 		}

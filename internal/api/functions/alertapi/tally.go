@@ -131,7 +131,9 @@ func (t *tally) fill(r *reply, w *wanted, past *history) (rows []*Row) {
 		r.Rows = append(r.Rows, h.row())
 	}
 	if t.readsAll() {
-		r.Counts, r.AnyLevel, r.Bars = t.counts, t.anyLevel, slices.Clone(t.bars)
+		r.Counts = t.counts
+		r.AnyLevel = t.anyLevel
+		r.Bars = slices.Clone(t.bars)
 	}
 	for i, top := range t.tops {
 		var values []string

@@ -111,7 +111,8 @@ func (c *topCounter) entry(value []byte) *counted {
 	v := c.values[string(value)]
 	if v == nil {
 		v = &counted{lastAlert: -1}
-		c.values[string(value)], c.bytes = v, c.bytes+len(value)
+		c.values[string(value)] = v
+		c.bytes = c.bytes + len(value)
 	}
 	return v
 }
@@ -174,7 +175,8 @@ func (c *topCounter) eachKey(s *scanner, keys int, keyOf func(row int) int, f fu
 }
 
 func (c *topCounter) addRead(read blockValues) {
-	start, hasValue := 0, false
+	start := 0
+	hasValue := false
 	for _, end := range read.ends {
 		if end == endOfAlert {
 			c.alerts++
@@ -185,9 +187,11 @@ func (c *topCounter) addRead(read blockValues) {
 			continue
 		}
 		if v := c.entry(read.text[start:end]); v.lastAlert != c.alerts {
-			v.count, v.lastAlert = v.count+1, c.alerts
+			v.count = v.count + 1
+			v.lastAlert = c.alerts
 		}
-		start, hasValue = end, true
+		start = end
+		hasValue = true
 	}
 }
 
@@ -197,7 +201,8 @@ func (c *topCounter) forget() {
 		counts = append(counts, v.count)
 	}
 	slices.Sort(counts)
-	median, left := counts[len(counts)/2], len(counts)/2
+	median := counts[len(counts)/2]
+	left := len(counts) / 2
 	for value, v := range c.values {
 		if v.count <= median && len(c.values) > left {
 			delete(c.values, value)
@@ -230,9 +235,11 @@ func (c *topCounter) report(limit int, wanted []string) nodeTop {
 		all = append(all, Value{Value: value, Count: v.count})
 	}
 	slices.SortFunc(all, compareValues)
-	top, listed := nodeTop{Lost: c.lost, Missing: c.missing}, map[string]bool{}
+	top := nodeTop{Lost: c.lost, Missing: c.missing}
+	listed := map[string]bool{}
 	if spare := 2*limit + 100; len(all) > spare { // a value that is first overall may be far from it on each node
-		all, top.Below = all[:spare], all[spare].Count
+		top.Below = all[spare].Count
+		all = all[:spare]
 	}
 	for _, value := range wanted {
 		all = append(all, Value{Value: value})
@@ -243,12 +250,14 @@ func (c *topCounter) report(limit int, wanted []string) nodeTop {
 		}
 		out := nodeValue{Value: v}
 		if known := c.values[v.Value]; known != nil {
-			out.Count, out.Label = known.count, known.label
+			out.Count = known.count
+			out.Label = known.label
 			if known.latest != nil && (i < limit || v.Count == 0) {
 				out.example = new(known.latest.row())
 			}
 		}
-		listed[v.Value], top.Values = true, append(top.Values, out)
+		listed[v.Value] = true
+		top.Values = append(top.Values, out)
 	}
 	return top
 }
@@ -263,7 +272,9 @@ func mergeTop(field string, limit int, parts []nodeTop) (top Top, wanted []strin
 	top = Top{Field: field, Values: []Value{}}
 	below, lost := 0, 0
 	for _, p := range parts {
-		below, lost, top.Missing = below+p.Below, lost+p.Lost, top.Missing+p.Missing
+		below = below + p.Below
+		lost = lost + p.Lost
+		top.Missing = top.Missing + p.Missing
 	}
 	totals := map[string]*sum{}
 	for _, p := range parts {
@@ -273,7 +284,9 @@ func mergeTop(field string, limit int, parts []nodeTop) (top Top, wanted []strin
 				s = &sum{Value{Value: v.Value.Value, Cut: len(v.Value.Value) > MaxText}, below}
 				totals[v.Value.Value] = s
 			}
-			s.Count, s.Label, s.doubt = s.Count+v.Count, cmp.Or(s.Label, v.Label), s.doubt-p.Below
+			s.Count = s.Count + v.Count
+			s.Label = cmp.Or(s.Label, v.Label)
+			s.doubt = s.doubt - p.Below
 		}
 	}
 	lowest := 0 // the count that a value must exceed to be listed
@@ -285,7 +298,8 @@ func mergeTop(field string, limit int, parts []nodeTop) (top Top, wanted []strin
 	for i, s := range slices.SortedFunc(maps.Values(totals), func(a, b *sum) int { return compareValues(a.Value, b.Value) }) {
 		isListed := i < limit && s.Count > 0
 		if isListed {
-			top.Values, top.Uncertain = append(top.Values, s.Value), max(top.Uncertain, s.doubt)
+			top.Values = append(top.Values, s.Value)
+			top.Uncertain = max(top.Uncertain, s.doubt)
 			if i == limit-1 {
 				lowest = s.Count
 			}
@@ -299,6 +313,7 @@ func mergeTop(field string, limit int, parts []nodeTop) (top Top, wanted []strin
 		}
 	}
 	doubt(0, below)
-	top.More, top.Uncertain = top.More || below > 0, top.Uncertain+lost
+	top.More = top.More || below > 0
+	top.Uncertain = top.Uncertain + lost
 	return top, wanted
 }
