@@ -2,7 +2,6 @@ package spool
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -198,7 +197,13 @@ func (s *Spool) Recover() error {
 	c.pending = nil
 	// Two empty commits create both files while there is space, and make sure that the outputs
 	// aren't appended again if their files are emptied later.
-	return cmp.Or(c.write(nil, nil), c.write(nil, nil), s.createMark())
+	if err := c.write(nil, nil); err != nil {
+		return err
+	}
+	if err := c.write(nil, nil); err != nil {
+		return err
+	}
+	return s.createMark()
 }
 
 // complete appends the part of o.Data that a file lacks. It leaves the file alone unless it

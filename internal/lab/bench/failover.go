@@ -190,7 +190,10 @@ func (b *failoverBench) round(ctx context.Context) error {
 	b.report.Kills = append(b.report.Kills, k)
 	b.o.Progress(fmt.Sprintf("kill %d of %d: %s died, %s enrols after %.2f s; %[3]s was back %.2[6]f s later",
 		len(b.report.Kills), b.o.Kills, k.Node, k.Next, k.Outage, k.Return))
-	return errors.Join(b.awaitAgents(ctx), b.uploads.awaitMore(ctx, uploads))
+	if err := b.awaitAgents(ctx); err != nil {
+		return err
+	}
+	return b.uploads.awaitMore(ctx, uploads)
 }
 
 // checkLosses waits until every home has each key and rule file acknowledged so far, and each
@@ -208,7 +211,10 @@ func (b *failoverBench) checkLosses(ctx context.Context) error {
 		return fmt.Errorf("%d acknowledged keys are missing", keys.Lost)
 	}
 	return withTimeout(ctx, func(ctx context.Context) error {
-		return errors.Join(b.uploads.await(ctx, homes), b.agents.AwaitSent(ctx))
+		if err := b.uploads.await(ctx, homes); err != nil {
+			return err
+		}
+		return b.agents.AwaitSent(ctx)
 	})
 }
 

@@ -191,11 +191,17 @@ func (b *indexerBench) readSamples() (size int, err error) {
 
 // drain restarts the node with a backlog, and fills in the figures of r.
 func (b *indexerBench) drain(ctx context.Context, r *IndexerRun) error {
-	if err := errors.Join(b.node.Stop(ctx), b.writeBacklog(ctx, r)); err != nil {
+	if err := b.node.Stop(ctx); err != nil {
+		return err
+	}
+	if err := b.writeBacklog(ctx, r); err != nil {
 		return err
 	}
 	began := time.Now()
-	if err := errors.Join(b.node.Start(), b.node.WaitReady(ctx)); err != nil {
+	if err := b.node.Start(); err != nil {
+		return err
+	}
+	if err := b.node.WaitReady(ctx); err != nil {
 		return err
 	}
 	arrived := 0

@@ -2,7 +2,6 @@ package bench
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -23,7 +22,10 @@ func (b *scaleBench) withAgents(ctx context.Context, o fleet.Options, rate float
 	}
 	o.Prepare = func(n *fleet.Node) error { return install(n.Home, "", load.Keys) }
 	err = b.withCluster(ctx, o, func(ctx context.Context, c *scaleCluster) error {
-		if err := errors.Join(c.Start(ctx, nil), c.settle(ctx)); err != nil {
+		if err := c.Start(ctx, nil); err != nil {
+			return err
+		}
+		if err := c.settle(ctx); err != nil {
 			return err
 		}
 		for _, n := range c.Nodes() {
@@ -41,7 +43,10 @@ func (b *scaleBench) withAgents(ctx context.Context, o fleet.Options, rate float
 		if err := c.awaitAgents(ctx); err != nil {
 			return err
 		}
-		if err := errors.Join(run(ctx, c), c.awaitAgents(ctx)); err != nil {
+		if err := run(ctx, c); err != nil {
+			return err
+		}
+		if err := c.awaitAgents(ctx); err != nil {
 			return err
 		}
 		stop()
@@ -61,7 +66,13 @@ func (b *scaleBench) fullDisk(ctx context.Context) error {
 	return withMemoryDisk(dir, func(setFull func(bool) error) error {
 		ready := 0
 		r, err := b.withAgents(ctx, fleet.Options{Dir: dir}, 1000, func(ctx context.Context, c *scaleCluster) error {
-			if err := errors.Join(poll.Sleep(ctx, b.pause()), setFull(true), poll.Sleep(ctx, b.o.Window)); err != nil {
+			if err := poll.Sleep(ctx, b.pause()); err != nil {
+				return err
+			}
+			if err := setFull(true); err != nil {
+				return err
+			}
+			if err := poll.Sleep(ctx, b.o.Window); err != nil {
 				return err
 			}
 			for range readyProbes {
@@ -72,7 +83,10 @@ func (b *scaleBench) fullDisk(ctx context.Context) error {
 					ready++
 				}
 			}
-			return errors.Join(setFull(false), c.Master().WaitReady(ctx))
+			if err := setFull(false); err != nil {
+				return err
+			}
+			return c.Master().WaitReady(ctx)
 		})
 		if err != nil {
 			return err
@@ -98,7 +112,13 @@ func (b *scaleBench) agentsReturn(ctx context.Context) error {
 		} else if err := c.shareAfter(ctx, worker, "ctl restart", "ctl", "restart", worker.Name); err != nil {
 			return err
 		}
-		if err := errors.Join(worker.Stop(ctx), c.awaitAgents(ctx), c.start(ctx, worker)); err != nil {
+		if err := worker.Stop(ctx); err != nil {
+			return err
+		}
+		if err := c.awaitAgents(ctx); err != nil {
+			return err
+		}
+		if err := c.start(ctx, worker); err != nil {
 			return err
 		}
 		return c.shareAfter(ctx, worker, "outage, ctl rebalance", "ctl", "rebalance")

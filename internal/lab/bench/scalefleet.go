@@ -52,7 +52,10 @@ func (b *scaleBench) fixedMaster(ctx context.Context) error {
 			if !c.wants(step.row) {
 				continue
 			}
-			if err := errors.Join(c.settle(ctx), step.run(ctx)); err != nil {
+			if err := c.settle(ctx); err != nil {
+				return fmt.Errorf("%s: %w", step.row, err)
+			}
+			if err := step.run(ctx); err != nil {
 				return fmt.Errorf("%s: %w", step.row, err)
 			}
 		}
@@ -234,7 +237,10 @@ func (c *scaleCluster) awaitEnrolment(ctx context.Context, n *fleet.Node) (last 
 
 // failover kills the master once.
 func (c *scaleCluster) failover(ctx context.Context) error {
-	if err := errors.Join(c.settle(ctx), c.WaitMembers(ctx)); err != nil {
+	if err := c.settle(ctx); err != nil {
+		return err
+	}
+	if err := c.WaitMembers(ctx); err != nil {
 		return err
 	}
 	const term = "testudo_masters_term"
@@ -246,7 +252,10 @@ func (c *scaleCluster) failover(ctx context.Context) error {
 	var outage time.Duration
 	cpu, err := cpuMeter{standbys[0].PID(), standbys[1].PID()}.measure(func() error {
 		began := time.Now()
-		err := errors.Join(c.Master().Kill(), c.awaitEnrolment(ctx, standbys[0]))
+		if err := c.Master().Kill(); err != nil {
+			return err
+		}
+		err := c.awaitEnrolment(ctx, standbys[0])
 		outage = time.Since(began)
 		return err
 	})

@@ -59,7 +59,10 @@ func (b *scaleBench) kills(ctx context.Context) error {
 // kill floods the master with events, kills it, restarts it, and adds its losses to sum.
 func (c *scaleCluster) kill(ctx context.Context, keys []agent.Key, messages [][]byte, sum *killLosses) error {
 	n := c.Master()
-	if err := errors.Join(c.Start(ctx, nil), waitForRules(ctx, n.Home)); err != nil {
+	if err := c.Start(ctx, nil); err != nil {
+		return err
+	}
+	if err := waitForRules(ctx, n.Home); err != nil {
 		return err
 	}
 	alerts, err := poll.OpenTail(filepath.Join(n.Home, layout.AlertsJSON))
@@ -78,7 +81,10 @@ func (c *scaleCluster) kill(ctx context.Context, keys []agent.Key, messages [][]
 	if err := floodAndFreeze(ctx, n, floods, c.pause()+rand.N(c.pause())); err != nil { //nolint:gosec // not secret
 		return errors.Join(err, n.Kill())
 	}
-	if err := errors.Join(n.Kill(), c.start(ctx, n)); err != nil {
+	if err := n.Kill(); err != nil {
+		return err
+	}
+	if err := c.start(ctx, n); err != nil {
 		return err
 	}
 	missing := 0
@@ -104,7 +110,10 @@ func (c *scaleCluster) kill(ctx context.Context, keys []agent.Key, messages [][]
 		err := alerts.Drain(count)
 		return missing == 0 || time.Since(progress) > c.o.Window/4+2*time.Second, err
 	})
-	err = errors.Join(err, n.Stop(ctx), alerts.Drain(count))
+	if err := errors.Join(err, n.Stop(ctx)); err != nil {
+		return err
+	}
+	err = alerts.Drain(count)
 	sum.lost += missing
 	return err
 }

@@ -115,7 +115,16 @@ func Search(ctx context.Context, o SearchOptions) (r *SearchReport, err error) {
 // grow adds days while the node is stopped, and measures how it indexes them.
 func (b *searchBench) grow(ctx context.Context, run *SearchRun) error {
 	added := run.Alerts - b.history.alerts
-	if err := errors.Join(b.node.Stop(ctx), b.history.grow(ctx, run.Alerts), b.node.Start(), b.node.WaitReady(ctx)); err != nil {
+	if err := b.node.Stop(ctx); err != nil {
+		return err
+	}
+	if err := b.history.grow(ctx, run.Alerts); err != nil {
+		return err
+	}
+	if err := b.node.Start(); err != nil {
+		return err
+	}
+	if err := b.node.WaitReady(ctx); err != nil {
 		return err
 	}
 	before, err := b.node.Usage()

@@ -142,7 +142,10 @@ func (t *storeTarget) awaitAlerts(ctx context.Context, file *poll.Tail, before i
 	err = poll.Until(ctx, countEvery, func() (bool, error) {
 		counts, err := t.counts(ctx)
 		seen := lines
-		if err = errors.Join(err, file.Drain(func([]byte) { lines++ })); err != nil {
+		if err != nil {
+			return false, err
+		}
+		if err := file.Drain(func([]byte) { lines++ }); err != nil {
 			return false, err
 		}
 		if lines > seen {

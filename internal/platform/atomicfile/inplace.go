@@ -101,7 +101,10 @@ func setContent(file *os.File, data []byte) error {
 	if _, err := file.WriteAt(data, 0); err != nil {
 		return err
 	}
-	return errors.Join(file.Truncate(int64(len(data))), file.Sync())
+	if err := file.Truncate(int64(len(data))); err != nil {
+		return err
+	}
+	return file.Sync()
 }
 
 func removeJournal(root confine.Dir, journal string) error {

@@ -86,8 +86,10 @@ func (c *compressor) Read(buffer []byte) (n int, err error) {
 	default:
 		c.sum.add(c.block)
 		c.deflate.Reset(&c.out) // a block must not refer to earlier text
-		_, err = c.deflate.Write(c.block)
-		if err = errors.Join(err, c.deflate.Flush()); err != nil {
+		if _, err := c.deflate.Write(c.block); err != nil {
+			return 0, err
+		}
+		if err := c.deflate.Flush(); err != nil {
 			return 0, err
 		}
 	}

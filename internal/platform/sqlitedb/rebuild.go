@@ -54,7 +54,13 @@ func (r *rebuild) run(ctx context.Context, old *Conn) (*Conn, error) {
 	}
 	dir, name := filepath.Split(r.path)
 	work := filepath.Join(dir, "."+name+".rebuild")
-	if err := errors.Join(MakeDir(dir), os.RemoveAll(work), os.Mkdir(work, dirMode)); err != nil {
+	if err := MakeDir(dir); err != nil {
+		return nil, err
+	}
+	if err := os.RemoveAll(work); err != nil {
+		return nil, err
+	}
+	if err := os.Mkdir(work, dirMode); err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(work)

@@ -80,7 +80,10 @@ func moveRows(c *Conn, table string, convert Conversion) (dropped int, err error
 			return nil
 		})
 	}
-	return dropped, errors.Join(err, ExecAll(c, "DROP TABLE "+from))
+	if err != nil {
+		return 0, err
+	}
+	return dropped, ExecAll(c, "DROP TABLE "+from)
 }
 
 // Value returns the SQL expression for one column, or "" if the column gets its

@@ -86,23 +86,28 @@ func (n *Node) writeAgents() {
 		MasterName, hostName(MasterName), 0, lastActive, lastSeen))
 }
 
-func insertAgents(ctx context.Context, store *agentdb.Store) (err error) {
+func insertAgents(ctx context.Context, store *agentdb.Store) error {
 	groups := slices.Sorted(maps.Keys(members))
 	for _, group := range groups {
-		err = errors.Join(err, store.InsertGroup(ctx, group))
+		if err := store.InsertGroup(ctx, group); err != nil {
+			return err
+		}
 	}
 	change := agentdb.GroupChange{Mode: agentdb.GroupsOverride, Sync: "synced"}
 	for id := agent.ID(1); id <= lastAgent; id++ {
 		key := AgentKey(id)
-		err = errors.Join(err, store.InsertAgent(ctx, agentdb.NewAgent{
+		err := store.InsertAgent(ctx, agentdb.NewAgent{
 			ID: id, Name: key.Name, DateAdd: registered(id).Unix(), RegisterIP: &key.Address, InternalKey: new(key.Secret.Reveal()),
-		}))
+		})
+		if err != nil {
+			return err
+		}
 		own := slices.DeleteFunc(slices.Clone(groups), func(group string) bool { return !slices.Contains(members[group], id) })
 		if len(own) > 0 {
 			change.Data = append(change.Data, agentdb.AgentGroups{ID: id, Groups: own})
 		}
 	}
-	return errors.Join(err, store.SetGroups(ctx, change))
+	return store.SetGroups(ctx, change)
 }
 
 // askDatabase sends a command to the node's agent database, and returns what follows "ok".

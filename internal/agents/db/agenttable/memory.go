@@ -25,7 +25,10 @@ func (m *Memory) Query(_ context.Context, request string) (string, error) {
 		if c, err = sqlitedb.OpenMemory(); err != nil {
 			return "", err
 		}
-		if err := errors.Join(sqlitedb.Exec(c, "BEGIN"), Create(c, Newest)); err != nil {
+		if err := sqlitedb.Exec(c, "BEGIN"); err != nil {
+			return "", errors.Join(err, c.Close())
+		}
+		if err := Create(c, Newest); err != nil {
 			return "", errors.Join(err, c.Close())
 		}
 		if m.agents == nil {

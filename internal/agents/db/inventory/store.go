@@ -2,7 +2,6 @@ package inventory
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -149,7 +148,10 @@ func Open(o Options) (*Store, error) {
 	}
 	defer root.Close()
 	files, err := listFiles(root)
-	if err := errors.Join(err, removeLeftovers(root)); err != nil {
+	if err != nil {
+		return nil, fmt.Errorf("open inventory: %w", err)
+	}
+	if err := removeLeftovers(root); err != nil {
 		return nil, fmt.Errorf("open inventory: %w", err)
 	}
 	s := &Store{

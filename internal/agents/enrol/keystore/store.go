@@ -145,7 +145,11 @@ func (s *Store) publish() { s.o.Table.Publish(s.text(), s.file, s.unreadable) }
 func (s *Store) Close() error {
 	s.closeOnce.Do(func() {
 		s.ops.Close()
-		s.closeErr = errors.Join(s.syncReplicated(), s.unmark(), s.presence.f.Close())
+		err := s.syncReplicated()
+		if err == nil {
+			err = s.unmark()
+		}
+		s.closeErr = errors.Join(err, s.presence.f.Close())
 		s.o.Table.Release()
 	})
 	return s.closeErr

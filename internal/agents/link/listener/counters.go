@@ -160,7 +160,10 @@ func (n *counters) save(name string, c envelope.Counter) {
 	if err == nil {
 		text := c.String()
 		_, err = f.WriteString(text)
-		err = errors.Join(err, f.Truncate(int64(len(text))), f.Close())
+		if err == nil {
+			err = f.Truncate(int64(len(text)))
+		}
+		err = errors.Join(err, f.Close())
 	}
 	if err != nil {
 		n.failing.Fail(n.log, slog.LevelWarn, "Can't save the message counters; this only matters if counters are verified", slog.Any("err", err))

@@ -84,7 +84,10 @@ func (s store) load() (map[string]record, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if err = cmp.Or(err, s.check(s.dir)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := s.check(s.dir); err != nil {
 		return nil, err
 	}
 	records := make(map[string]record, len(files))

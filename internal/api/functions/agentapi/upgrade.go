@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -208,7 +207,10 @@ func readTasks(reply []byte) ([]upgradeTask, error) {
 			Agent   *agent.ID `json:"agent"`
 		}
 		members, err := result.ReadObject(data, result.Limits{})
-		if err = errors.Join(err, json.Unmarshal(data, &t)); err != nil || t.Agent == nil {
+		if err == nil {
+			err = json.Unmarshal(data, &t)
+		}
+		if err != nil || t.Agent == nil {
 			return nil, fault.Wrap(fault.SocketIO, layout.UpgradeSocket+": malformed reply", err)
 		}
 		task := upgradeTask{agent: *t.Agent, message: t.Message, members: members}

@@ -32,7 +32,10 @@ func searchAlerts(operation alertsearch.Operation) func(*Runner, context.Context
 		}
 		search := alertsearch.Request{Operation: operation}
 		params, err := json.Marshal(q.params)
-		if err = errors.Join(err, json.Unmarshal(params, &search)); err != nil {
+		if err != nil {
+			return nil, err
+		}
+		if err := json.Unmarshal(params, &search); err != nil {
 			return nil, err
 		}
 		if !q.params.flag("wait_for_complete") && !search.Progress && operation != alertsearch.Follow { // the last two limit themselves

@@ -46,7 +46,10 @@ func (cfg Config) storeOptions() logstore.Options {
 // lineage at the given term, with t as the initial tables and this node as the only member.
 func createDisk(cfg Config, id identity, t *tables, term uint64) (err error) {
 	dir := cfg.raftDir(id)
-	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, dirMode)); err != nil {
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, dirMode); err != nil {
 		return err
 	}
 	store, err := logstore.Open(dir, cfg.storeOptions())

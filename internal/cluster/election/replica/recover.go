@@ -27,7 +27,10 @@ func (r *Replica) setAside(damage error) error {
 	}
 	kept := filepath.Join(r.cfg.Dir, damagedDir)
 	if _, err := os.Stat(r.cfg.raftDir(id)); !errors.Is(err, fs.ErrNotExist) {
-		if err := errors.Join(os.RemoveAll(kept), os.Rename(r.cfg.raftDir(id), kept)); err != nil {
+		if err := os.RemoveAll(kept); err != nil {
+			return err
+		}
+		if err := os.Rename(r.cfg.raftDir(id), kept); err != nil {
 			return err
 		}
 	}

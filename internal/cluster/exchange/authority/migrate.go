@@ -1,7 +1,6 @@
 package authority
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -89,7 +88,10 @@ func (m *Master) migrateWorker(ctx context.Context, name string, replaceSettings
 	}
 	if !replaceSettings {
 		answer, err := l.session.Request(ctx, commandDiffer, nil)
-		if err = cmp.Or(err, json.Unmarshal(answer, &differs)); err != nil {
+		if err == nil {
+			err = json.Unmarshal(answer, &differs)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("can't compare its settings: %s", logging.Quote(err.Error()))
 		}
 		for i, setting := range differs {

@@ -70,7 +70,10 @@ func writeTar(w io.Writer, tree Tree, files []manifest.Entry) error {
 			return err
 		}
 	}
-	return cmp.Or(archive.Close(), buffer.Flush())
+	if err := archive.Close(); err != nil {
+		return err
+	}
+	return buffer.Flush()
 }
 
 // addToTar adds the current content of a file, which may have grown since the scan.
