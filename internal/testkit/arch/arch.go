@@ -4,6 +4,7 @@
 //   - that only package layout spells out the paths that it declares;
 //   - package comments and names;
 //   - size limits for files and functions;
+//   - that only three files use private names of other modules;
 //   - that a test skips through package need if the machine lacks something;
 //   - that there are no init functions and that tests don't sleep.
 package arch

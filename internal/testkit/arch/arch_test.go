@@ -59,6 +59,7 @@ func TestRules(t *testing.T) {
 		"habits":    m.checkHabits(),
 		"headers":   m.checkHeaders(),
 		"skips":     m.checkSkips(),
+		"private":   m.checkPrivate(),
 	} {
 		t.Run(rule, func(t *testing.T) {
 			for _, problem := range problems {
