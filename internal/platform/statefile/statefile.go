@@ -1,0 +1,128 @@
+// Package statefile loads and saves small JSON files in which a program keeps its state. It tells
+// a missing, a damaged and a too new file apart; the caller decides what each of them means.
+package statefile
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/openfile"
+)
+
+var (
+	// ErrDamaged is wrapped in the error for a file that doesn't hold what its format describes.
+	ErrDamaged = errors.New("damaged")
+	// ErrTooNew is wrapped in the error for a file with a higher version than File.Version.
+	ErrTooNew = errors.New("from a later release")
+)
+
+// maxBytes bounds the memory that loading a damaged file takes.
+const maxBytes = 256 << 20
+
+// File describes a file that holds one value of type T.
+type File[T any] struct {
+	Name string // relative to the directory that the methods get
+	Mode fs.FileMode
+
+	// Version is the version of the format, or 0 if it has none. T has a field for it, which the
+	// caller sets before saving.
+	Version int
+	// VersionKey is the JSON name of that field. The default is "version".
+	VersionKey string
+
+	Newline bool // end the file with a newline
+}
+
+// Load reads the file in dir. Its error names the file, and wraps fs.ErrNotExist, ErrDamaged,
+// ErrTooNew or another error of the file system. After an error, the value is zero.
+func (f File[T]) Load(dir confine.Dir) (T, error) { return f.load(dir.OpenFile, f.Name) }
+
+// LoadFrom is like Load, for a caller that has only the directory's path. It follows all links.
+func (f File[T]) LoadFrom(dir string) (T, error) {
+	return f.load(os.OpenFile, filepath.Join(dir, f.Name))
+}
+
+func (f File[T]) load(open openfile.Opener, name string) (zero T, err error) {
+	file, info, err := openfile.Regular(open, name)
+	if err != nil {
+		return zero, err
+	}
+	defer file.Close()
+	if info.Size() > maxBytes {
+		return zero, f.damaged(fmt.Errorf("it has more than %d bytes", maxBytes))
+	}
+	text, err := io.ReadAll(io.LimitReader(file, maxBytes))
+	if err != nil {
+		return zero, err
+	}
+	return f.Decode(text)
+}
+
+// Decode is like Load, for a caller that has read the file itself.
+func (f File[T]) Decode(text []byte) (zero T, err error) {
+	if err := f.checkVersion(text); err != nil { // first, because a later format needn't fit T
+		return zero, err
+	}
+	var value T
+	if err := json.Unmarshal(text, &value); err != nil {
+		return zero, f.damaged(err)
+	}
+	return value, nil
+}
+
+func (f File[T]) checkVersion(text []byte) error {
+	if f.Version == 0 {
+		return nil
+	}
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(text, &fields); err != nil {
+		return f.damaged(err)
+	}
+	key := cmp.Or(f.VersionKey, "version")
+	var version int
+	if err := json.Unmarshal(fields[key], &version); err != nil || version < f.Version {
+		return f.damaged(fmt.Errorf("its field %q isn't %d", key, f.Version))
+	}
+	if version > f.Version {
+		return fmt.Errorf("%s is %w: it has format %d, and this release reads format %d", f.Name, ErrTooNew, version, f.Version)
+	}
+	return nil
+}
+
+func (f File[T]) damaged(cause error) error {
+	return fmt.Errorf("%s is %w: %w", f.Name, ErrDamaged, cause)
+}
+
+// Save creates or replaces the file in dir, atomically and durably.
+func (f File[T]) Save(dir confine.Dir, value T) error {
+	text, err := f.Encode(value)
+	if err != nil {
+		return err
+	}
+	return f.Write(dir, text)
+}
+
+// Encode returns the text that Save writes.
+func (f File[T]) Encode(value T) ([]byte, error) {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return nil, fmt.Errorf("encode %s: %w", f.Name, err)
+	}
+	if f.Newline {
+		text = append(text, '\n')
+	}
+	return text, nil
+}
+
+// Write is like Save, for a caller that has called Encode itself.
+func (f File[T]) Write(dir confine.Dir, text []byte) error {
+	return atomicfile.Write(dir, f.Name, text, atomicfile.Options{Mode: f.Mode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+}
