@@ -36,9 +36,6 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// taskDatabase is the path of the database that tracks agent upgrades.
-const taskDatabase = "queue/tasks/tasks.db"
-
 // database is the agent database as the other services see it. newDatabase backs it with
 // either the embedded database or a client of an external wazuh-db, so other services work
 // the same with both.
@@ -210,7 +207,7 @@ func (db *database) serve(b *base) error {
 	server := wdb.NewServer(db.store, db.inventory, wdb.Options{
 		Path: b.path(layout.DatabaseSocket), UID: b.uid, GID: b.gid,
 		Connections: set.Connections, MessageBytes: int(set.MessageBytes), MessageTime: set.MessageTime, QueryTime: set.QueryTime,
-		SQLWrites: set.SQLWrites, Mitre: func() string { return mitre.Find(b.cfg.Home) }, Tasks: b.path(taskDatabase),
+		SQLWrites: set.SQLWrites, Mitre: func() string { return mitre.Find(b.cfg.Home) }, Tasks: b.path(layout.TaskDB),
 		Release: b.releases.stored, Backup: b.cfg.Backup, Internal: b.cfg.Database, Log: b.taskLog("Database"), Metrics: b.metrics, Descriptors: b.budget,
 	})
 	socket, err := server.Listen()

@@ -17,9 +17,6 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// digestFile caches the digests of the synchronised files across restarts.
-const digestFile = "queue/db/testudo-digests"
-
 // files holds the home's synchronised files, and the database of their states on each node.
 type files struct {
 	service
@@ -45,7 +42,7 @@ func newFiles(ctx context.Context, b *base) (s *files, err error) {
 	s.settings = newKeeper(b)
 	b.key = sharedkey.NewHolder(b.cfg, b.home, s.settings.Locker())
 	s.tree, err = filetree.Open(b.cfg.Home, filetree.Options{
-		Items: b.cfg.Items, CacheFile: digestFile, Workers: b.cfg.Intervals.Master.ProcessPoolSize,
+		Items: b.cfg.Items, CacheFile: layout.Digests, Workers: b.cfg.Intervals.Master.ProcessPoolSize,
 		UID: b.uid, GID: b.gid, Log: b.log,
 	})
 	if err != nil {

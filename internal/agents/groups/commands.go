@@ -23,11 +23,6 @@ restart-wazuh0 - restart-wazuh - 0
 restart-wazuh0 - restart-wazuh.exe - 0
 `
 
-// generatedFile stores the lines from the last call of WriteCommands. The next call uses it
-// to tell generated lines in ar.conf, which it replaces, from lines that an operator has
-// added, which it keeps.
-const generatedFile = "queue/alerts/testudo-ar.conf"
-
 // WriteCommands puts the restart commands and the given lines at the top of
 // etc/shared/ar.conf. It removes the lines of the previous call and keeps all others.
 // Every agent gets this file, and refuses any command that isn't listed in it.
@@ -37,7 +32,7 @@ func WriteCommands(home confine.Dir, owner Owner, lines string) error {
 	if err != nil {
 		return fmt.Errorf("read the agents' commands: %w", err)
 	}
-	previous, err := readIfExists(home, generatedFile)
+	previous, err := readIfExists(home, layout.GeneratedCommands)
 	if err != nil {
 		return fmt.Errorf("read the list of generated commands: %w", err)
 	}
@@ -55,7 +50,7 @@ func WriteCommands(home confine.Dir, owner Owner, lines string) error {
 		}
 	}
 	if lines != previous {
-		if err := atomicfile.Write(home, generatedFile, []byte(lines), o); err != nil {
+		if err := atomicfile.Write(home, layout.GeneratedCommands, []byte(lines), o); err != nil {
 			return fmt.Errorf("write the list of generated commands: %w", err)
 		}
 	}

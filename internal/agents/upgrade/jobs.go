@@ -10,14 +10,11 @@ import (
 
 	"testudo/internal/agents/db/taskdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
-
-// workDir holds downloaded packages. It exists only while the node has jobs, so finding it
-// at startup means that the last run was interrupted.
-const workDir = "queue/tasks/testudo-upgrades"
 
 // retryTime is the pause between attempts to reach the master's task manager.
 const retryTime = 5 * time.Second
@@ -109,7 +106,7 @@ func (u *Upgrader) Run(ctx context.Context) error {
 }
 
 // tidy cancels the node's abandoned tasks (pending tasks without a job) and removes
-// workDir. It does nothing while there are jobs, because the cancel command would also
+// layout.UpgradesDir. It does nothing while there are jobs, because the cancel command would also
 // cancel the pending tasks of these jobs.
 func (u *Upgrader) tidy(ctx context.Context) error {
 	u.creating.Lock()
@@ -123,7 +120,7 @@ func (u *Upgrader) tidy(ctx context.Context) error {
 		}
 		u.abandoned = false
 	}
-	return u.c.Home.RemoveAll(workDir)
+	return u.c.Home.RemoveAll(layout.UpgradesDir)
 }
 
 // work runs a job, and reports whether the agent has started the installer.

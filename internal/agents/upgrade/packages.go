@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/dotted"
 	"testudo/internal/platform/openfile"
@@ -118,7 +119,7 @@ func (u *Upgrader) fetch(ctx context.Context, dir, name, version string) (string
 	}
 	u.downloading.Lock()
 	defer u.downloading.Unlock()
-	local := path.Join(workDir, sum+".wpk")
+	local := path.Join(layout.UpgradesDir, sum+".wpk")
 	if _, err := u.c.Home.Stat(local); err == nil {
 		return local, nil
 	}
@@ -132,7 +133,7 @@ func (u *Upgrader) fetch(ctx context.Context, dir, name, version string) (string
 	case err != nil:
 		return "", fmt.Errorf("%w: %w", errNoPackage, err)
 	case hex.EncodeToString(hash.Sum(nil)) != sum:
-		_ = u.c.Home.Remove(local + ".part") // if this fails, the file is removed with workDir
+		_ = u.c.Home.Remove(local + ".part") // if this fails, the file is removed with layout.UpgradesDir
 		return "", errChecksum
 	}
 	return local, u.c.Home.Rename(local+".part", local)

@@ -156,7 +156,7 @@ func TestUpgrade_RestartCancelsPendingTasks(t *testing.T) {
 }
 
 // A pending task without a job must be cancelled, and must not block a new upgrade. Such a
-// task can be left over from wazuh-modulesd, or from a power failure that lost workDir.
+// task can be left over from wazuh-modulesd, or from a power failure that lost layout.UpgradesDir.
 func TestUpgrade_AbandonedTaskDoesNotBlockTheAgent(t *testing.T) {
 	w := newWorld(t, ubuntu(7, "4.2.0"))
 	if _, err := w.tasks.DB.Add(t.Context(), taskdb.Task{Agent: 7, Node: "w1", Command: commandUpgrade}); err != nil {

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/agents/db/taskdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
@@ -48,7 +49,7 @@ type Upgrader struct {
 	wake     chan struct{}
 	failures logging.Recurring
 
-	creating    sync.Mutex // held while tasks are created or cancelled, and while workDir is removed
+	creating    sync.Mutex // held while tasks are created or cancelled, and while layout.UpgradesDir is removed
 	abandoned   bool       // some of the node's pending tasks may have no job; guarded by creating
 	downloading sync.Mutex // held during a download, so that jobs for the same package share it
 
@@ -66,7 +67,7 @@ type job struct {
 
 // New returns an Upgrader. Its jobs wait until Run is called.
 func New(c Config) *Upgrader {
-	_, err := c.Home.Stat(workDir)
+	_, err := c.Home.Stat(layout.UpgradesDir)
 	return &Upgrader{c: c, wake: make(chan struct{}, 1), taken: map[agent.ID]bool{}, abandoned: err == nil}
 }
 
@@ -149,7 +150,7 @@ func (u *Upgrader) start(ctx context.Context, r *request) ([]entry, error) {
 	if len(jobs) == 0 {
 		return entries, nil
 	}
-	if err := u.c.Home.MkdirAll(workDir, 0o750); err != nil {
+	if err := u.c.Home.MkdirAll(layout.UpgradesDir, 0o750); err != nil {
 		return nil, err
 	}
 	created, err := u.askTasks(ctx, r.Command, parameters{Agents: agentsOf(jobs)})

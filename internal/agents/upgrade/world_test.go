@@ -18,6 +18,7 @@ import (
 	"testudo/internal/agents/db/taskdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
@@ -136,7 +137,7 @@ func (w *world) drain() {
 	defer running.Wait()
 	defer stop()
 	for tick := time.Tick(time.Millisecond); ctx.Err() == nil; <-tick {
-		if _, err := w.config.Home.Stat(workDir); err != nil {
+		if _, err := w.config.Home.Stat(layout.UpgradesDir); err != nil {
 			return
 		}
 	}

@@ -15,13 +15,10 @@ import (
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
 
 const (
-	// sentFile holds a JSON object with the last day that was sent to each recipient of
-	// each report. The other jobs need no such file, because they can tell their progress
-	// from the logs directory.
-	sentFile = "queue/db/testudo-reports.json"
 	// maxCatchUp is how many days back missed reports are still sent.
 	maxCatchUp = 7
 	maxAlert   = 1 << 20 // maximum size of one alert that a report reads, in bytes
@@ -29,7 +26,7 @@ const (
 
 var textAlerts = series(dayfile.AlertsLog)
 
-// sentKey identifies a recipient of w.Reports[i] in sentFile.
+// sentKey identifies a recipient of w.Reports[i] in layout.SentReports.
 func (w *worker) sentKey(i int, address string) string {
 	title, earlier := w.Reports[i].Title, 0
 	for j := range i {
@@ -69,19 +66,19 @@ func (w *worker) sendReports(ctx context.Context, today time.Time) error {
 
 // sentDays records the last day that was sent to each recipient of each report.
 type sentDays struct {
-	last    map[string]string // the content of sentFile, with days as YYYY-MM-DD
+	last    map[string]string // the content of layout.SentReports, with days as YYYY-MM-DD
 	failing map[string]bool   // recipients that are skipped for the rest of the round after a failure
 }
 
-// loadSent reads sentFile, and adds and removes recipients to match the configuration.
+// loadSent reads layout.SentReports, and adds and removes recipients to match the configuration.
 func (w *worker) loadSent(today time.Time) (*sentDays, error) {
 	var saved map[string]string
-	text, err := os.ReadFile(w.path(sentFile))
+	text, err := os.ReadFile(w.path(layout.SentReports))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	if err == nil && json.Unmarshal(text, &saved) != nil {
-		w.Log.Warn("The list of sent reports is damaged; reports begin again with the current day.", "path", sentFile)
+		w.Log.Warn("The list of sent reports is damaged; reports begin again with the current day.", "path", layout.SentReports)
 	}
 	sent := &sentDays{last: map[string]string{}, failing: map[string]bool{}}
 	yesterday := today.AddDate(0, 0, -1).Format(time.DateOnly)
@@ -102,7 +99,7 @@ func (w *worker) saveSent(sent *sentDays) error {
 	if err != nil {
 		return err
 	}
-	return w.write(sentFile, bytes.NewReader(text))
+	return w.write(layout.SentReports, bytes.NewReader(text))
 }
 
 // sendReport sends w.Reports[i] for one day to the recipients that haven't received it yet.

@@ -19,8 +19,6 @@ import (
 )
 
 const (
-	// noticeFile holds the announced times of deletion, so that a restart doesn't move them.
-	noticeFile    = "queue/db/testudo-retention.json"
 	noticeVersion = 1
 
 	maxNoticeDays = 3              // how early the warning comes; enough for a weekend
@@ -44,7 +42,7 @@ type Deliveries interface {
 	CountDeleted(destinations []string)
 }
 
-// savedNotices is the content of noticeFile.
+// savedNotices is the content of layout.RetentionNotices.
 type savedNotices struct {
 	Version int                  `json:"version"`
 	Due     map[string]time.Time `json:"due"` // by file
@@ -59,7 +57,7 @@ type notices struct {
 // retention is the state that the deletion of old days keeps between rounds.
 type retention struct {
 	last, next notices              // of the previous round, and of the running one
-	saved      map[string]time.Time // what noticeFile holds
+	saved      map[string]time.Time // what layout.RetentionNotices holds
 	lostAt     map[string]time.Time // the latest deletion of an unfinished file, by destination
 }
 
@@ -67,7 +65,7 @@ type retention struct {
 // that the warning ends when the destination catches up.
 func (w *worker) hasNotices() bool { return len(w.retention.last.files) > 0 }
 
-// beginNotices prepares a round. The first call reads noticeFile, and waits until the
+// beginNotices prepares a round. The first call reads layout.RetentionNotices, and waits until the
 // destinations know which files they need.
 func (w *worker) beginNotices(ctx context.Context) {
 	r := &w.retention
@@ -82,10 +80,10 @@ func (w *worker) beginNotices(ctx context.Context) {
 		}
 	}
 	var saved savedNotices
-	switch text, err := os.ReadFile(w.path(noticeFile)); {
+	switch text, err := os.ReadFile(w.path(layout.RetentionNotices)); {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil || json.Unmarshal(text, &saved) != nil || saved.Version != noticeVersion:
-		w.Log.Warn("The list of announced deletions can't be used; they are announced again.", "path", noticeFile)
+		w.Log.Warn("The list of announced deletions can't be used; they are announced again.", "path", layout.RetentionNotices)
 	default:
 		r.saved, r.last.due = saved.Due, saved.Due
 	}
@@ -172,7 +170,7 @@ func (w *worker) reportDeleted(name string, waiting []string) {
 	}
 }
 
-// endNotices updates the conditions and noticeFile with the result of a round.
+// endNotices updates the conditions and layout.RetentionNotices with the result of a round.
 func (w *worker) endNotices() error {
 	r := &w.retention
 	for destination, files := range r.next.files {
@@ -204,7 +202,7 @@ func (w *worker) endNotices() error {
 	}
 	text, err := json.Marshal(savedNotices{noticeVersion, r.last.due})
 	if err == nil {
-		err = w.write(noticeFile, bytes.NewReader(text))
+		err = w.write(layout.RetentionNotices, bytes.NewReader(text))
 	}
 	if err == nil {
 		r.saved = r.last.due

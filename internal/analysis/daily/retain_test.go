@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 )
@@ -128,7 +129,7 @@ func TestRetain_GivesADayWhenTheLimitIsAlreadyExceeded(t *testing.T) {
 func TestRetain_DamagedNoticesAreGivenAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, l, names := lagging(t, journalSeries[0], 8, 8)
-		put(t, w, files{noticeFile: `{"version":2,"due":{"` + names[0] + `":"1999-01-01T00:00:00Z"}}`})
+		put(t, w, files{layout.RetentionNotices: `{"version":2,"due":{"` + names[0] + `":"1999-01-01T00:00:00Z"}}`})
 		wantText(t, roundNow(t, w), names[0]+" goes on")
 		wantKept(t, w, names[0], true)
 		wantText(t, l.log.String(), "announced again")

@@ -23,10 +23,10 @@ const Account = "wazuh"
 const (
 	Socket      = "c-internal.sock" // name of the local socket in layout.ClusterDir
 	LocalSocket = layout.ClusterDir + "/" + Socket
-	LockPath    = layout.RunDir + "/testudo.lock"
+	LockPath    = layout.Lock
 
-	MastersDir     = "queue/masters"   // the election state of a master-eligible node
-	MastersKeyPath = "etc/masters.key" // the secret that master-eligible nodes share
+	MastersDir     = layout.MastersDir // the election state of a master-eligible node
+	MastersKeyPath = layout.MastersKey // the secret that master-eligible nodes share
 
 )
 

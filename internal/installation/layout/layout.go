@@ -1,6 +1,7 @@
-// Package layout names the shared paths in a node's installation directory (its "home").
-// They are relative to the home, and are those of a Wazuh installation unless they contain
-// "testudo". A path that only one package uses is declared in that package.
+// Package layout names the paths in a node's installation directory (its "home"). They are
+// relative to the home, and are those of a Wazuh installation unless they contain "testudo".
+// Each file of state also has a Row, which says what backups and root do with it. Any other path
+// that only one package uses is declared in that package.
 package layout
 
 // Configuration and secrets.
@@ -59,6 +60,41 @@ const (
 	EventSpoolMark  = "queue/db/testudo-spool.active"  // exists while the node runs or events wait
 	ClusterDir      = "queue/cluster"                  // transfers between nodes
 	SpoolDir        = "queue/cluster/.spool"           // compressed files that wait for workers
+)
+
+// The state of single services.
+const (
+	KeysLock          = "var/run/testudo-keys.lock"         // held by every program while it changes client.keys
+	KeysOpenLock      = "var/run/testudo-keys.open"         // shared by the processes that have the keys open; reveals a crash
+	KeysMark          = "queue/db/testudo-keys"             // the highest agent id, and whether the keys are open
+	UnconfirmedKeys   = "queue/db/testudo-held"             // registrations that were unconfirmed when the master stopped
+	UnwrittenGroups   = "queue/db/testudo-unwritten"        // the groups of new agents that the database doesn't have yet
+	GeneratedCommands = "queue/alerts/testudo-ar.conf"      // the lines of ar.conf that the node wrote, and so may replace
+	UpgradesDir       = "queue/tasks/testudo-upgrades"      // agents' packages; exists only while there are jobs
+	SentReports       = "queue/db/testudo-reports.json"     // the last day that each recipient of each report has got
+	RetentionNotices  = "queue/db/testudo-retention.json"   // announced times of deletion, which a restart must not move
+	LogPositions      = "queue/db/testudo-localfile.json"   // how far this machine's log files have been read
+	JournaldCursor    = "queue/db/testudo-journald.json"    // how far systemd's journal has been read
+	ResponsesDir      = "queue/alerts/testudo-responses"    // active responses that have to be undone
+	RootResponsesDir  = "var/testudo-responses"             // the same for root, where the node's account can't forge them
+	LastGoodRuleset   = "queue/db/testudo-ruleset.zip"      // the files of the last ruleset that loaded
+	KnownMasters      = "queue/db/testudo-masters.json"     // the master-eligible nodes that the node last learned of
+	CommittedFiles    = "queue/db/testudo-committed.json"   // the last committed version that the node had of each file
+	FilesOrigin       = "queue/db/testudo-history"          // the history of the elected master that supplied the files
+	AcceptedFiles     = "queue/db/testudo-accepted.json"    // the last manifest that was approved for the workers
+	KeysLostMark      = "queue/db/testudo-keys-lost"        // exists while the master holds back an emptied client.keys
+	SettingsState     = "queue/db/testudo-settings"         // the installed or accepted edition, and its last good files
+	SettingsJournal   = "queue/db/testudo-settings.journal" // a change of several files, until all are written
+	SavedVersion      = "queue/db/testudo-version.json"     // the release that the node presents at its next start
+	Drain             = "queue/db/testudo-drain.json"       // whether the node is drained, and how many agents it had
+	Digests           = "queue/db/testudo-digests"          // a cache of the synchronised files' digests
+	TaskDB            = "queue/tasks/tasks.db"              // the tasks that upgrade agents
+	LastGoodSettings  = "queue/db/testudo-last-good.json"   // the files of settings with which the node last ran
+	Lock              = "var/run/testudo.lock"              // held by the node, or by a command that keeps it from starting
+	MastersDir        = "queue/masters"                     // the election state of a master-eligible node
+	MastersKey        = "etc/masters.key"                   // the secret that master-eligible nodes share
+	SecurityDir       = "api/configuration/security"        // the API's users and keys
+	UnpackedLogs      = "queue/db/testudo-unpacked-*"       // rotated logs, while they are read
 )
 
 // Local sockets.

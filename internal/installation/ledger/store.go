@@ -59,9 +59,7 @@ func (s *Store) SaveChangesSeparately() {
 }
 
 // StorePath returns the file of a Store, relative to the home.
-func StorePath(table Table) string {
-	return layout.DatabaseDir + "/testudo-" + string(table) + ".json"
-}
+func StorePath(table Table) string { return layout.TableFile(string(table)) }
 
 // OpenStore opens a table for one master role. lease is nil on a fixed master. The first
 // elected master imports the table from its file.

@@ -164,7 +164,7 @@ func (c Choice) Stored() Release {
 }
 
 // SavedPath is the file in a home that keeps a node's release for its next start.
-const SavedPath = "queue/db/testudo-version.json"
+const SavedPath = layout.SavedVersion
 
 const (
 	savedFormat   = 1

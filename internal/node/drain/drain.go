@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
@@ -22,7 +23,6 @@ import (
 )
 
 const (
-	stateFile    = "queue/db/testudo-drain.json"
 	stateVersion = 1
 
 	condition = "drained"
@@ -36,7 +36,7 @@ const (
 	forgetTime = 30 * time.Minute
 )
 
-// saved is the content of stateFile.
+// saved is the content of layout.Drain.
 type saved struct {
 	Version int  `json:"version"`
 	Drained bool `json:"drained"`
@@ -76,7 +76,7 @@ type Keeper struct {
 func New(cfg Config) *Keeper {
 	k := &Keeper{cfg: cfg, state: saved{Version: stateVersion}, isOwed: true}
 	var old saved
-	text, err := cfg.Home.ReadFile(stateFile)
+	text, err := cfg.Home.ReadFile(layout.Drain)
 	if err == nil {
 		err = json.Unmarshal(text, &old)
 	}
@@ -86,7 +86,7 @@ func New(cfg Config) *Keeper {
 	if err == nil {
 		k.state = old
 	} else if !errors.Is(err, fs.ErrNotExist) {
-		cfg.Log.Warn("Can't read "+stateFile+", so the node takes agents. If it was drained, drain it again.", "error", err)
+		cfg.Log.Warn("Can't read "+layout.Drain+", so the node takes agents. If it was drained, drain it again.", "error", err)
 		k.saveLocked()
 	}
 	k.enforceLocked()
@@ -106,7 +106,7 @@ func (k *Keeper) enforceLocked() {
 
 func (k *Keeper) saveLocked() {
 	text, _ := json.Marshal(k.state) // can't fail
-	err := atomicfile.Write(k.cfg.Home, stateFile, text, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+	err := atomicfile.Write(k.cfg.Home, layout.Drain, text, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
 	if err != nil && k.unsaved == nil {
 		k.cfg.Log.Warn("Can't save whether the node is drained, and how many agents it has; retrying every second.", "error", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 )
@@ -89,7 +90,7 @@ func TestKeeper_RemembersItsAgentsUntilTheyAreBack(t *testing.T) {
 func TestKeeper_SaysWhatItCannotReadOrSave(t *testing.T) {
 	home := newHome(t)
 	for _, text := range []string{"{", `{"version":2,"drained":true}`} {
-		check.Must(t, home.WriteFile(stateFile, []byte(text), 0o640))
+		check.Must(t, home.WriteFile(layout.Drain, []byte(text), 0o640))
 		if _, p, log := start(home); p.closed != "" || !strings.Contains(log.String(), "drain it again") {
 			t.Errorf("%s: closed %q; log %s", text, p.closed, log)
 		}

@@ -38,7 +38,7 @@ func writtenPaths(cfg *config.Config) []string {
 		paths = append(paths, home.MastersDir+"/")
 	}
 	if cfg.Enrols() && (cfg.Cluster.Role != config.Worker || isEligible(cfg)) {
-		paths = append(paths, layout.Keys, layout.RunDir+"/testudo-keys.lock", layout.RunDir+"/testudo-keys.open")
+		paths = append(paths, layout.Keys, layout.KeysLock, layout.KeysOpenLock)
 	}
 	if cfg.Listens() && cfg.Remote.Secure != nil {
 		paths = append(paths, layout.ResponseSocketDir+"/", layout.CountersDir+"/")

@@ -17,11 +17,7 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-const (
-	// lastGoodFile holds the files of settings with which the node last ran.
-	lastGoodFile    = layout.DatabaseDir + "/testudo-last-good.json"
-	lastGoodVersion = 1
-)
+const lastGoodVersion = 1
 
 // Files maps the paths of the files that config.Load reads to their contents, like
 // config.LoadOptions.Files.
@@ -58,7 +54,7 @@ func (f Files) changed(other Files) []string {
 // readLastGood returns the saved files, or nil if there are none that this release can read.
 func readLastGood(home string) Files {
 	var saved lastGood
-	text, err := os.ReadFile(filepath.Join(home, lastGoodFile))
+	text, err := os.ReadFile(filepath.Join(home, layout.LastGoodSettings))
 	if err != nil || json.Unmarshal(text, &saved) != nil || saved.Version != lastGoodVersion {
 		return nil
 	}
@@ -75,7 +71,7 @@ func saveLastGood(dir string, files Files) error {
 	}
 	defer home.Close()
 	text, _ := json.Marshal(lastGood{lastGoodVersion, files}) // can't fail
-	return atomicfile.Write(home, lastGoodFile, text, atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+	return atomicfile.Write(home, layout.LastGoodSettings, text, atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
 }
 
 // LastGood returns the configuration with which the node last ran, for a node that can't start with

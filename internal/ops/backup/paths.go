@@ -9,67 +9,45 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
 
-// class says what a backup and a restore do with a path of the home.
-type class int
-
-const (
-	state   class = iota // archived; a restore takes it back
-	history              // archived with the alerts; a restore adds it only where it is missing
-	journal              // of a database: its snapshot includes it, so a restore deletes it
-	leftOut              // not archived; a restore leaves it alone
-)
-
-// leftOutPaths are the patterns of class leftOut.
-var leftOutPaths = []string{
-	manifestName, ledgerName, sumsName,
-	"backup", "*.tar.gz", "*.tgz", // other backups
-	"bin", "lib", "framework", "api/scripts", // programs, which packages install
-	"queue/vd*", "queue/indexer", "queue/fim", "queue/syscollector", // caches of Wazuh's daemons
-	home.MastersDir, // an old copy of a log and a vote could undo acknowledged changes
-	// The work in progress of this machine's node.
-	layout.RunDir, layout.ClusterDir, layout.EventSpoolDir, layout.EventSpoolMark, "tmp", "queue/tasks/testudo-upgrades",
-	"queue/db/testudo-drain.json", "queue/db/testudo-rewrite-*", "queue/db/testudo-unpacked-*", "queue/alerts/testudo-responses", "var/testudo-responses",
-	// Caches, locks, and the hard links to today's files.
-	"queue/db/testudo-digests", "queue/db/.*.lock", "logs/*/.index", "logs/alerts/alerts.*", "logs/archives/archives.*", "logs/firewall/firewall.*",
-}
-
-// historyPaths are the patterns of class history. A position is valid only with the files that it
-// points into.
-var historyPaths = []string{
-	"logs", "stats", layout.NotifyPositions,
-	"queue/db/testudo-localfile.json", "queue/db/testudo-journald.json", "queue/db/testudo-reports.json", "queue/db/testudo-retention.json",
-}
-
 // classOf returns the class of a path in the home of this kind of node.
-func (k Kind) classOf(name string) class {
-	base := path.Base(name)
-	database, suffix, _ := strings.Cut(name, ".db-")
-	switch {
-	case k == Witness && !isBelow(name, "etc", "logs"): // the rest is its copy of the ledger
-		return leftOut
-	// Kubernetes keeps its versions of a ConfigMap in directories that begin with two dots.
-	case isBelow(name, leftOutPaths...), base == "lost+found", strings.HasPrefix(base, ".."), strings.HasPrefix(base, ".#"),
-		strings.HasPrefix(base, TempPrefix), atomicfile.IsTemporary(base):
-		return leftOut
-	case isBelow(name, historyPaths...):
-		return history
-	case slices.Contains(journalSuffixes, "-"+suffix) && isDatabase(database+".db"):
-		return journal
+func (k Kind) classOf(name string) layout.Class {
+	isLedger := k == Witness && !isBelow(name, "etc", "logs")
+	if isLedger || isBelow(name, manifestName, ledgerName, sumsName) || isScratch(path.Base(name)) {
+		return layout.LeftOut
 	}
-	return state
+	row, _ := layout.Find(name)
+	return row.Class
+}
+
+// isScratch reports whether a file in any directory is temporary, or belongs to the file system.
+// Kubernetes keeps its versions of a ConfigMap in directories that begin with two dots.
+func isScratch(base string) bool {
+	return base == "lost+found" || strings.HasPrefix(base, "..") || strings.HasPrefix(base, ".#") ||
+		strings.HasPrefix(base, TempPrefix) || atomicfile.IsTemporary(base)
+}
+
+// isContent reports whether an archive of this kind may hold a path.
+func (k Kind) isContent(name string) bool {
+	return k.classOf(name) != layout.LeftOut && !isJournal(name)
+}
+
+// isJournal reports whether a file is a database's journal. The database's snapshot includes it, so
+// a restore deletes it.
+func isJournal(name string) bool {
+	database, suffix, _ := strings.Cut(name, ".db-")
+	return slices.Contains(journalSuffixes, "-"+suffix) && isDatabase(database+".db")
 }
 
 var journalSuffixes = []string{"-wal", "-shm", "-journal"}
 
 // isDatabase reports whether a node may write a file with SQLite.
 func isDatabase(name string) bool {
-	return strings.HasSuffix(name, ".db") && slices.Contains([]string{layout.DatabaseDir, "queue/tasks", "api/configuration/security"}, path.Dir(name))
+	return strings.HasSuffix(name, ".db") && slices.Contains([]string{layout.DatabaseDir, "queue/tasks", layout.SecurityDir}, path.Dir(name))
 }
 
 func isAlertFile(name string) bool {

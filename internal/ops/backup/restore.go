@@ -88,7 +88,7 @@ func (c *Contents) CheckEmpty(dir string) error {
 	}
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
-		if _, known := c.entries[e.Name()]; !known && Master.classOf(e.Name()) == state {
+		if _, known := c.entries[e.Name()]; !known && Master.classOf(e.Name()) == layout.Archived {
 			return fmt.Errorf("%s is neither a home nor empty: it holds %s; give another --home", dir, e.Name())
 		}
 	}
@@ -155,7 +155,7 @@ func (c *Contents) Preview(t Target) (replaced, deleted []string, err error) {
 // isReported reports whether the home has name, and it is neither a directory nor a database's journal.
 func (r *restorer) isReported(name string) bool {
 	info, err := r.root.Stat(name)
-	return err == nil && !info.IsDir() && r.archive.Kind.classOf(name) != journal
+	return err == nil && !info.IsDir() && !isJournal(name)
 }
 
 // mark creates unfinishedMark.
@@ -170,7 +170,7 @@ func (r *restorer) mark() error {
 func (r *restorer) plan() error {
 	for _, name := range slices.Sorted(maps.Keys(r.archive.entries)) {
 		class, e := r.archive.Kind.classOf(name), r.archive.entries[name]
-		if _, isExtra := r.Extra[name]; isExtra || e.isDir || class == leftOut || class == journal {
+		if _, isExtra := r.Extra[name]; isExtra || e.isDir || !r.archive.Kind.isContent(name) {
 			continue
 		}
 		info, err := r.root.Stat(name)
@@ -182,7 +182,7 @@ func (r *restorer) plan() error {
 			if !r.beginsWith(name+".gz", e, true) {
 				r.addConflict(name)
 			}
-		case !isMissing && class == history && (info.Size() > 0 || e.size == 0):
+		case !isMissing && class == layout.History && (info.Size() > 0 || e.size == 0):
 			if isAlertFile(name) && !r.beginsWith(name, e, false) {
 				r.addConflict(name)
 			}
@@ -201,7 +201,7 @@ func (r *restorer) plan() error {
 		root: r.root,
 		wants: func(name string) bool { // other directories hold nothing that a node would mistake for its state
 			class := r.archive.Kind.classOf(name)
-			return isBelow(name, "api", "etc", "queue", "ruleset", "var") && (class == state || class == journal) && !slices.Contains(r.Keep, name)
+			return isBelow(name, "api", "etc", "queue", "ruleset", "var") && class == layout.Archived && !slices.Contains(r.Keep, name)
 		},
 		visit: func(name string, info fs.FileInfo) error {
 			e, isArchived := r.archive.entries[name]
@@ -312,7 +312,7 @@ func (r *restorer) apply(ctx context.Context, archive io.Reader) error {
 		target, wanted := r.writeAs[name]
 		delete(r.writeAs, name)
 		switch {
-		case h.Typeflag == tar.TypeDir && r.archive.Kind.classOf(name) != leftOut && !r.exists(name) && !r.isReadOnly(name):
+		case h.Typeflag == tar.TypeDir && r.archive.Kind.classOf(name) != layout.LeftOut && !r.exists(name) && !r.isReadOnly(name):
 			return atomicfile.MakeDirs(r.root, name, fs.FileMode(h.Mode).Perm(), r.ownerOf(name, h), r.GID)
 		case name == senderCounter && wanted:
 			return r.writeText(name, h, []byte(r.nextCounter(data).String()))

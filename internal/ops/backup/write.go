@@ -16,6 +16,7 @@ import (
 	"syscall"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/sqlitedb"
@@ -86,8 +87,7 @@ func (w *writer) addAll(ctx context.Context) error {
 		root:  w.root,
 		visit: func(name string, info fs.FileInfo) error { return w.addEntry(ctx, name, info) },
 		wants: func(name string) bool {
-			class := w.Manifest.Kind.classOf(name)
-			return name != last[0] && name != last[1] && (class == state || class == history)
+			return name != last[0] && name != last[1] && w.Manifest.Kind.isContent(name)
 		},
 	}
 	if err == nil {
@@ -112,7 +112,7 @@ func (w *writer) addEntry(ctx context.Context, name string, info fs.FileInfo) er
 	switch {
 	case info.Mode().Type() == fs.ModeSymlink:
 		w.omitted.Links = append(w.omitted.Links, name)
-	case !w.Manifest.Alerts && w.Manifest.Kind.classOf(name) == history:
+	case !w.Manifest.Alerts && w.Manifest.Kind.classOf(name) == layout.History:
 		if isAlertFile(name) && !info.IsDir() {
 			w.omitted.AlertBytes += info.Size()
 		}

@@ -1,7 +1,8 @@
 // Package arch enforces the project's structural rules as a test. It checks:
 //   - which package may import which (folders.txt);
 //   - which package may use a third-party library (libraries.txt);
-//   - that only package layout spells out the paths that it declares;
+//   - that only package layout spells out the paths that it declares, and that each file of state
+//     has a row there;
 //   - package comments and names;
 //   - size limits for files and functions;
 //   - that only three files use private names of other modules;

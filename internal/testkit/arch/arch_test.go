@@ -55,6 +55,7 @@ func TestRules(t *testing.T) {
 		"libraries": m.checkLibraries(o),
 		"docs":      m.checkDocs(),
 		"paths":     m.checkPaths(),
+		"state":     m.checkState(),
 		"sizes":     m.checkSizes(),
 		"habits":    m.checkHabits(),
 		"headers":   m.checkHeaders(),

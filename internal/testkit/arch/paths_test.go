@@ -14,3 +14,19 @@ func TestCheckPaths(t *testing.T) {
 		`internal/node/node.go:2: write layout.SharedDir instead of "etc/shared"`,
 		`internal/node/node.go:2: write layout.SharedDir instead of "etc/shared/"`)
 }
+
+func TestCheckState(t *testing.T) {
+	m := build(t, map[string]string{
+		layoutDir + "/layout.go": "package layout\nconst DatabaseDir = \"queue/db\"\nconst New = \"queue/db/new.json\"\n",
+		"internal/node/node.go": `package p
+const known = "queue/db/testudo-drain.json"
+const Socket = "queue/alerts/testudo-new"
+const joined = layout.DatabaseDir + "/testudo-new"
+const elsewhere = "var/testudo-new"`,
+	})
+	const advice = " needs a row in " + layoutDir + "/state.go"
+	expect(t, m.checkState(),
+		layoutDir+"/layout.go:3: queue/db/new.json"+advice,
+		"internal/node/node.go:4: queue/db/testudo-new"+advice,
+		"internal/node/node.go:5: var/testudo-new"+advice)
+}

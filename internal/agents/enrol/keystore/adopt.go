@@ -83,7 +83,7 @@ func (s *Store) adopt(state keytable.State) error {
 	}
 	m, err := readMark(s.root)
 	if err != nil { // delete a damaged state file; it is rewritten from the ledger's data below
-		if err := s.root.Remove(markPath); err != nil {
+		if err := s.root.Remove(layout.KeysMark); err != nil {
 			return err
 		}
 	}

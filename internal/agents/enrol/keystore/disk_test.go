@@ -49,7 +49,7 @@ func markCrashed(t *testing.T, dir string, highest int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, dir, markPath, string(data))
+	write(t, dir, layout.KeysMark, string(data))
 }
 
 func TestAdd_AppendsAndRemoveRewrites(t *testing.T) {
@@ -66,7 +66,7 @@ func TestAdd_AppendsAndRemoveRewrites(t *testing.T) {
 	}
 	wantFile(t, dir, layout.Keys, head+"009 new any key-of-new\n")
 	wantFile(t, dir, layout.AgentTimestamps, "009 new any 2026-01-02 03:04:05\n")
-	wantFile(t, dir, markPath, `{"highest":8,"open":true}`+"\n")
+	wantFile(t, dir, layout.KeysMark, `{"highest":8,"open":true}`+"\n")
 	if _, err := s.Remove(t.Context(), "007", false); err != nil {
 		t.Fatal(err)
 	}
@@ -75,10 +75,10 @@ func TestAdd_AppendsAndRemoveRewrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantFile(t, dir, layout.Keys, "# keys of the site\n003 !old any bb\nbroken\n008 db-01 10.0.0.0/24 cc\n007 !web-01 any aa\n")
-	wantFile(t, dir, markPath, `{"highest":9,"open":true}`+"\n")
+	wantFile(t, dir, layout.KeysMark, `{"highest":9,"open":true}`+"\n")
 	wantFile(t, dir, layout.AgentTimestamps, "")
 	stop()
-	wantFile(t, dir, markPath, `{"highest":9,"open":false}`+"\n")
+	wantFile(t, dir, layout.KeysMark, `{"highest":9,"open":false}`+"\n")
 	if info, _ := os.Stat(filepath.Join(dir, layout.Keys)); info.Mode() != 0o664 {
 		t.Errorf("mode %v", info.Mode())
 	}
@@ -267,12 +267,12 @@ func TestTwoStoresOfAHome(t *testing.T) {
 		t.Fatal(err)
 	}
 	stopTool()
-	wantFile(t, dir, markPath, `{"highest":22,"open":true}`+"\n")
+	wantFile(t, dir, layout.KeysMark, `{"highest":22,"open":true}`+"\n")
 	if e := mustAdd(t, node, newcomer("b", "any")); e.ID != "023" {
 		t.Errorf("id %s is given twice", e.ID)
 	}
 	stopNode()
-	wantFile(t, dir, markPath, `{"highest":23,"open":false}`+"\n")
+	wantFile(t, dir, layout.KeysMark, `{"highest":23,"open":false}`+"\n")
 	if s, _ := start(t, root, Options{}); s.Len() != 22 {
 		t.Error(s.Len())
 	}

@@ -59,7 +59,7 @@ func keysOwner(root confine.Dir) (uid, gid int) {
 	return 0, 0
 }
 
-// Highest returns the highest agent id recorded in the state file (markPath). That
+// Highest returns the highest agent id recorded in the state file (layout.KeysMark). That
 // agent may have been purged from client.keys since, and client.keys may contain higher
 // ids.
 func (g *Guard) Highest() (agent.ID, error) {

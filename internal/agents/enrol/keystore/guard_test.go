@@ -90,7 +90,7 @@ func TestLock_OwnerOfNewFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.Release()
-	for _, name := range []string{lockPath, openPath} {
+	for _, name := range []string{layout.KeysLock, layout.KeysOpenLock} {
 		info, err := os.Stat(filepath.Join(dir, name))
 		if err != nil {
 			t.Fatal(err)

@@ -282,7 +282,7 @@ func (s *Store) tidy(ctx context.Context) error {
 	return nil
 }
 
-// writeMark updates the state file (markPath): it records that the store is open, and
+// writeMark updates the state file (layout.KeysMark): it records that the store is open, and
 // raises the recorded highest agent id to at least highest.
 func (s *Store) writeMark(highest int) error {
 	m, err := readMark(s.root)

@@ -10,18 +10,11 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/keytable"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
 const (
-	// lockPath is the lock file for client.keys. Every Testudo program that changes
-	// client.keys holds this lock while reading and writing the file.
-	lockPath = "var/run/testudo-keys.lock"
-	// openPath is a lock file on which every process with an open Store holds a shared
-	// lock. It is used to detect crashes: if the state file says that a Store is open
-	// but nobody holds this lock, that Store's process has crashed.
-	openPath = "var/run/testudo-keys.open"
-
 	lockRetry   = 5 * time.Millisecond // time between attempts to get the lock
 	lockTimeout = 10 * time.Second     // how long to keep trying to get the lock
 )
@@ -60,7 +53,7 @@ func flock(f *os.File, how int) (bool, error) {
 
 // lock acquires the lock on client.keys in the installation directory root.
 func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), err error) {
-	f, err := o.lockFile(root, lockPath)
+	f, err := o.lockFile(root, layout.KeysLock)
 	if err != nil {
 		return nil, fmt.Errorf("lock client.keys: %w", err)
 	}
@@ -85,13 +78,13 @@ func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), e
 	}
 }
 
-// presence is a shared lock on the file openPath, which shows other processes that this
+// presence is a shared lock on the file layout.KeysOpenLock, which shows other processes that this
 // one has a Store open. [presence.alone] reports whether no other process has one open.
 // Hold the lock on client.keys when calling it.
 type presence struct{ f *os.File }
 
 func (o *Options) openPresence(root confine.Dir) (p presence, alone bool, err error) {
-	f, err := o.lockFile(root, openPath)
+	f, err := o.lockFile(root, layout.KeysOpenLock)
 	if err != nil {
 		return p, false, fmt.Errorf("open client.keys: %w", err)
 	}

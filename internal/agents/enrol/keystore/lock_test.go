@@ -76,7 +76,7 @@ func TestStore_OwnerOfNewFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	stop()
-	for _, name := range []string{layout.Keys, layout.AgentTimestamps, markPath, lockPath, openPath} {
+	for _, name := range []string{layout.Keys, layout.AgentTimestamps, layout.KeysMark, layout.KeysLock, layout.KeysOpenLock} {
 		info, err := os.Stat(filepath.Join(dir, name))
 		if err != nil {
 			t.Error(err)

@@ -12,10 +12,6 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// markPath is the path of the store's state file, relative to the installation
-// directory.
-const markPath = "queue/db/testudo-keys"
-
 // mark is the content of the state file: what must be remembered across restarts but
 // can't be stored in client.keys.
 type mark struct {
@@ -70,7 +66,7 @@ func RecordedHighest(root confine.Dir) int {
 
 // readMark reads the state file. If the file is missing, it returns the zero value.
 func readMark(root confine.Dir) (m mark, err error) {
-	data, err := root.ReadFile(markPath)
+	data, err := root.ReadFile(layout.KeysMark)
 	if errors.Is(err, fs.ErrNotExist) {
 		return m, nil
 	}
@@ -78,7 +74,7 @@ func readMark(root confine.Dir) (m mark, err error) {
 		return m, fmt.Errorf("read the state file of client.keys: %w", err)
 	}
 	if err := json.Unmarshal(data, &m); err != nil || m.Highest < 0 || m.Highest > maxID {
-		return mark{}, fmt.Errorf("%s is damaged; delete it", markPath)
+		return mark{}, fmt.Errorf("%s is damaged; delete it", layout.KeysMark)
 	}
 	return m, nil
 }
@@ -89,7 +85,7 @@ func (o *Options) writeMark(root confine.Dir, m mark) error {
 	if err != nil {
 		return err
 	}
-	if _, err := o.replace(root, markPath, bytes.NewReader(append(data, '\n')), !o.NoSync); err != nil {
+	if _, err := o.replace(root, layout.KeysMark, bytes.NewReader(append(data, '\n')), !o.NoSync); err != nil {
 		return fmt.Errorf("write the state file of client.keys: %w", err)
 	}
 	return nil

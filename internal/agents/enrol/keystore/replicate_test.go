@@ -127,7 +127,7 @@ func TestLedger_AdoptsOverTheNodesOwnFile(t *testing.T) {
 			elect(t, &l, committed, Options{})
 			root, dir := homeInMemory(t)
 			write(t, dir, layout.Keys, tt.own)
-			write(t, dir, markPath, "damaged")
+			write(t, dir, layout.KeysMark, "damaged")
 			before, err := root.Stat(layout.Keys)
 			check.Must(t, err)
 			s, _ := start(t, root, Options{Ledger: l.Elect(), Committed: Observe(l.Feed())})

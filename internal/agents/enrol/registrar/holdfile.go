@@ -8,14 +8,12 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/keystore"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
 
 const (
-	// heldPath is the file in which a master saves its unconfirmed registrations when
-	// it stops.
-	heldPath = "queue/db/testudo-held"
 	heldMode = 0o640
 
 	// crashWindow is used after a crash. A key that was added at most this long before
@@ -28,7 +26,7 @@ const (
 	clockSlack = 2 * time.Second
 )
 
-// savedHold is one element of the JSON list in heldPath.
+// savedHold is one element of the JSON list in layout.UnconfirmedKeys.
 type savedHold struct {
 	ID    string    `json:"id"`
 	Since time.Time `json:"since"`
@@ -74,9 +72,9 @@ func (m *Master) holdAfterCrash() {
 	})
 }
 
-// readHolds reads heldPath. A missing file counts as an empty list.
+// readHolds reads layout.UnconfirmedKeys. A missing file counts as an empty list.
 func readHolds(home confine.Dir) (left []savedHold, err error) {
-	data, err := home.ReadFile(heldPath)
+	data, err := home.ReadFile(layout.UnconfirmedKeys)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -87,19 +85,19 @@ func readHolds(home confine.Dir) (left []savedHold, err error) {
 	return left, err
 }
 
-// saveHolds writes the unconfirmed registrations to heldPath. It runs at shutdown,
+// saveHolds writes the unconfirmed registrations to layout.UnconfirmedKeys. It runs at shutdown,
 // after the last request.
 func (m *Master) saveHolds() {
 	left := m.holds.snapshot()
 	if len(left) == 0 {
-		if err := m.cfg.Home.Remove(heldPath); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := m.cfg.Home.Remove(layout.UnconfirmedKeys); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			m.log.Warn("Can't delete the outdated list of unconfirmed registrations.", slog.Any("err", err))
 		}
 		return
 	}
 	data, err := json.Marshal(left)
 	if err == nil {
-		err = atomicfile.Write(m.cfg.Home, heldPath, append(data, '\n'), atomicfile.Options{
+		err = atomicfile.Write(m.cfg.Home, layout.UnconfirmedKeys, append(data, '\n'), atomicfile.Options{
 			Mode: heldMode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true,
 		})
 	}

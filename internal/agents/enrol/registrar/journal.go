@@ -11,15 +11,11 @@ import (
 	"sync"
 
 	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
-
-// journalPath is the file in which a master records the groups of new agents whose
-// database rows haven't been written yet. The other columns can be rebuilt from
-// client.keys.
-const journalPath = "queue/db/testudo-unwritten"
 
 // journalEntry records the groups of one agent. An entry without groups cancels earlier
 // entries for the same id.
@@ -28,7 +24,7 @@ type journalEntry struct {
 	Groups []string `json:"groups"`
 }
 
-// journal maintains journalPath, so that requested groups survive if the process is
+// journal maintains layout.UnwrittenGroups, so that requested groups survive if the process is
 // killed. Each line of the file is a JSON list of journalEntry.
 type journal struct {
 	home confine.Dir
@@ -76,7 +72,7 @@ func (j *journal) add(changes []change, begin func(), all func() []change) {
 
 // append appends data to the file. On failure it restores the file's previous length.
 func (j *journal) append(data []byte) error {
-	f, err := j.home.OpenFile(journalPath, os.O_WRONLY|os.O_APPEND|os.O_CREATE, heldMode)
+	f, err := j.home.OpenFile(layout.UnwrittenGroups, os.O_WRONLY|os.O_APPEND|os.O_CREATE, heldMode)
 	if err != nil {
 		return err
 	}
@@ -115,7 +111,7 @@ func (j *journal) compact(waiting func() []change, sync bool) {
 func (j *journal) compactLocked(waiting []change, sync bool) {
 	list := finalGroups(waiting)
 	if len(list) == 0 {
-		err := j.home.Remove(journalPath)
+		err := j.home.Remove(layout.UnwrittenGroups)
 		if errors.Is(err, fs.ErrNotExist) {
 			err = nil
 		}
@@ -125,7 +121,7 @@ func (j *journal) compactLocked(waiting []change, sync bool) {
 	}
 	data, err := json.Marshal(list)
 	if err == nil {
-		err = atomicfile.Write(j.home, journalPath, append(data, '\n'), atomicfile.Options{
+		err = atomicfile.Write(j.home, layout.UnwrittenGroups, append(data, '\n'), atomicfile.Options{
 			Mode: heldMode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: sync,
 		})
 	}
@@ -151,7 +147,7 @@ func finalGroups(changes []change) (list []journalEntry) {
 // read returns the last entry for each agent. A missing file counts as empty. For a
 // damaged file it returns the entries before the damage, and an error.
 func (j *journal) read() (list []journalEntry, err error) {
-	f, err := j.home.Open(journalPath)
+	f, err := j.home.Open(layout.UnwrittenGroups)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -177,7 +173,7 @@ func (j *journal) read() (list []journalEntry, err error) {
 	}
 	if !errors.Is(err, io.EOF) {
 		j.stale = true
-		return list, fmt.Errorf("%s: %w", journalPath, err)
+		return list, fmt.Errorf("%s: %w", layout.UnwrittenGroups, err)
 	}
 	return list, nil
 }

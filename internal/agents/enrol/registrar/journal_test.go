@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"testudo/internal/agents/enrol/keystore"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/filelimit"
 )
 
@@ -28,7 +29,7 @@ func changeFor(id string, groups ...string) change {
 func newTestJournal(t *testing.T) (*journal, string) {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(journalPath)), 0o750); err != nil {
+	if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(layout.UnwrittenGroups)), 0o750); err != nil {
 		t.Fatal(err)
 	}
 	root, err := os.OpenRoot(dir)
@@ -36,7 +37,7 @@ func newTestJournal(t *testing.T) (*journal, string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { root.Close() })
-	return &journal{home: root, log: slog.New(slog.DiscardHandler)}, filepath.Join(dir, journalPath)
+	return &journal{home: root, log: slog.New(slog.DiscardHandler)}, filepath.Join(dir, layout.UnwrittenGroups)
 }
 
 // wantEntries checks the entries that the next start would read from the file.

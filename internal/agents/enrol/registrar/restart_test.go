@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
 )
 
@@ -27,13 +28,13 @@ func TestMaster_HoldsAfterRestart(t *testing.T) {
 		w.stop()
 		w = openFixture(t, w.dir, w.db, noReplacing)
 		w.refused(t, line("web-01"))
-		if left, err := os.ReadFile(filepath.Join(w.dir, heldPath)); err == nil {
+		if left, err := os.ReadFile(filepath.Join(w.dir, layout.UnconfirmedKeys)); err == nil {
 			t.Errorf("left behind: %s", left)
 		}
 
 		w.addUnconfirmed(t, line("web-03"))
 		w.stop()
-		if err := os.WriteFile(filepath.Join(w.dir, heldPath), []byte(`{"ids":`), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(w.dir, layout.UnconfirmedKeys), []byte(`{"ids":`), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		w = openFixture(t, w.dir, w.db, noReplacing)
@@ -46,7 +47,7 @@ func TestMaster_HoldsAfterRestart(t *testing.T) {
 
 // If the database rows of new agents are still unwritten at shutdown, they are inserted
 // after the next start. Their groups must survive too: client.keys doesn't have them,
-// so they come from the file at journalPath.
+// so they come from the file at layout.UnwrittenGroups.
 func TestMaster_SavesPendingRows(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		w.db.setError(errDown)
@@ -69,7 +70,7 @@ func TestMaster_SavesPendingRows(t *testing.T) {
 			t.Error("the journal was replayed twice")
 		}
 		w.stop()
-		if err := os.WriteFile(filepath.Join(w.dir, journalPath), []byte("[{"), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(w.dir, layout.UnwrittenGroups), []byte("[{"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		w = openFixture(t, w.dir, newFakeDatabase())
@@ -83,12 +84,12 @@ func TestMaster_SavesPendingRows(t *testing.T) {
 // if the process had been killed.
 func (w *fixture) kill(t *testing.T) {
 	t.Helper()
-	left, err := os.ReadFile(filepath.Join(w.dir, journalPath))
+	left, err := os.ReadFile(filepath.Join(w.dir, layout.UnwrittenGroups))
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.stop()
-	if err := os.WriteFile(filepath.Join(w.dir, journalPath), left, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(w.dir, layout.UnwrittenGroups), left, 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -119,7 +120,7 @@ func TestMaster_KilledWithGroupsUnwritten(t *testing.T) {
 		if row, exists := db.row(2); exists {
 			t.Errorf("a removed agent has the groups %v", row.Groups)
 		}
-		if _, err := os.Stat(filepath.Join(w.dir, journalPath)); !errors.Is(err, os.ErrNotExist) {
+		if _, err := os.Stat(filepath.Join(w.dir, layout.UnwrittenGroups)); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("the list stays when all is written: %v", err)
 		}
 	})

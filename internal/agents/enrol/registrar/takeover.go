@@ -10,6 +10,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 )
 
@@ -21,7 +22,7 @@ const reportTime = 30 * time.Second
 // discardSaved deletes the journal and the unconfirmed registrations that this node saved
 // in an earlier term. Other masters may have changed those agents since.
 func (m *Master) discardSaved() {
-	for _, name := range []string{journalPath, heldPath} {
+	for _, name := range []string{layout.UnwrittenGroups, layout.UnconfirmedKeys} {
 		if err := m.cfg.Home.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			m.log.Warn("Can't delete a file of an earlier term as master.", slog.Any("err", err))
 		}

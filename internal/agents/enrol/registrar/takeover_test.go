@@ -14,6 +14,7 @@ import (
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/ledgertest"
 )
 
@@ -211,8 +212,8 @@ func TestElected_IgnoresWhatItSavedInAnEarlierTerm(t *testing.T) {
 		first.enrol(t, line("bb"))
 		first.stop()
 		saved := map[string]string{
-			journalPath: `[{"id":"001","groups":["web"]}]`,
-			heldPath:    `[{"id":"001","since":"` + time.Now().Format(time.RFC3339) + `"}]`,
+			layout.UnwrittenGroups: `[{"id":"001","groups":["web"]}]`,
+			layout.UnconfirmedKeys: `[{"id":"001","since":"` + time.Now().Format(time.RFC3339) + `"}]`,
 		}
 		for name, text := range saved {
 			if err := os.WriteFile(filepath.Join(first.dir, name), []byte(text), heldMode); err != nil {

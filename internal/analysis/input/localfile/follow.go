@@ -154,7 +154,7 @@ func (f *follower) drain(t *tail, info fs.FileInfo, mustWait bool) (more bool, e
 		t.seek(info.Size() - limit)
 	}
 	if t.source == "" && f.c.o.Spool != nil && !f.cannotSave {
-		f.checkpoint() // the spool can only hold positions of files that positionsFile lists
+		f.checkpoint() // the spool can only hold positions of files that layout.LogPositions lists
 		f.cannotSave = f.isDirty
 	}
 	t.isBacklog, t.size, more = false, -1, true

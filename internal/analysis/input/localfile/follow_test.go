@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
 )
 
@@ -288,7 +289,7 @@ func TestStart_Positions(t *testing.T) {
 	})
 	t.Run("a later version", func(t *testing.T) {
 		r := following(t, "a.log")
-		check.Must(r, os.WriteFile(r.path(positionsFile), []byte(`{"version":2}`), 0o640))
+		check.Must(r, os.WriteFile(r.path(layout.LogPositions), []byte(`{"version":2}`), 0o640))
 		r.start()
 		r.expect()
 		if !strings.Contains(r.log.String(), "has version 2") {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/lifecycle"
 )
@@ -23,7 +24,7 @@ const (
 	journalRetry   = 5 * time.Second
 )
 
-// cursor is the content of cursorFile.
+// cursor is the content of layout.JournaldCursor.
 type cursor struct {
 	Version int    `json:"version"`
 	Cursor  string `json:"cursor"` // cursor of the last entry read; "" before the first
@@ -49,7 +50,7 @@ func newJournal(c *Collector, keepUnknown bool) *journal {
 	spooled := c.spooledPositions()[journalSource]
 	if len(j.sections) == 0 {
 		if !keepUnknown {
-			_ = c.o.Home.Remove(cursorFile) // ignore the error: usually the file doesn't exist
+			_ = c.o.Home.Remove(layout.JournaldCursor) // ignore the error: usually the file doesn't exist
 			j.forget(spooled)
 		}
 		return nil
@@ -58,12 +59,12 @@ func newJournal(c *Collector, keepUnknown bool) *journal {
 	if spooled != "" {
 		at = &cursor{Version: formatVersion, Cursor: spooled, spooled: spooled}
 		j.save(at)
-	} else if !c.load(cursorFile, at) {
+	} else if !c.load(layout.JournaldCursor, at) {
 		at = &cursor{Version: formatVersion, Since: c.started.UnixMicro()}
 		if !c.files.hasRun && slices.ContainsFunc(j.sections, func(s *section) bool { return s.ReadsPast }) {
 			at.Since = 0
 		}
-		c.save(cursorFile, at)
+		c.save(layout.JournaldCursor, at)
 	}
 	j.at.Store(at)
 	j.out = c.outlet(config.FormatJournal)
@@ -73,7 +74,7 @@ func newJournal(c *Collector, keepUnknown bool) *journal {
 // save writes a cursor, and reports whether it could. It replaces the cursor in the spool,
 // unless that may be a later one.
 func (j *journal) save(at *cursor) bool {
-	ok := j.c.save(cursorFile, at)
+	ok := j.c.save(layout.JournaldCursor, at)
 	if ok {
 		j.forget(at.spooled)
 	}

@@ -17,13 +17,9 @@ import (
 )
 
 // The saved positions (docs/reference/inputs.md#saved-positions).
-const (
-	positionsFile = layout.DatabaseDir + "/testudo-localfile.json"
-	cursorFile    = layout.DatabaseDir + "/testudo-journald.json"
-	formatVersion = 1
-)
+const formatVersion = 1
 
-// positions is the content of positionsFile.
+// positions is the content of layout.LogPositions.
 type positions struct {
 	Version int       `json:"version"`
 	Scanned time.Time `json:"scanned"` // when the locations were last scanned for files
@@ -39,7 +35,7 @@ type positions struct {
 // no section, because an error in the configuration may have disabled those sections.
 func newFollower(c *Collector, keepUnknown bool) *follower {
 	f := &follower{c: c, now: c.started, isStarting: true}
-	if !c.load(positionsFile, &f.positions) || f.Hidden == nil {
+	if !c.load(layout.LogPositions, &f.positions) || f.Hidden == nil {
 		_, err := c.o.Home.Lstat(layout.AlertsLog)
 		f.positions, f.hasRun = positions{Version: formatVersion, Scanned: f.now, Hidden: map[string][]string{}}, err == nil
 	}
@@ -85,7 +81,7 @@ func (f *follower) checkpoint() {
 	next := f.positions
 	next.Saves++
 	next.Files = slices.DeleteFunc(slices.Clone(f.Files), func(t *tail) bool { return t.isDone })
-	if f.isDirty = !f.c.save(positionsFile, &next); f.isDirty {
+	if f.isDirty = !f.c.save(layout.LogPositions, &next); f.isDirty {
 		return
 	}
 	f.Saves = next.Saves
@@ -105,7 +101,7 @@ const (
 	journalSource = "journald"
 )
 
-// sourceName returns the name of a tail in the spool, given its index in a version of positionsFile.
+// sourceName returns the name of a tail in the spool, given its index in a version of layout.LogPositions.
 func sourceName(version uint64, index int) string {
 	return fmt.Sprintf("%s%d/%d", fileSource, version, index)
 }
@@ -169,7 +165,7 @@ func (c *Collector) save(name string, value any) bool {
 	if err == nil {
 		err = atomicfile.Write(c.o.Home, name, text, atomicfile.Options{Mode: 0o640, UID: c.o.UID, GID: c.o.GID, Sync: true})
 	}
-	condition := map[string]string{positionsFile: "localfile-unsaved", cursorFile: "journald-unsaved"}[name]
+	condition := map[string]string{layout.LogPositions: "localfile-unsaved", layout.JournaldCursor: "journald-unsaved"}[name]
 	if err == nil || len(c.sections) == 0 {
 		c.o.Health.Clear(condition)
 		return true

@@ -273,7 +273,7 @@ func (f *follower) unpack(file *os.File) (plain *os.File, isPacked bool, err err
 	defer file.Close()
 	packed, err := gzip.NewReader(file)
 	if err == nil {
-		plain, err = os.CreateTemp(inHome(f.c.o.Home.Name(), layout.DatabaseDir), "testudo-unpacked-")
+		plain, err = os.CreateTemp(inHome(f.c.o.Home.Name(), layout.DatabaseDir), filepath.Base(layout.UnpackedLogs))
 	}
 	if err != nil {
 		return nil, true, fmt.Errorf("unpack it: %w", err)

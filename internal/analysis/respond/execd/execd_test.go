@@ -168,7 +168,7 @@ func TestRun_AbortsARepetitionAndUndoesAtTheStop(t *testing.T) {
 	f.send(request("block3600", "b"))
 	f.await(Stats{Done: 2, Repeated: 1, InForce: 2})
 	stop()
-	files, err := os.ReadDir(f.path(stateDir))
+	files, err := os.ReadDir(f.path(layout.ResponsesDir))
 	runs := f.read("runs")
 	if len(files) > 0 || err != nil || !strings.Contains(runs, input("block", "delete", "a")) || !strings.Contains(runs, input("block", "delete", "b")) {
 		t.Errorf("files %v, %v; input of the programs:\n%s", files, err, runs)
@@ -180,8 +180,8 @@ func TestRun_UndoesAfterACrash(t *testing.T) {
 	crashed.start()
 	crashed.send(request("block3600", "a"))
 	crashed.await(Stats{Done: 1, InForce: 1})
-	check.Must(f, os.CopyFS(f.path(stateDir), os.DirFS(crashed.path(stateDir))))
-	check.Must(f, os.WriteFile(f.path(stateDir+"/damaged"), []byte("block\n{"), 0o600))
+	check.Must(f, os.CopyFS(f.path(layout.ResponsesDir), os.DirFS(crashed.path(layout.ResponsesDir))))
+	check.Must(f, os.WriteFile(f.path(layout.ResponsesDir+"/damaged"), []byte("block\n{"), 0o600))
 	f.start()
 	f.await(Stats{Undone: 1, Failed: 1})
 	f.expectRuns(input("block", "delete", "a"))
@@ -204,7 +204,7 @@ func TestRun_KeepsAResponseThatItCannotUndo(t *testing.T) {
 
 func TestRun_AbortsAResponseThatItCannotRecord(t *testing.T) {
 	f := newFixture(t)
-	check.Must(f, os.Symlink("missing/directory", f.path(stateDir)))
+	check.Must(f, os.Symlink("missing/directory", f.path(layout.ResponsesDir)))
 	f.start()
 	f.send(request("block3600", "a"))
 	f.await(Stats{Failed: 1})

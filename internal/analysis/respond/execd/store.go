@@ -10,16 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/openfile"
-)
-
-// The directories that record the responses in force, relative to the home. A service
-// running as root uses one in var, because the node's account could forge records in
-// queue/alerts.
-const (
-	stateDir     = "queue/alerts/testudo-responses"
-	rootStateDir = "var/testudo-responses"
 )
 
 // maxRecord is the maximum size in bytes of a record's file. It allows for JSON escapes,
@@ -41,9 +34,9 @@ type store struct {
 
 func newStore(home string, asRoot bool) store {
 	if asRoot {
-		return store{filepath.Join(home, rootStateDir), true}
+		return store{filepath.Join(home, layout.RootResponsesDir), true}
 	}
-	return store{filepath.Join(home, stateDir), false}
+	return store{filepath.Join(home, layout.ResponsesDir), false}
 }
 
 // save writes a record durably.

@@ -10,13 +10,14 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 )
 
 // SavedFile is the file, relative to the installation directory, that holds the last
 // ruleset that loaded successfully. It is a zip archive, so that an operator can
 // extract single files. Members are named KIND/NAME and stored in load order.
-const SavedFile = "queue/db/testudo-ruleset.zip"
+const SavedFile = layout.LastGoodRuleset
 
 // savedComment is the Printf format of the zip archive's comment. The comment holds the
 // version of the file format and the Source's options.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/atomicfile"
@@ -23,7 +24,7 @@ import (
 
 // Paths relative to the home directory.
 const (
-	Dir           = "api/configuration/security"
+	Dir           = layout.SecurityDir
 	File          = Dir + "/rbac.db"
 	SettingsFile  = Dir + "/security.yaml"
 	PasswordsFile = Dir + "/initial-passwords" // see CreateWithFile

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
@@ -23,7 +24,7 @@ import (
 )
 
 // ListPath is the path of a worker's saved list, relative to the home.
-const ListPath = "queue/db/testudo-masters.json"
+const ListPath = layout.KnownMasters
 
 // Invitation asks a worker to become a master-eligible node.
 type Invitation struct {

@@ -152,7 +152,7 @@ func TestAdopt_WorkersSaveFilesOnlyForAnotherEpoch(t *testing.T) {
 			waitConfirmed(c)
 			worker.Stop()
 			// This connection transfers no files, only digests. The worker must still keep
-			// its saved history (see historyFile).
+			// its saved history (see layout.FilesOrigin).
 			c.StartWorker("3")
 			synctest.Wait()
 			worker.Stop()

@@ -11,9 +11,6 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// baselineFile stores a baseline; see manifestFile.
-const baselineFile = "queue/db/testudo-committed.json"
-
 // baseline records, for each file of a master-eligible node, the last committed version
 // that the node had. A file that differs from the master's but equals the baseline is
 // merely out of date; any other difference is a local edit. The baseline survives restarts

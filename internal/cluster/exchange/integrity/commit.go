@@ -101,7 +101,7 @@ type committer struct {
 func newCommitter(l *localTree) *committer {
 	return &committer{
 		local: l, lease: l.cfg.Ledger, work: make(chan struct{}, 1), asked: make(chan struct{}, 1),
-		received: baseline{file: manifestFile{home: l.cfg.Home, name: baselineFile}, log: l.log},
+		received: baseline{file: manifestFile{home: l.cfg.Home, name: layout.CommittedFiles}, log: l.log},
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
@@ -17,12 +18,7 @@ import (
 // A history is a string that identifies a ledger and its epoch. An elected master sends it
 // to its workers. If a worker's new master has the same history as the previous one, it has
 // all acknowledged changes, so its deletions are deliberate.
-const (
-	// historyFile holds the history of the master that supplied this node's files. The file
-	// doesn't exist if that master wasn't elected.
-	historyFile = "queue/db/testudo-history"
-	maxHistory  = 128
-)
+const maxHistory = 128
 
 // history returns a string that identifies the ledger's history: the ledger's id and the
 // epoch.
@@ -33,7 +29,7 @@ func (c *committer) history() string {
 
 // loadHistory returns the saved history, or "" if there is none.
 func loadHistory(home confine.Dir) string {
-	text, _ := home.ReadFile(historyFile) // if it can't be read, the node just backs up more files than necessary
+	text, _ := home.ReadFile(layout.FilesOrigin) // if it can't be read, the node just backs up more files than necessary
 	return string(text)
 }
 
@@ -43,9 +39,9 @@ func saveHistory(home confine.Dir, history string, log *slog.Logger) {
 	switch history {
 	case loadHistory(home):
 	case "":
-		err = home.Remove(historyFile)
+		err = home.Remove(layout.FilesOrigin)
 	default:
-		err = atomicfile.Write(home, historyFile, []byte(history), atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep})
+		err = atomicfile.Write(home, layout.FilesOrigin, []byte(history), atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep})
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		log.Warn("Can't save which cluster the files are from; this node may archive files needlessly after a failover.", "error", err)

@@ -17,12 +17,6 @@ import (
 )
 
 const (
-	// acceptedFile stores the last manifest that was approved for the workers.
-	acceptedFile = "queue/db/testudo-accepted.json"
-	// keysLostFile is an empty marker file. It exists while the master refuses to send
-	// its client.keys to the workers because that file has lost all its keys.
-	keysLostFile = "queue/db/testudo-keys-lost"
-
 	// noteAge is how long a note that announces a deliberate deletion (see package
 	// removal) stays valid if the file isn't deleted.
 	noteAge = time.Minute
@@ -48,10 +42,10 @@ type shrinkGuard struct {
 
 // load reads the last accepted manifest from disk. A missing file is no error.
 func (g *shrinkGuard) load() error {
-	g.accepted, g.file = manifest.Empty(), manifestFile{home: g.home, name: acceptedFile}
+	g.accepted, g.file = manifest.Empty(), manifestFile{home: g.home, name: layout.AcceptedFiles}
 	m, err := g.file.load()
 	if m != nil {
-		g.accepted, g.keysLost = m, g.exists(keysLostFile)
+		g.accepted, g.keysLost = m, g.exists(layout.KeysLostMark)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -159,15 +153,15 @@ func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[stri
 	return held
 }
 
-// save writes the accepted manifest and the keysLostFile marker to disk, so that a
+// save writes the accepted manifest and the layout.KeysLostMark marker to disk, so that a
 // master also notices files that vanished while it was stopped.
 func (g *shrinkGuard) save() {
 	var err error
-	switch marked := g.exists(keysLostFile); {
+	switch marked := g.exists(layout.KeysLostMark); {
 	case g.keysLost && !marked:
-		err = g.home.WriteFile(keysLostFile, nil, 0o640)
+		err = g.home.WriteFile(layout.KeysLostMark, nil, 0o640)
 	case !g.keysLost && marked:
-		err = g.home.Remove(keysLostFile)
+		err = g.home.Remove(layout.KeysLostMark)
 	}
 	if err == nil {
 		err = g.file.save(g.accepted)

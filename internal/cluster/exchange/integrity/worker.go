@@ -77,7 +77,7 @@ type Worker struct {
 	rescued     manifest.Digest        // digest of the last files backed up before a sync deleted or replaced them, so that a retry skips the backup; guarded by apply
 	lossArchive atomic.Pointer[string] // path of the archive of lost files, while a health warning (condLost) names it
 
-	history  atomic.Pointer[string] // the content of historyFile, once catchUp has written it
+	history  atomic.Pointer[string] // the content of layout.FilesOrigin, once catchUp has written it
 	received baseline               // kept only on a standby
 	// undone is the digest of the files when local edits were last saved, so that a retry
 	// doesn't save them again. It is guarded by apply.
@@ -88,7 +88,7 @@ type Worker struct {
 func NewWorker(cfg WorkerConfig, tree Tree) *Worker {
 	return &Worker{
 		cfg: cfg, tree: tree, wake: make(chan struct{}, 1), ahead: aheadTracker{Ahead: cfg.Ahead}, state: ownState{states: cfg.States},
-		received: baseline{file: manifestFile{home: cfg.Home, name: baselineFile}, log: cfg.Log},
+		received: baseline{file: manifestFile{home: cfg.Home, name: layout.CommittedFiles}, log: cfg.Log},
 	}
 }
 

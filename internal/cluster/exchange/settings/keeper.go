@@ -24,9 +24,6 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// stateFile holds the edition that the node has installed or accepted, and its last good files.
-const stateFile = layout.DatabaseDir + "/testudo-settings"
-
 // condUndone warns of an undone edit. It ends with the master's next change, or after undoneTime.
 const (
 	condUndone = "settings-undone"
@@ -65,7 +62,7 @@ type Keeper struct {
 	diskStamp string
 }
 
-// state is the content of stateFile.
+// state is the content of layout.SettingsState.
 type state struct {
 	Format int   `json:"format"`
 	Packs  packs `json:"packs"`
@@ -76,13 +73,13 @@ type state struct {
 func NewKeeper(c Config) *Keeper {
 	k := &Keeper{home: home{c.Home, c.Node.ReloadOptions()}, name: c.Node.Cluster.NodeName, reload: c.Reload, log: c.Log, nodeHealth: c.Health, disk: c.Node}
 	if err := k.readState(); err != nil {
-		k.log.Warn("Can't read the last good settings; using the present files instead.", "file", stateFile, "error", err)
+		k.log.Warn("Can't read the last good settings; using the present files instead.", "file", layout.SettingsState, "error", err)
 	}
 	return k
 }
 
 func (k *Keeper) readState() error {
-	data, err := k.root.ReadFile(stateFile)
+	data, err := k.root.ReadFile(layout.SettingsState)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
@@ -105,7 +102,7 @@ func (k *Keeper) readState() error {
 	return nil
 }
 
-// saveState makes e the installed edition and local the last good files, and writes stateFile.
+// saveState makes e the installed edition and local the last good files, and writes layout.SettingsState.
 func (k *Keeper) saveState(e *edition, local Set) error {
 	if k.installed != nil && k.installed.id == e.id && k.lastGood.equal(local) {
 		return nil
@@ -115,7 +112,7 @@ func (k *Keeper) saveState(e *edition, local Set) error {
 		s.Own[file] = local[file]
 	}
 	data, _ := json.Marshal(s) // bytes can always be encoded
-	if err := k.writeFile(stateFile, data, 0o640); err != nil {
+	if err := k.writeFile(layout.SettingsState, data, 0o640); err != nil {
 		return fmt.Errorf("save the last good settings: %w", err)
 	}
 	k.setInstalled(e, local)
@@ -133,7 +130,7 @@ func (k *Keeper) setInstalled(e *edition, good Set) {
 
 // deleteState deletes the state of a node that no longer follows.
 func (k *Keeper) deleteState() {
-	if k.installed != nil && k.remove(stateFile) == nil {
+	if k.installed != nil && k.remove(layout.SettingsState) == nil {
 		k.setInstalled(nil, nil)
 	}
 }

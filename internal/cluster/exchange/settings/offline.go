@@ -77,7 +77,7 @@ func Seed(dir string, files Set) error {
 // a node runs.
 func Recover(o config.LoadOptions) (notes []string, err error) {
 	var stat syscall.Stat_t
-	if syscall.Lstat(filepath.Join(o.Home, journalFile), &stat) != nil && syscall.Lstat(filepath.Join(o.Home, stateFile), &stat) != nil {
+	if syscall.Lstat(filepath.Join(o.Home, layout.SettingsJournal), &stat) != nil && syscall.Lstat(filepath.Join(o.Home, layout.SettingsState), &stat) != nil {
 		return nil, nil // the node has never followed
 	}
 	lock, err := homes.Reserve(o.Home)

@@ -41,7 +41,7 @@ func TestFollow(t *testing.T) {
 		b.wantFile("etc/hooks/slack", "hidden")
 		b.wantFile(layout.LocalInternalOptions, "debug=1")
 		b.wantFile("ruleset/sca/new.yml", "policy")
-		b.wantNoFile("ruleset/rules/3.xml", layout.UndoneDir, journalFile)
+		b.wantNoFile("ruleset/rules/3.xml", layout.UndoneDir, layout.SettingsJournal)
 		if got := b.read(layout.Settings); got != "notifications:\n  max_age: 1h\nsettings:\n  follow: true\n" {
 			t.Errorf("testudo.yaml is:\n%s", got)
 		}
@@ -75,7 +75,7 @@ func TestNothingHappensWithoutFollowers(t *testing.T) {
 		b.wantFile(config.ConfPath, ">5<")
 		for _, n := range []*testNode{a, b} {
 			n.wantLevel(0)
-			n.wantNoFile(stateFile)
+			n.wantNoFile(layout.SettingsState)
 		}
 	})
 }
@@ -126,16 +126,16 @@ func TestRescanWaitsForACopy(t *testing.T) {
 func TestCrashBetweenTwoFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newNode(t, "b", "true")
-		b.write(journalFile, string(Set{"ruleset/rules/0.xml": []byte("new"), "ruleset/rules/1.xml": []byte("new"), "ruleset/rules/2.xml": nil, layout.Keys: []byte("x")}.encode()))
+		b.write(layout.SettingsJournal, string(Set{"ruleset/rules/0.xml": []byte("new"), "ruleset/rules/1.xml": []byte("new"), "ruleset/rules/2.xml": nil, layout.Keys: []byte("x")}.encode()))
 		b.write("ruleset/rules/1.xml", "edited since")
-		journal, err := os.Stat(b.path(journalFile))
+		journal, err := os.Stat(b.path(layout.SettingsJournal))
 		check.Must(t, err, os.Chtimes(b.path("ruleset/rules/1.xml"), journal.ModTime(), journal.ModTime().Add(idlePoll)))
 		if notes := b.start(); !strings.Contains(notes, "completed") {
 			t.Errorf("notes: %s", notes)
 		}
 		b.wantFile("ruleset/rules/0.xml", "new")
 		b.wantFile("ruleset/rules/1.xml", "edited since")
-		b.wantNoFile("ruleset/rules/2.xml", journalFile, layout.Keys)
+		b.wantNoFile("ruleset/rules/2.xml", layout.SettingsJournal, layout.Keys)
 	})
 }
 

@@ -21,8 +21,6 @@ import (
 )
 
 const (
-	// journalFile holds a change of several files until all of them are written.
-	journalFile = layout.DatabaseDir + "/testudo-settings.journal"
 	// undonePrefix plus a time names a directory of saved edits. The last maxUndone are kept.
 	undonePrefix = layout.UndoneDir + "/settings-"
 	maxUndone    = 20
@@ -47,7 +45,7 @@ func (h *home) replace(local, next Set, edited []string) (savedIn string, err er
 		return "", fmt.Errorf("save the edited files: %w", err)
 	}
 	if len(changes) > 1 {
-		if err := h.writeFile(journalFile, changes.encode(), 0o600); err != nil {
+		if err := h.writeFile(layout.SettingsJournal, changes.encode(), 0o600); err != nil {
 			return "", err
 		}
 	}
@@ -57,7 +55,7 @@ func (h *home) replace(local, next Set, edited []string) (savedIn string, err er
 	if err != nil && savedIn != "" {
 		_ = h.root.RemoveAll(savedIn) // the edits are still in place, and retries mustn't push out older copies
 	}
-	return savedIn, errors.Join(err, h.remove(journalFile))
+	return savedIn, errors.Join(err, h.remove(layout.SettingsJournal))
 }
 
 // checkWritable returns an error for the first change that is bound to fail. Without this check,
@@ -157,17 +155,17 @@ func (h *home) save(prefix string, local Set, files []string) (dir string, err e
 // finishJournal completes a change that a crash interrupted. It skips files that are newer than the
 // journal.
 func (h *home) finishJournal() (finished bool, err error) {
-	journal, err := h.root.Stat(journalFile)
+	journal, err := h.root.Stat(layout.SettingsJournal)
 	if err != nil {
 		return false, nil //nolint:nilerr // there is no journal, or the node can't have written one
 	}
-	data, err := h.root.ReadFile(journalFile)
+	data, err := h.root.ReadFile(layout.SettingsJournal)
 	if err != nil {
 		return false, err
 	}
 	changes, err := decode(data)
 	if err != nil {
-		return false, fmt.Errorf("%s: %w", journalFile, err)
+		return false, fmt.Errorf("%s: %w", layout.SettingsJournal, err)
 	}
 	for file := range changes {
 		if info, err := h.root.Stat(file); err == nil && info.ModTime().After(journal.ModTime()) || !canFollow(file) && file != layout.Overrides {
@@ -177,5 +175,5 @@ func (h *home) finishJournal() (finished bool, err error) {
 	if err := h.write(changes); err != nil {
 		return false, err
 	}
-	return true, h.remove(journalFile)
+	return true, h.remove(layout.SettingsJournal)
 }

@@ -1,0 +1,154 @@
+package layout
+
+import (
+	"path"
+	"slices"
+)
+
+// Class says what a backup and a restore do with a path.
+type Class int
+
+// The classes of paths. A path without a row is Archived.
+const (
+	Archived Class = iota // a restore takes it back
+	History               // archived with the alerts; a restore adds it only where it is missing
+	LeftOut               // not archived; a restore leaves it alone
+)
+
+// Handover says whether root, before it starts a node, gives the node those files of a row that
+// belong to root. Wazuh's daemons, an operator or an earlier release may have left them.
+type Handover int
+
+// The kinds of handover. Whatever root runs or trusts must stay.
+const (
+	Stays       Handover = iota
+	ToNode               // the regular files that match
+	TreeToNode           // the directory, with all its content
+	ToEnrolment          // like ToNode, but only if the node can enrol agents
+)
+
+// Row describes a file, or a directory with its content.
+type Row struct {
+	Pattern  string // for path.Match
+	Class    Class
+	Handover Handover
+}
+
+// rows has one row for each file of state. The architecture test fails if one is missing.
+var rows = []Row{
+	// Keys and enrolment. These are the default paths, because the node's account could point
+	// ossec.conf at any file.
+	{Keys, Archived, ToEnrolment},
+	{AgentTimestamps, Archived, ToEnrolment},
+	{EnrolCertificate, Archived, ToEnrolment},
+	{EnrolPrivateKey, Archived, ToEnrolment},
+	{KeysLock, LeftOut, ToEnrolment},
+	{KeysOpenLock, LeftOut, ToEnrolment},
+	{KeysMark, Archived, ToNode},
+	{UnconfirmedKeys, Archived, ToNode},
+	{UnwrittenGroups, Archived, ToNode},
+	{CountersDir + "/*", Archived, ToNode},
+
+	// Databases, with their journals.
+	{GlobalDB + "*", Archived, ToNode},
+	{ClusterDB + "*", Archived, ToNode},
+	{DatabaseDir + "/[0-9]*.db*", Archived, ToNode},
+	{DatabaseDir + "/.*.lock", LeftOut, ToNode},
+	{TaskDB + "*", Archived, ToNode},
+	{SecurityDir + "/rbac.db*", Archived, ToNode},
+	{SecurityDir + "/security.yaml", Archived, ToNode},
+
+	// The node's place in its cluster.
+	{Identity, Archived, ToNode},
+	{MastersKey, Archived, ToNode},
+	{MastersDir, LeftOut, TreeToNode}, // an old copy of a log and a vote could undo acknowledged changes
+	{KnownMasters, Archived, ToNode},
+	{SavedVersion, Archived, ToNode},
+	{Drain, LeftOut, ToNode},
+	{TableFile("identity"), Archived, ToNode},
+	{TableFile("shared-key"), Archived, ToNode},
+
+	// Synchronised files and settings.
+	{AcceptedFiles, Archived, ToNode},
+	{CommittedFiles, Archived, ToNode},
+	{FilesOrigin, Archived, ToNode},
+	{KeysLostMark, Archived, ToNode},
+	{ReleasedDir, Archived, TreeToNode},
+	{Removals, Archived, TreeToNode},
+	{HistoryDir, Archived, TreeToNode},
+	{TableFile("history") + "*", Archived, ToNode},
+	{TableFile("mounted"), Archived, ToNode},
+	{SettingsState, Archived, ToNode},
+	{SettingsJournal, Archived, ToNode},
+	{LastGoodSettings, Archived, ToNode},
+	{LastGoodRuleset, Archived, ToNode},
+	{GeneratedCommands, Archived, ToNode},
+	{Digests, LeftOut, ToNode},
+
+	// Logs, and positions in them. A position is valid only with the files that it points into.
+	{"logs", History, Stays},
+	{"stats", History, Stays},
+	{ClusterLog, History, ToNode},
+	{APILog, History, ToNode},
+	{APIJSON, History, ToNode},
+	{AuditLog, History, ToNode},
+	{NotifyPositions, History, TreeToNode},
+	{LogPositions, History, ToNode},
+	{JournaldCursor, History, ToNode},
+	{SentReports, History, ToNode},
+	{RetentionNotices, History, ToNode},
+	{"logs/*/.index", LeftOut, Stays},
+	{AlertsDir + "/alerts.*", LeftOut, Stays}, // hard links to today's files, like the next two
+	{ArchivesDir + "/archives.*", LeftOut, Stays},
+	{FirewallDir + "/firewall.*", LeftOut, Stays},
+
+	// The work in progress of this machine's node.
+	{RunDir, LeftOut, Stays},
+	{Lock, LeftOut, ToNode},
+	{ClusterDir, LeftOut, Stays},
+	{SpoolDir, LeftOut, TreeToNode},
+	{EventSpoolDir, LeftOut, TreeToNode},
+	{EventSpoolMark, LeftOut, ToNode},
+	{UpgradesDir, LeftOut, TreeToNode},
+	{UnpackedLogs, LeftOut, ToNode},
+	{DatabaseDir + "/testudo-rewrite-*", LeftOut, ToNode}, // of package atomicfile, which can't import this one
+	{ResponsesDir, LeftOut, Stays},
+	{RootResponsesDir, LeftOut, Stays},
+	{"tmp", LeftOut, Stays},
+
+	// Other backups.
+	{"backup", LeftOut, Stays},
+	{DatabaseBackupDir + "/global.db-backup-*", LeftOut, ToNode},
+	{GroupBackupDir, LeftOut, TreeToNode},
+	{UndoneDir, LeftOut, TreeToNode},
+	{"*.tar.gz", LeftOut, Stays},
+	{"*.tgz", LeftOut, Stays},
+
+	// Programs, which packages install, and the caches of Wazuh's daemons.
+	{"bin", LeftOut, Stays},
+	{"lib", LeftOut, Stays},
+	{"framework", LeftOut, Stays},
+	{"api/scripts", LeftOut, Stays},
+	{"queue/vd*", LeftOut, Stays},
+	{"queue/indexer", LeftOut, Stays},
+	{"queue/fim", LeftOut, Stays},
+	{"queue/syscollector", LeftOut, Stays},
+}
+
+// Rows returns all rows.
+func Rows() []Row { return slices.Clone(rows) }
+
+// Find returns the row of a path, or else that of its nearest directory.
+func Find(name string) (row Row, found bool) {
+	for ; name != "." && name != "/"; name = path.Dir(name) {
+		for _, row := range rows {
+			if matches, _ := path.Match(row.Pattern, name); matches { // the patterns are valid
+				return row, true
+			}
+		}
+	}
+	return Row{}, false
+}
+
+// TableFile returns the file in which a master keeps a small table of the ledger.
+func TableFile(table string) string { return DatabaseDir + "/testudo-" + table + ".json" }
