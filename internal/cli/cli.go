@@ -27,6 +27,7 @@ import (
 	"testudo/internal/cli/backupcmd"
 	"testudo/internal/cli/clustercmd"
 	"testudo/internal/cli/command"
+	"testudo/internal/cli/controlcmd"
 	"testudo/internal/cli/labcmd"
 	"testudo/internal/cli/nodecmd"
 	"testudo/internal/cli/responsecmd"
@@ -110,11 +111,11 @@ func Main(args []string, s Streams) int {
 	if name := filepath.Base(args[0]); slices.Contains(nodecmd.DaemonNames, name) {
 		return e.Finish(name, clusterd(e, name))
 	}
-	if filepath.Base(args[0]) == clustercmd.ControlName {
-		return e.Finish(clustercmd.ControlName, clustercmd.Control(e, args[1:]))
+	if filepath.Base(args[0]) == controlcmd.Name {
+		return e.Finish(controlcmd.Name, controlcmd.Run(e, args[1:]))
 	}
-	if words := clustercmd.AsControl(args); words != nil {
-		return e.Finish(clustercmd.ControlName, clustercmd.Control(e, words))
+	if words := controlcmd.CtlArgs(args); words != nil {
+		return e.Finish(controlcmd.Name, controlcmd.Run(e, words))
 	}
 	return e.Finish("testudo", testudo(e))
 }

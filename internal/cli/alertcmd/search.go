@@ -1,7 +1,6 @@
 package alertcmd
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -31,20 +30,12 @@ func newAlertSearch(e *command.Env, source alertSource, r alertsearch.Request) *
 	return &alertSearch{Env: e, source: source, request: r, status: screen.New(e.Err), said: map[string]bool{}}
 }
 
-// finish repeats the request until the search is done. The nodes stop when it isn't repeated.
+// finish runs the search to its end, and shows its progress.
 func (s *alertSearch) finish() (*alertsearch.Answer, error) {
 	defer s.status.Live("")
-	for {
-		a, err := s.source(s.Ctx, s.request)
-		if err != nil || a.Search == nil {
-			return a, cmp.Or(s.Ctx.Err(), err)
-		}
-		s.request.Now = a.Now
-		if a.Done {
-			return a, nil
-		}
-		s.status.Live(fmt.Sprintf("Searching: %.0f %%. Ctrl-C cancels.", 100*a.Progress))
-	}
+	return alertsearch.Finish(s.Ctx, s.source, &s.request, func(done float64) {
+		s.status.Live(fmt.Sprintf("Searching: %.0f %%. Ctrl-C cancels.", 100*done))
+	})
 }
 
 // warn prints the gaps and notes of an answer, each only once.

@@ -2,17 +2,13 @@ package apicmd
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
 	"net/url"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -20,8 +16,8 @@ import (
 	"testudo/api/client"
 	"testudo/internal/api/contract"
 	"testudo/internal/cli/command"
-	"testudo/internal/installation/config"
 	"testudo/internal/ops/apiclient"
+	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/screen"
 )
 
@@ -59,28 +55,16 @@ func (f *apiFlags) fillFromHome(target *command.RemoteFlags) error {
 	if err != nil {
 		return fmt.Errorf("%w; for a node on another machine, use --url", err)
 	}
-	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // only api.yaml matters
-	if cfg.APIError != nil {
-		return cfg.APIError
-	}
-	if _, err := os.Stat(filepath.Join(dir, config.APIConfPath)); errors.Is(err, fs.ErrNotExist) && !cfg.ServesAPI() {
-		return fmt.Errorf("the node in %s has no API; add it with 'testudo init --force --api-port 55000'", dir)
+	cfg, err := localnode.LoadAPI(dir)
+	if err != nil {
+		return err
 	}
 	target.URL = cfg.API.URL()
 	if !cfg.API.HTTPS.Enabled || target.CA != "" || target.Fingerprint != "" {
 		return nil
 	}
-	text, err := os.ReadFile(cfg.API.HTTPS.Certificate)
-	if err != nil {
-		return fmt.Errorf("read the certificate of the node's API: %w", err)
-	}
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "CERTIFICATE" {
-			target.Fingerprint = fmt.Sprintf("%x", sha256.Sum256(block.Bytes))
-			return nil
-		}
-	}
-	return fmt.Errorf("%s has no PEM certificate", cfg.API.HTTPS.Certificate)
+	target.Fingerprint, err = localnode.APIFingerprint(cfg)
+	return err
 }
 
 // apiTokenCmd implements "testudo api token".

@@ -1,5 +1,4 @@
-// Package clustercmd has the commands that manage a cluster's nodes and files: ctl, config, files
-// and cluster_control.
+// Package clustercmd has the commands that manage a cluster's nodes and files: ctl, config and files.
 package clustercmd
 
 import (
@@ -42,21 +41,6 @@ type Ctl struct {
 	Migrate     ctlMigrateCmd     `cmd:"" help:"Give each node that uses the shared key its own identity."`
 
 	Masters ctlMastersCmd `cmd:"" help:"Show and change the nodes that elect the master."`
-}
-
-// AsControl returns the arguments after "ctl" if they use cluster_control's options, as
-// in "testudo ctl -l". Otherwise it returns nil.
-func AsControl(args []string) []string {
-	if len(args) < 3 || args[1] != "ctl" {
-		return nil
-	}
-	for _, word := range args[2:] {
-		switch controlFlags[word] {
-		case "list", "agents", "health", "usage", "node", "state":
-			return args[2:]
-		}
-	}
-	return nil
 }
 
 // warnIfAllListed warns about disconnected nodes, unless the user asked for specific names.

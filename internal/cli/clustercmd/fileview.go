@@ -83,7 +83,7 @@ func (v *fileView) markDisconnected() {
 	}
 }
 
-// command.WriteJSON streams one JSON object with the fields "held_back", "nodes", "files" and
+// writeJSON streams one JSON object with the fields "held_back", "nodes", "files" and
 // "more". The field "more" is true if the limit truncated the list.
 func (v *fileView) writeJSON(ctx context.Context, w io.Writer) error {
 	out := bufio.NewWriter(w)

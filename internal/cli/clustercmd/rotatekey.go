@@ -8,6 +8,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/textfile"
 )
 
 type rotateKeyCmd struct {
@@ -30,7 +31,7 @@ func (c *rotateKeyCmd) Run(e *command.Env) error {
 	}
 	request := sharedkey.Request{Rotate: !c.Retire, Retire: c.Retire}
 	if c.KeyFile != "" {
-		if request.Key, err = command.ReadSecretText(c.KeyFile, "key", command.CleanKey); err != nil {
+		if request.Key, err = textfile.ReadSecret(c.KeyFile, "key", textfile.Trimmed); err != nil {
 			return err
 		}
 	}

@@ -34,3 +34,16 @@ func (e *Env) Print(text string) error {
 func (e *Env) Note(format string, args ...any) {
 	fmt.Fprintln(e.Err, screen.Printable(fmt.Sprintf(format, args...)))
 }
+
+// Report prints a report as JSON, or else its text. Unless ok is set, the exit code is 1.
+func (e *Env) Report(asJSON bool, report any, text string, ok bool) (err error) {
+	if asJSON {
+		err = WriteJSON(e.Out, report)
+	} else {
+		err = e.Print(text)
+	}
+	if err == nil && !ok {
+		return CodeError(ExitFailed)
+	}
+	return err
+}

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
-	"strings"
 
 	"golang.org/x/term"
 
@@ -18,33 +16,11 @@ import (
 // input if name is "-". Secrets aren't passed on the command line, where other users
 // could see them.
 func ReadSecret(name, what string) (agent.Secret, error) {
-	text, err := ReadSecretText(name, what, textfile.FirstLine)
+	text, err := textfile.ReadSecret(name, what, textfile.FirstLine)
 	if err != nil {
 		return agent.Secret{}, err
 	}
 	return agent.NewSecret(text), nil
-}
-
-// ReadSecretText is like ReadSecret, but decode extracts the secret from the file's content.
-func ReadSecretText(name, what string, decode func([]byte) (string, error)) (secret string, err error) {
-	file := os.Stdin
-	if name != "-" {
-		if file, err = os.Open(name); err != nil {
-			return "", fmt.Errorf("read the %s: %w", what, err)
-		}
-		defer file.Close()
-	}
-	data, err := io.ReadAll(io.LimitReader(file, 4<<10))
-	if err != nil {
-		return "", fmt.Errorf("read the %s: %w", what, err)
-	}
-	if secret, err = decode(data); err != nil {
-		return "", fmt.Errorf("read the %s from %s: %w", what, name, err)
-	}
-	if secret == "" {
-		return "", fmt.Errorf("read the %s: %s is empty", what, name)
-	}
-	return secret, nil
 }
 
 // AskSecret reads one line from the terminal without echoing it.
@@ -72,9 +48,4 @@ func (e *Env) AskSecret(prompt string) (string, error) {
 	case <-e.Ctx.Done():
 		return "", errors.Join(context.Canceled, term.Restore(fd, before))
 	}
-}
-
-func CleanKey(data []byte) (string, error) {
-	key, err := textfile.Clean(data)
-	return strings.TrimSpace(key), err
 }

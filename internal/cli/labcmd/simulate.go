@@ -81,7 +81,7 @@ func (c *simulateAgentsCmd) Run(e *command.Env) error {
 	if c.Cleanup {
 		return c.cleanup(e, o, display)
 	}
-	report, err := c.simulate(e.Ctx, o)
+	report, err := simulate.Run(e.Ctx, o)
 	display.end()
 	if errors.Is(err, simulate.ErrOptions) {
 		return command.UsageError{Text: err.Error()}
@@ -114,26 +114,6 @@ func (c *simulateAgentsCmd) Run(e *command.Env) error {
 		return errors.New(report.Problem)
 	}
 	return nil
-}
-
-// simulate prepares and runs the simulation, then waits until the nodes' databases
-// agree. Ctrl-C stops the writes, but the databases are still compared.
-func (c *simulateAgentsCmd) simulate(ctx context.Context, o simulate.Options) (simulate.Report, error) {
-	s, err := simulate.New(ctx, o)
-	if err != nil {
-		return simulate.Report{}, err
-	}
-	defer s.Close()
-	if err := s.Prepare(ctx); err != nil {
-		return s.Report(), err
-	}
-	if err := s.Run(ctx); err != nil {
-		return s.Report(), err
-	}
-	if err := s.Settle(context.WithoutCancel(ctx)); err != nil {
-		return s.Report(), err
-	}
-	return s.Report(), nil
 }
 
 func (c *simulateAgentsCmd) cleanup(e *command.Env, o simulate.Options, display *simulationScreen) error {

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/services"
+	"testudo/internal/ops/localnode"
 )
 
 // clusterdName is the name of Wazuh's cluster daemon. Under this name the program uses
@@ -46,7 +47,7 @@ func RunClusterd(e *command.Env, name string, c Clusterd) error {
 	if err != nil {
 		return err
 	}
-	warnings, err := recoverHome(config.LoadOptions{Home: dir, External: config.MainServices(), AsClusterd: true}, (c.Foreground || e.Daemon != nil) && !c.Test && conf == "")
+	warnings, err := localnode.Recover(config.LoadOptions{Home: dir, External: config.MainServices(), AsClusterd: true}, (c.Foreground || e.Daemon != nil) && !c.Test && conf == "")
 	if err != nil {
 		return err
 	}

@@ -72,7 +72,7 @@ func (c *Node) Run(e *command.Env) error {
 	if c.Daemon && e.Daemon == nil {
 		return e.BecomeDaemon()
 	}
-	warnings, err := recoverHome(config.LoadOptions{Home: dir}, !c.Test && conf == "")
+	warnings, err := localnode.Recover(config.LoadOptions{Home: dir}, !c.Test && conf == "")
 	if err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func confName(dir, conf string) string {
 
 // runWitness implements "testudo node" in the directory of a witness that has joined.
 func (c *Node) runWitness(e *command.Env, dir string) error {
-	w := witnesscmd.Witness{Dir: dir, ElectionTimeout: witnesscmd.DefaultElectionTimeout, Debug: c.Debug}
+	w := localnode.Witness{Dir: dir, ElectionTimeout: localnode.DefaultElectionTimeout, Debug: c.Debug}
 	if err := w.UseIdentity(); err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (c *Node) runWitness(e *command.Env, dir string) error {
 	if err := os.MkdirAll(filepath.Join(dir, layout.ClusterLogDir), 0o750); err != nil {
 		return err
 	}
-	return w.Serve(e, logging.Options{
+	return (*witnesscmd.Witness)(&w).Serve(e, logging.Options{
 		Path: filepath.Join(dir, layout.ClusterLog), Archive: filepath.Join(dir, layout.ClusterLogDir), UID: -1, GID: -1, Stderr: !c.Quiet && e.Daemon == nil,
 	})
 }

@@ -12,7 +12,6 @@ import (
 
 	"testudo/internal/cli/clustercmd"
 	"testudo/internal/cli/command"
-	"testudo/internal/cli/witnesscmd"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/installation/config"
@@ -146,7 +145,7 @@ func (c *Restart) restartWitness(ctx context.Context, p *Process) error {
 	lock := filepath.Join(p.dir, home.LockPath)
 	before, err := os.Stat(lock)
 	if err == nil {
-		err = syscall.Kill(p.pid, witnesscmd.RestartSignal)
+		err = syscall.Kill(p.pid, localnode.RestartSignal)
 	}
 	if err == nil && !await(ctx, c.Timeout, func() bool {
 		after, err := os.Stat(lock)

@@ -2,15 +2,8 @@
 package responsecmd
 
 import (
-	"errors"
-	"fmt"
-
 	"testudo/internal/cli/command"
-	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
-	"testudo/internal/installation/layout"
-	"testudo/internal/node"
-	"testudo/internal/platform/logging"
+	"testudo/internal/ops/serve"
 )
 
 // Execd implements "testudo execd".
@@ -18,28 +11,11 @@ type Execd struct {
 	command.HomeFlag
 }
 
-// Run runs active responses until a signal ends it. It logs only to standard error: root
-// must not open files in logs, where the node's account can put links.
+// Run runs active responses until a signal ends it.
 func (c *Execd) Run(e *command.Env) error {
 	dir, err := c.Locate("")
 	if err != nil {
 		return err
 	}
-	// wazuh-clusterd's mode skips the sections of other services, so that their errors don't
-	// matter. But it refuses settings that need those services, such as the election.
-	cfg, problems := home.ReadConfig(dir, home.Daemon)
-	if config.HasErrors(problems) {
-		cfg, problems = home.ReadConfig(dir, home.StartedAs(dir))
-	}
-	if err := config.Error(problems); err != nil {
-		return err
-	}
-	if cfg.Testudo.Services.Choice[config.ExecService] != config.External {
-		return fmt.Errorf("the node may run active responses itself; set services.execd to external in %s and restart the node", layout.Settings)
-	}
-	log, err := logging.Open(logging.Options{Stderr: true, JSON: cfg.Testudo.Log.Format == "json"})
-	if err != nil {
-		return err
-	}
-	return errors.Join(node.RunExecd(e.Ctx, cfg, log.Logger()), log.Close())
+	return serve.Execd(e.Ctx, dir)
 }

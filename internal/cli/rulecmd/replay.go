@@ -16,6 +16,7 @@ import (
 	"testudo/internal/analysis/author/replay"
 	"testudo/internal/analysis/event"
 	"testudo/internal/cli/command"
+	"testudo/internal/ops/authoring"
 	"testudo/internal/platform/screen"
 )
 
@@ -88,7 +89,9 @@ func (c *Replay) Run(e *command.Env) error {
 	if err := c.load(e, &o); err != nil {
 		return err
 	}
-	progress, summaryTo, alerts := screen.New(e.Err).Progress("Replaying", size, screen.Bytes), e.Out, bufio.NewWriterSize(e.Out, 64<<10)
+	progress := screen.New(e.Err).Progress("Replaying", size, screen.Bytes)
+	summaryTo := e.Out
+	alerts := bufio.NewWriterSize(e.Out, 64<<10)
 	if c.JSON {
 		summaryTo, o.Alert = e.Err, alertWriter(alerts, o.Renderer)
 		if screen.New(e.Out).Terminal() {
@@ -143,12 +146,46 @@ func (c *Replay) open(e *command.Env) (inputs []replay.Input, size int64, err er
 		} else if in, err = replay.Open(path, inputs); err != nil {
 			return inputs, 0, err
 		}
-		inputs, size, isKnown = append(inputs, in), size+in.Size, isKnown && in.Size >= 0
+		inputs = append(inputs, in)
+		size += in.Size
+		isKnown = isKnown && in.Size >= 0
 	}
 	if !isKnown {
 		size = 0
 	}
 	return inputs, size, nil
+}
+
+// load sets the rulesets and the settings of a replay, and says where they are from.
+func (c *Replay) load(e *command.Env, o *replay.Options) error {
+	rules, from := authoring.ShippedRules(), "the shipped rules; --home selects those of a node"
+	if c.Home != "" {
+		dir, err := command.HomeFlag{Home: c.Home}.Locate("")
+		if err != nil {
+			return err
+		}
+		if rules, err = authoring.RulesOf(dir); err != nil {
+			return err
+		}
+		from = "the rules of " + dir
+	}
+	rules.Level = command.ValueOr(c.Level, rules.Level)
+	if c.FailLevel != nil && *c.FailLevel < rules.Level {
+		return command.UsageError{Text: fmt.Sprintf("alerts begin at level %d; add --level %d to fail on lower ones", rules.Level, *c.FailLevel)}
+	}
+	e.Note("Using %s.", from)
+	remarks, err := rules.Load(e.Ctx, c.Rules, o)
+	if remarks.Techniques != nil {
+		e.Note("Using the built-in names of techniques (%v).", remarks.Techniques)
+	}
+	if err != nil {
+		return err
+	}
+	for _, warning := range remarks.Draft {
+		e.Note("WARNING: %s", warning)
+	}
+	noteWarnings(e, remarks.Installed)
+	return nil
 }
 
 // alertWriter returns a function that writes the lines of alerts.json.

@@ -2,14 +2,8 @@
 package rulecmd
 
 import (
-	"fmt"
-
-	"testudo/internal/analysis/author/workspace"
-	"testudo/internal/analysis/service"
 	"testudo/internal/cli/command"
-	"testudo/internal/installation/config"
-	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/screen"
+	"testudo/internal/ops/authoring"
 )
 
 // Ruleset groups the subcommands of "testudo ruleset", for rule authors
@@ -30,41 +24,11 @@ type rulesetFlags struct {
 	JSON  bool     `name:"json" help:"Print the report as JSON."`
 }
 
-// open returns the node's ruleset and configuration. Files in Paths that aren't part of
-// the installed ruleset are loaded in addition to it.
-func (f *rulesetFlags) open() (*workspace.Workspace, *config.Config, error) {
+// open returns the ruleset that the flags select.
+func (f *rulesetFlags) open() (*authoring.Ruleset, error) {
 	dir, err := f.Locate("")
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	cfg, err := localnode.LoadWithAnalysis(dir)
-	if err != nil {
-		return nil, nil, err
-	}
-	w, err := workspace.Open(dir, service.RulesetSettings(&cfg.Analysis), f.Paths)
-	return w, cfg, err
-}
-
-// report prints a report as text or JSON. Unless ok is set, the exit code is 1.
-func (f *rulesetFlags) report(e *command.Env, report fmt.Stringer, ok bool) (err error) {
-	if f.JSON {
-		err = command.WriteJSON(e.Out, report)
-	} else {
-		err = e.Print(report.String())
-	}
-	if err == nil && !ok {
-		return command.CodeError(command.ExitFailed)
-	}
-	return err
-}
-
-// fileMessage returns the line "FILE:LINE: TEXT", a format that editors can parse.
-func fileMessage(file string, line int, text string) string {
-	switch {
-	case line > 0:
-		text = fmt.Sprintf("%s:%d: %s", file, line, text)
-	case file != "":
-		text = file + ": " + text
-	}
-	return screen.Printable(text) + "\n"
+	return authoring.Open(dir, f.Paths)
 }

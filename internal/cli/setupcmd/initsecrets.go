@@ -6,7 +6,6 @@ import (
 	"os"
 	"strings"
 
-	"testudo/internal/cli/command"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/textfile"
@@ -44,7 +43,7 @@ func (f *initSecretFlags) addSecrets(spec *home.Spec) (err error) {
 	case f.KeyFile == "":
 		spec.Key = strings.TrimSpace(os.Getenv(keyVariable))
 	default:
-		if spec.Key, err = command.ReadSecretText(f.KeyFile, "key", command.CleanKey); err != nil {
+		if spec.Key, err = textfile.ReadSecret(f.KeyFile, "key", textfile.Trimmed); err != nil {
 			return err
 		}
 	}
@@ -52,7 +51,7 @@ func (f *initSecretFlags) addSecrets(spec *home.Spec) (err error) {
 	if f.Password {
 		password = rand.Text()
 	} else if f.PasswordFile != "" {
-		password, err = command.ReadSecretText(f.PasswordFile, "enrolment password", textfile.FirstLine)
+		password, err = textfile.ReadSecret(f.PasswordFile, "enrolment password", textfile.FirstLine)
 	}
 	spec.EnrolPassword = config.Secret(password)
 	return err

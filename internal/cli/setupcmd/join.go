@@ -20,6 +20,7 @@ import (
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/screen"
 	"testudo/internal/platform/tcpport"
+	"testudo/internal/platform/textfile"
 )
 
 // Join implements "testudo join" (docs/cluster.md).
@@ -116,7 +117,7 @@ func (c *Join) token(e *command.Env) (_ identity.Token, err error) {
 	case c.TokenFile == "-" && term.IsTerminal(int(os.Stdin.Fd())):
 		text, err = e.AskSecret("Paste the token: ")
 	case c.TokenFile != "":
-		text, err = command.ReadSecretText(c.TokenFile, "token", command.CleanKey)
+		text, err = textfile.ReadSecret(c.TokenFile, "token", textfile.Trimmed)
 	case text == "":
 		err = command.UsageError{Text: "give the token of 'testudo ctl invite' on the master, in --token-file or $" + tokenVariable}
 	}

@@ -9,7 +9,6 @@ import (
 	"strconv"
 
 	"testudo/internal/cli/command"
-	"testudo/internal/cli/witnesscmd"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
@@ -17,7 +16,7 @@ import (
 )
 
 func (c *Join) planWitness(dir string, token identity.Token) (plan joinPlan, err error) {
-	bind, old := cmp.Or(c.Bind, c.Listen, "0.0.0.0"), witnesscmd.Witness{Dir: dir}
+	bind, old := cmp.Or(c.Bind, c.Listen, "0.0.0.0"), localnode.Witness{Dir: dir}
 	_ = old.UseIdentity() // --again replaces a damaged identity
 	if !reflect.DeepEqual(c.initPortFlags, initPortFlags{Listen: c.Listen, Bind: c.Bind, Port: c.Port, Metrics: c.Metrics, Enrol: defaultEnrolPort}) {
 		return plan, command.UsageError{Text: "the token is for a witness, which has no ports for agents, syslog or the API"}
@@ -41,7 +40,7 @@ func (c *Join) planWitness(dir string, token identity.Token) (plan joinPlan, err
 	if metrics == "off" {
 		metrics = ""
 	}
-	check := witnesscmd.Witness{Dir: dir, Name: plan.name, Address: token.Addresses[0], Join: token.Addresses, Listen: listen, Metrics: metrics, ElectionTimeout: witnesscmd.DefaultElectionTimeout}
+	check := localnode.Witness{Dir: dir, Name: plan.name, Address: token.Addresses[0], Join: token.Addresses, Listen: listen, Metrics: metrics, ElectionTimeout: localnode.DefaultElectionTimeout}
 	if _, err := check.Settings(); err != nil {
 		return plan, command.UsageError{Text: err.Error()}
 	}

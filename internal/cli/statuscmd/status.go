@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"testudo/internal/cli/command"
-	"testudo/internal/cli/witnesscmd"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
@@ -174,7 +173,7 @@ func readStatus(ctx context.Context, dir string) (r statusReport, err error) {
 		r.State = "running"
 	}
 	if localnode.IsWitness(dir) {
-		w := witnesscmd.Witness{Dir: dir}
+		w := localnode.Witness{Dir: dir}
 		if err = w.UseIdentity(); err == nil {
 			r.witness, err = replica.WitnessState(dir)
 		}

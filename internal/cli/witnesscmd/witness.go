@@ -2,21 +2,15 @@
 package witnesscmd
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
 	"log/slog"
-	"net"
 	"os/signal"
-	"path/filepath"
-	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/cli/command"
 	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/node"
@@ -44,48 +38,11 @@ type Witness struct {
 	Debug           int           `short:"d" type:"counter" help:"Log more; -dd even more."`
 }
 
-const DefaultElectionTimeout = 500 * time.Millisecond
-
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*Witness) Help() string {
 	return "A witness gives a site with two nodes its third vote. It needs no home and serves no agents. " +
 		"Its directory holds a copy of the replicated state, including the agents' keys. It logs to standard error. " +
 		"A directory that the command join has made needs only --dir. Any other needs --name, --address and --join too, the same at every start."
-}
-
-// Settings validates the flags and returns them as the witness's settings.
-func (c *Witness) Settings() (cfg failover.WitnessConfig, err error) {
-	cfg = failover.WitnessConfig{
-		Dir: c.Dir, Cluster: cmp.Or(c.Cluster, "wazuh"), Name: c.Name, Timeout: c.ElectionTimeout,
-		KeyFile: cmp.Or(c.KeyFile, filepath.Join(c.Dir, filepath.Base(home.MastersKeyPath))),
-	}
-	if c.Dir == "" || c.Name == "" || c.Address == "" || len(c.Join) == 0 {
-		return cfg, errors.New("--dir, --name, --address and --join are required, unless 'testudo join' has made the directory")
-	}
-	if err := config.CheckWorkerName(c.Name); err != nil {
-		return cfg, fmt.Errorf("--name: %w", err)
-	}
-	if cfg.Address, err = config.MasterAddress(c.Address, localnode.DefaultClusterPort); err != nil {
-		return cfg, fmt.Errorf("--address: %w", err)
-	}
-	_, port, _ := net.SplitHostPort(cfg.Address) // MasterAddress has validated it
-	cfg.Listen = cmp.Or(c.Listen, net.JoinHostPort("0.0.0.0", port))
-	if _, _, err := net.SplitHostPort(cfg.Listen); err != nil {
-		return cfg, fmt.Errorf("--listen must be HOST:PORT: %w", err)
-	}
-	if c.ElectionTimeout < 400*time.Millisecond || c.ElectionTimeout > 10*time.Second {
-		return cfg, errors.New("--election-timeout must be between 400ms and 10s")
-	}
-	if _, _, err := net.SplitHostPort(c.Metrics); err != nil && c.Metrics != "" {
-		return cfg, fmt.Errorf("--metrics must be HOST:PORT: %w", err)
-	}
-	cfg.Join = make([]string, len(c.Join))
-	for i, text := range c.Join {
-		if cfg.Join[i], err = config.MasterAddress(text, localnode.DefaultClusterPort); err != nil {
-			return cfg, fmt.Errorf("--join: %w", err)
-		}
-	}
-	return cfg, nil
 }
 
 // Run runs the witness until a signal ends it.
@@ -96,14 +53,11 @@ func (c *Witness) Run(e *command.Env) error {
 	return c.Serve(e, logging.Options{Stderr: true})
 }
 
-// RestartSignal makes a witness start again in its process. Earlier releases ignore it.
-const RestartSignal = syscall.SIGUSR1
-
 func (c *Witness) Serve(e *command.Env, logs logging.Options) error {
 	for {
 		once := *e
 		var stop func()
-		once.Ctx, stop = signal.NotifyContext(e.Ctx, RestartSignal)
+		once.Ctx, stop = signal.NotifyContext(e.Ctx, localnode.RestartSignal)
 		err := c.runOnce(&once, logs)
 		again := err == nil && once.Ctx.Err() != nil && e.Ctx.Err() == nil
 		stop()
@@ -114,10 +68,11 @@ func (c *Witness) Serve(e *command.Env, logs logging.Options) error {
 }
 
 func (c *Witness) runOnce(e *command.Env, logs logging.Options) (err error) {
-	if err := c.UseIdentity(); err != nil {
+	w := (*localnode.Witness)(c)
+	if err := w.UseIdentity(); err != nil {
 		return err
 	}
-	cfg, err := c.Settings()
+	cfg, err := w.Settings()
 	if err != nil {
 		return command.UsageError{Text: err.Error()}
 	}
@@ -167,23 +122,4 @@ func (c *Witness) runOnce(e *command.Env, logs logging.Options) (err error) {
 	tasks.Go(func() error { return log.Run(ctx) })
 	tasks.Go(func() error { return failover.RunWitness(ctx, cfg) })
 	return tasks.Wait()
-}
-
-// UseIdentity fills in the flags that weren't given from the directory of a witness that has joined.
-func (c *Witness) UseIdentity() error {
-	holder, err := identity.Open(c.Dir)
-	if err != nil || !holder.Has() {
-		return err
-	}
-	own, _ := holder.Identity()
-	self, _ := holder.Self()
-	if self.Role != identity.Witness {
-		return fmt.Errorf("%s is the home of node %s, not a witness's directory; start it with 'testudo node'", c.Dir, self.Name)
-	}
-	c.Name, c.Cluster, c.Address = cmp.Or(c.Name, self.Name), cmp.Or(c.Cluster, own.Cluster), cmp.Or(c.Address, own.Address)
-	if len(c.Join) == 0 {
-		c.Join = own.Masters
-	}
-	c.Listen, c.Metrics = cmp.Or(c.Listen, own.Listen), cmp.Or(c.Metrics, own.Metrics)
-	return nil
 }

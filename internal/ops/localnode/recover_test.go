@@ -1,4 +1,4 @@
-package nodecmd
+package localnode
 
 import (
 	"crypto/sha256"

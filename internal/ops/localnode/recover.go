@@ -1,4 +1,4 @@
-package nodecmd
+package localnode
 
 import (
 	"errors"
@@ -11,10 +11,10 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// recoverHome repairs the files that a crash left half-written. Call it before reading any
+// Recover repairs the files that a crash left half-written. Call it before reading any
 // file of the home. It completes interrupted writes even for a configuration test, because
 // start scripts run that test first.
-func recoverHome(o config.LoadOptions, starts bool) (warnings []config.Problem, err error) {
+func Recover(o config.LoadOptions, starts bool) (warnings []config.Problem, err error) {
 	dir := o.Home
 	notes, err := atomicfile.Recover(dir)
 	if err == nil && starts {

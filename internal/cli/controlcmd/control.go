@@ -1,4 +1,6 @@
-package clustercmd
+// Package controlcmd has the options and exit codes of Wazuh's cluster_control
+// (docs/reference/wazuh.md#running-as-cluster_control).
+package controlcmd
 
 import (
 	"context"
@@ -13,10 +15,10 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// ControlName is the name of Wazuh's cluster inspection tool. Under this name the
+// Name is the name of Wazuh's cluster inspection tool. Under this name the
 // program uses that tool's flags, output format and exit codes
 // (docs/reference/wazuh.md#running-as-cluster_control).
-const ControlName = "cluster_control"
+const Name = "cluster_control"
 
 const controlUsage = `usage: cluster_control [-h] [-d] [-fn [NODE ...]] [-fs [STATE ...]]
                        [-l | -a | -i [more] | -u] [--home DIR]
@@ -155,11 +157,11 @@ func (a *controlArgs) set(name, flag string, values []string) (left []string, er
 	return values, nil
 }
 
-// Control runs the program as cluster_control.
-func Control(e *command.Env, words []string) error {
+// Run runs the program as cluster_control.
+func Run(e *command.Env, words []string) error {
 	a, err := parseControl(words)
 	if err != nil {
-		fmt.Fprintf(e.Err, "%s%s: error: %s\n", controlUsage, ControlName, screen.OneLine(err.Error()))
+		fmt.Fprintf(e.Err, "%s%s: error: %s\n", controlUsage, Name, screen.OneLine(err.Error()))
 		return command.CodeError(command.ExitUsage)
 	}
 	if a.help {
@@ -257,4 +259,19 @@ func (a *controlArgs) run(ctx context.Context, cluster string, c *ctl.Client) (s
 		return controlExamples, nil
 	}
 	return controlHelp, nil
+}
+
+// CtlArgs returns the arguments after "ctl" if they use cluster_control's options, as
+// in "testudo ctl -l". Otherwise it returns nil.
+func CtlArgs(args []string) []string {
+	if len(args) < 3 || args[1] != "ctl" {
+		return nil
+	}
+	for _, word := range args[2:] {
+		switch controlFlags[word] {
+		case "list", "agents", "health", "usage", "node", "state":
+			return args[2:]
+		}
+	}
+	return nil
 }
