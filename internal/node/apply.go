@@ -81,12 +81,31 @@ func (b *base) currentPlan() services.Plan {
 	return b.plan
 }
 
-// The conditions of a reload.
-const (
-	settingsInvalid = "settings-invalid"
-	settingsFailed  = "settings-not-applied"
-	restartNeeded   = "restart-needed"
-)
+// settingsInvalid means that a reload found an error (docs/reference/configuration.md#reload).
+var settingsInvalid = status.Declaration{
+	Name:      "settings-invalid",
+	Severity:  status.Warning,
+	Title:     "The settings have an error",
+	CoveredBy: []string{"settings-held"},
+}
+
+// settingsFailed means that a change failed during a reload
+// (docs/reference/configuration.md#reload).
+var settingsFailed = status.Declaration{
+	Name:     "settings-not-applied",
+	Severity: status.Warning,
+	Title:    "A change of settings can't be applied",
+}
+
+// restartNeeded means that a changed setting isn't in force after a reload
+// (docs/reference/configuration.md#reload).
+var restartNeeded = status.Declaration{
+	Name:      "restart-needed",
+	Severity:  status.Warning,
+	Title:     "Changed settings aren't in force yet",
+	CoveredBy: []string{"last-good-settings", "restart-refused"},
+	Planned:   true,
+}
 
 var errNotRunning = errors.New("apply the settings: the node is starting or stopping")
 
@@ -111,7 +130,7 @@ func (b *base) Reload(ctx context.Context) error {
 		for _, p := range problems {
 			log.Error("The settings have an error, so the running ones stay in force: " + p.String())
 		}
-		b.health.Raise(settingsInvalid, status.Warning, "The settings have an error, so the running ones stay in force: "+problems[0].String(),
+		b.health.Raise(settingsInvalid, "The settings have an error, so the running ones stay in force: "+problems[0].String(),
 			"Correct the file, check it with 'testudo node -t', and run 'testudo reload'.")
 		return err
 	}
@@ -164,19 +183,34 @@ func (b *base) applyLocked(ctx context.Context) error {
 	}
 	b.reportSettings(settingsFailed, earlier.Failures, now.Failures, "Can't apply a change, so the old settings stay in force: ", "; ",
 		"Remove the cause; the node then applies the change by itself. Or undo the change and run 'testudo reload'.")
-	b.reportSettings(restartNeeded, earlier.NeedsRestart, now.NeedsRestart, "These changed settings aren't in force: ", ", ",
+	b.reportSettings(b.restartConditionLocked(), earlier.NeedsRestart, now.NeedsRestart, "These changed settings aren't in force: ", ", ",
 		"Run 'testudo restart', or undo the change and run 'testudo reload'.")
 	return errors.Join(failures...)
 }
 
+// restartConditionLocked returns the condition for changed settings that aren't in force. If an
+// applier owns each of them, they are only left because it failed, and settingsFailed says so.
+func (b *base) restartConditionLocked() status.Declaration {
+	attainable := b.current()
+	for _, a := range b.live.appliers {
+		if a.owns != nil {
+			attainable = attainable.With(b.live.wanted, a.owns)
+		}
+	}
+	if len(attainable.Changes(b.live.wanted)) > 0 {
+		return restartNeeded
+	}
+	return restartNeeded.Unless(settingsFailed.Name)
+}
+
 // reportSettings raises a condition while a list isn't empty, and logs each new list.
-func (b *base) reportSettings(condition string, earlier, list []string, text, separator, remedy string) {
+func (b *base) reportSettings(condition status.Declaration, earlier, list []string, text, separator, remedy string) {
 	if len(list) == 0 {
 		b.health.Clear(condition)
 		return
 	}
 	text += strings.Join(list, separator) + "."
-	b.health.Raise(condition, status.Warning, text, remedy)
+	b.health.Raise(condition, text, remedy)
 	if !slices.Equal(earlier, list) {
 		b.taskLog("Settings").Warn(text + " " + remedy)
 	}

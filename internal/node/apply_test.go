@@ -87,7 +87,7 @@ func (l *liveNode) change(sections string) {
 // wantPending checks NeedsRestart and its condition.
 func (l *liveNode) wantPending(names ...string) {
 	l.t.Helper()
-	if got := l.NeedsRestart(); !slices.Equal(got, names) || l.has(restartNeeded) != (names != nil) {
+	if got := l.NeedsRestart(); !slices.Equal(got, names) || l.has(restartNeeded.Name) != (names != nil) {
 		l.t.Fatalf("these settings need a restart: %q, want %q; conditions: %v", got, names, l.health.All())
 	}
 }
@@ -180,12 +180,12 @@ func TestReload_NeedsRestart(t *testing.T) {
 	l.change(sections)
 	for _, broken := range []string{"", "<ossec_config>", "<ossec_config></ossec_config>"} {
 		l.write(config.ConfPath, broken)
-		if err := l.Reload(t.Context()); !errors.Is(err, config.ErrInvalid) || !l.has(settingsInvalid) || l.Config().Analysis.LogAlertLevel != 9 {
+		if err := l.Reload(t.Context()); !errors.Is(err, config.ErrInvalid) || !l.has(settingsInvalid.Name) || l.Config().Analysis.LogAlertLevel != 9 {
 			t.Errorf("%q: %v", broken, err)
 		}
 	}
 	l.change(sections)
-	if l.has(settingsInvalid) {
+	if l.has(settingsInvalid.Name) {
 		t.Error("the condition stays after the repair")
 	}
 }
@@ -217,7 +217,7 @@ func TestReload_Destinations(t *testing.T) {
 	l, h := newLiveNode(t, ""), newHook(t)
 	section := `<integration><name>chat</name><type>webhook</type><hook_url_file>etc/hook.url</hook_url_file></integration>`
 	l.configure(section)
-	if err := l.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "etc/hook.url") || !l.has(settingsFailed) {
+	if err := l.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "etc/hook.url") || !l.has(settingsFailed.Name) {
 		t.Fatalf("a missing file: %v", err)
 	}
 	l.wantPending("integration")
@@ -228,7 +228,7 @@ func TestReload_Destinations(t *testing.T) {
 		check.Eventually(t, "the alert arrives at "+path, func() bool { return regexp.MustCompile(`(?m)^` + path + ` .*alarm`).MatchString(h.log.String()) })
 	}
 	socket := forward.ConfigSocket(config.IntegrationService)
-	if got := l.ask(socket, "getconfig integration"); !strings.Contains(got, `"chat"`) || !l.hasPID(config.IntegrationService) || l.has(settingsFailed) {
+	if got := l.ask(socket, "getconfig integration"); !strings.Contains(got, `"chat"`) || !l.hasPID(config.IntegrationService) || l.has(settingsFailed.Name) {
 		t.Errorf("the active configuration: %s; conditions: %v", got, l.health.All())
 	}
 	l.configure(strings.Replace(section, "</name>", "</name><level>high</level>", 1))
@@ -253,7 +253,7 @@ func TestReload_SyslogPorts(t *testing.T) {
 	check.Must(t, err)
 	defer rival.Close()
 	l.configure(syslogSection(other, "127.0.0.1", "127.0.0.1"))
-	if err := l.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), fmt.Sprint(other)) || !l.has(settingsFailed) {
+	if err := l.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), fmt.Sprint(other)) || !l.has(settingsFailed.Name) {
 		t.Fatalf("a port in use: %v", err)
 	}
 	l.wantPending("remote.syslog")
@@ -265,7 +265,7 @@ func TestReload_SyslogPorts(t *testing.T) {
 		t.Fatal("the port is still in use")
 	}
 	check.Must(t, rival.Close())
-	check.Eventually(t, "the node applies the change by itself", func() bool { return !l.has(settingsFailed) && !l.has(restartNeeded) })
+	check.Eventually(t, "the node applies the change by itself", func() bool { return !l.has(settingsFailed.Name) && !l.has(restartNeeded.Name) })
 	if _, err := device.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 		t.Errorf("a device that is no longer allowed: %v", err)
 	}

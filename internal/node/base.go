@@ -112,10 +112,10 @@ func (b *base) proxyGate(port, task string) *proxy.Gate {
 // warnOfUnusable raises a health condition if a service had to skip invalid sections of
 // ossec.conf. The message starts with effect, which describes the consequence, and quotes
 // the first error.
-func warnOfUnusable(health *status.Board, condition, effect string, unusable []config.Problem) {
+func warnOfUnusable(health *status.Board, condition status.Declaration, effect string, unusable []config.Problem) {
 	if len(unusable) == 0 {
 		health.Clear(condition)
 		return
 	}
-	health.Raise(condition, status.Warning, effect+": "+unusable[0].String(), "Correct ossec.conf and run 'testudo reload'.")
+	health.Raise(condition, effect+": "+unusable[0].String(), "Correct ossec.conf and run 'testudo reload'.")
 }

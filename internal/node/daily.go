@@ -12,6 +12,14 @@ import (
 	"testudo/internal/platform/status"
 )
 
+// reportsUnusable means that a daily report isn't sent, because its section has a mistake
+// (docs/reference/alerts.md#daily-reports).
+var reportsUnusable = status.Declaration{
+	Name:     "reports-unusable",
+	Severity: status.Warning,
+	Title:    "The settings of a daily report have a mistake",
+}
+
 // newDaily builds the service that runs the daily maintenance of old logs. The service only
 // uses the log files, so it also works with an external analysis engine.
 func newDaily(b *base, deliveries daily.Deliveries) *service {
@@ -29,7 +37,7 @@ func newDaily(b *base, deliveries daily.Deliveries) *service {
 }
 
 func (s *service) addDailyWork(b *base, cfg *config.Config, health *status.Board, deliveries daily.Deliveries) {
-	warnOfUnusable(health, "reports-unusable", "A daily report isn't sent", cfg.Reports.Unusable)
+	warnOfUnusable(health, reportsUnusable, "A daily report isn't sent", cfg.Reports.Unusable)
 	options := daily.Options{
 		Home: cfg.Home, Settings: cfg.Daily, Retention: cfg.Testudo.Retention, UID: b.uid, GID: b.gid,
 		Log: b.log.With(logging.Task("Old logs")), Health: health, Metrics: b.metrics,

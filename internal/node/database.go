@@ -247,6 +247,13 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 	}).Run)
 }
 
+// inventoryIndexOff means that indexer.inventory has no effect, because wazuh-db is external.
+var inventoryIndexOff = status.Declaration{
+	Name:     "inventory-index-off",
+	Severity: status.Warning,
+	Title:    "The inventory isn't sent to the indexer",
+}
+
 // newInventoryIndex builds the service that keeps the agents' inventory in the indexer, if that is on.
 func newInventoryIndex(b *base, db *database, roles *roleSwitch) *service {
 	s := rebuildable{
@@ -255,7 +262,7 @@ func newInventoryIndex(b *base, db *database, roles *roleSwitch) *service {
 		build: func(s *service, cfg *config.Config, health *status.Board) {
 			var mirror *inventoryindex.Mirror
 			if cfg.Indexer.Inventory && db.store == nil {
-				health.Raise("inventory-index-off", status.Warning, "indexer.inventory has no effect, because wazuh-db has the agents' databases.",
+				health.Raise(inventoryIndexOff, "indexer.inventory has no effect, because wazuh-db has the agents' databases.",
 					"Let the node provide "+config.AgentDBService.Setting()+", or set indexer.inventory to false.")
 			} else if cfg.Indexer.Inventory {
 				mirror = db.newMirror(b, cfg, health, roles)

@@ -17,8 +17,17 @@ import (
 	"testudo/internal/node/report"
 	"testudo/internal/node/restart"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 )
+
+// responsesFailed means that an active response failed on this machine in the last ten minutes
+// (docs/active-response.md).
+var responsesFailed = status.Declaration{
+	Name:     "responses-failed",
+	Severity: status.Warning,
+	Title:    "Active responses have failed",
+}
 
 // execdService runs active responses on this machine, as wazuh-execd does. It also restarts
 // the node, even if "testudo execd" runs the responses.
@@ -87,7 +96,7 @@ func newExecd(b *base, isReady func() bool, held func() error) (*execdService, e
 		return s, err
 	}
 	s.provide(config.ExecService, func(ctx context.Context) error { return s.runner.Run(ctx, socket) })
-	s.warnOfFailures(b, "responses-failed", "Active responses have failed on this machine", func() uint64 { return s.runner.Stats().Failed })
+	s.warnOfFailures(b, responsesFailed, "Active responses have failed on this machine", func() uint64 { return s.runner.Stats().Failed })
 	s.show(snapshotOf("execd", func() report.Execd { return report.Execd{Stats: s.runner.Stats()} }))
 	return s, nil
 }

@@ -16,7 +16,6 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/node/services"
 	"testudo/internal/platform/buildinfo"
-	"testudo/internal/platform/status"
 )
 
 // auditLog holds the API's audit log. The API is served only if that log can be opened.
@@ -31,7 +30,7 @@ func newAuditLog(b *base) *auditLog {
 	s := &auditLog{service: service{stage: stageHTTP}}
 	if !b.plan.Embeds(config.APIService) {
 		if b.plan.Of(config.APIService).Mode == services.Off { // api.yaml is invalid; only raise the condition, because the caller of New has logged the error
-			b.health.Raise(httpapi.Unserved, status.Warning, fmt.Sprintf("The API isn't served: %v.", b.cfg.APIError),
+			b.health.Raise(httpapi.Unserved, fmt.Sprintf("The API isn't served: %v.", b.cfg.APIError),
 				"Correct the file, check it with 'testudo node -t', and restart the node.")
 		}
 		return s
@@ -49,7 +48,7 @@ func newAuditLog(b *base) *auditLog {
 
 func reportAPILogs(b *base, err error) {
 	const remedy = "Make the file writable for the node, and restart it."
-	b.health.Raise(httpapi.Unserved, status.Warning, fmt.Sprintf("The API isn't served: %v.", err), remedy)
+	b.health.Raise(httpapi.Unserved, fmt.Sprintf("The API isn't served: %v.", err), remedy)
 	b.taskLog("API").Error("Can't serve the API without its logs. "+remedy, slog.Any("error", err))
 }
 

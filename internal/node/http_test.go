@@ -30,7 +30,7 @@ func TestHTTP(t *testing.T) {
 		cluster.Wait("the node is ready and reports "+reason, func() bool {
 			s, err := ctl.New(n.Home).Status(t.Context())
 			return err == nil && *s.Ready && slices.ContainsFunc(s.Conditions, func(c status.Condition) bool {
-				return c.Name == httpapi.Unserved && strings.Contains(c.Detail, reason)
+				return c.Name == httpapi.Unserved.Name && strings.Contains(c.Detail, reason)
 			})
 		})
 	}

@@ -15,6 +15,14 @@ import (
 	"testudo/internal/platform/status"
 )
 
+// agentlessUnusable means that a device isn't checked, because its section has a mistake
+// (docs/get-logs-in.md#check-a-device-with-a-script).
+var agentlessUnusable = status.Declaration{
+	Name:     "agentless-unusable",
+	Severity: status.Warning,
+	Title:    "The settings of an agentless check have a mistake",
+}
+
 // newAgentless builds the service that monitors agentless devices. It sends their events to
 // the analysis engine, whether embedded or external.
 func newAgentless(b *base, events events) *service {
@@ -24,7 +32,7 @@ func newAgentless(b *base, events events) *service {
 		unusable: func(c *config.Config) []config.Problem { return c.Agentless.Unusable },
 		build: func(s *service, cfg *config.Config, health *status.Board) {
 			set := &cfg.Agentless
-			warnOfUnusable(health, "agentless-unusable", "A device isn't checked", set.Unusable)
+			warnOfUnusable(health, agentlessUnusable, "A device isn't checked", set.Unusable)
 			if !b.plan.Embeds(config.AgentlessService) || len(set.Checks) == 0 {
 				return
 			}

@@ -50,6 +50,13 @@ var (
 	LogLines = nodeMetrics.Counter("log_lines_total", "Lines written to the log, by level.", status.By("level"))
 )
 
+// metricsUnserved means that metrics.address can't be used.
+var metricsUnserved = status.Declaration{
+	Name:     "metrics-unserved",
+	Severity: status.Warning,
+	Title:    "Metrics aren't served",
+}
+
 // NewRegistry returns the metrics registry for one Node. It declares the metrics of all
 // components up front, so that they are exported from the start, on masters and workers
 // alike. A service that isn't listed here declares its metrics in its builder.
@@ -83,7 +90,7 @@ func newMetrics(ctx context.Context, b *base, files *files, election *election, 
 	server.Conns = b.budget.Claim("metrics", descriptors.Medium, export.MaxConns).Limit()
 	listener, err := server.Listen(ctx, address)
 	if err != nil {
-		b.health.Raise("metrics-unserved", status.Warning, err.Error(), "set metrics.address in etc/testudo.yaml to a free loopback port")
+		b.health.Raise(metricsUnserved, err.Error(), "set metrics.address in etc/testudo.yaml to a free loopback port")
 		b.log.Error("Metrics are not served: " + err.Error())
 		return s
 	}

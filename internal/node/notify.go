@@ -20,6 +20,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/credential"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // notifiers lists the services that send alerts, each with the builder of its destinations.
@@ -30,6 +31,14 @@ var notifiers = []struct {
 	{config.MailService, mailDestinations},
 	{config.IntegrationService, integrationDestinations},
 	{config.SyslogOutputService, syslogDestinations},
+}
+
+// notificationsUnusable means that a destination is off because of a mistake in its settings
+// (docs/notifications.md#check-that-alerts-arrive).
+var notificationsUnusable = status.Declaration{
+	Name:     "notifications-unusable",
+	Severity: status.Warning,
+	Title:    "A destination of alerts isn't in use",
 }
 
 // notifications delivers alerts to the node's destinations.
@@ -101,7 +110,7 @@ func (s *notifications) use(cfg *config.Config) error {
 		s.unreadable = append(s.unreadable, err.Error())
 	}
 	unusable := cfg.Notifications.Unusable
-	warnOfUnusable(b.health, "notifications-unusable", "A destination of alerts isn't in use", unusable)
+	warnOfUnusable(b.health, notificationsUnusable, "A destination of alerts isn't in use", unusable)
 	isFallback := cfg == b.cfg && b.options.StartFailure != nil // the last good settings may lack newer destinations
 	options := forward.Options{
 		Home: b.home, UID: b.uid, GID: b.gid, MaxAge: cfg.Testudo.Notifications.MaxAge, Log: log, Health: b.health,

@@ -18,6 +18,14 @@ import (
 	"testudo/internal/platform/status"
 )
 
+// responsesNotSent means that an active response couldn't be sent in the last ten minutes
+// (docs/active-response.md).
+var responsesNotSent = status.Declaration{
+	Name:     "responses-not-sent",
+	Severity: status.Warning,
+	Title:    "Active responses couldn't be sent",
+}
+
 // addResponses builds the sender of active responses. Its task must be added before that of
 // the analysis, so that it stops later.
 func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, roles *roleSwitch, log *slog.Logger) *response.Responder {
@@ -31,7 +39,7 @@ func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, ro
 	}, &b.cfg.Analysis)
 	s.responses = r
 	s.run("active responses", r.Run)
-	s.warnOfFailures(b, "responses-not-sent", "Active responses couldn't be sent", func() uint64 { return r.Stats().Failed })
+	s.warnOfFailures(b, responsesNotSent, "Active responses couldn't be sent", func() uint64 { return r.Stats().Failed })
 	s.show(snapshotOf("responses", func() report.Responses { return report.Responses{Stats: r.Stats()} }))
 	return r
 }
@@ -72,9 +80,9 @@ const failuresInterval = time.Second
 
 // warnOfFailures adds a task that raises a health condition while a counter grows. text
 // says what is counted.
-func (s *service) warnOfFailures(b *base, condition, text string, count func() uint64) {
-	s.run(condition, func(ctx context.Context) error {
-		losses := status.Losses{Health: b.health, Name: condition}
+func (s *service) warnOfFailures(b *base, condition status.Declaration, text string, count func() uint64) {
+	s.run(condition.Name, func(ctx context.Context) error {
+		losses := status.Losses{Health: b.health, Condition: condition}
 		for {
 			select {
 			case <-ctx.Done():

@@ -199,8 +199,8 @@ func TestRoles_CleanUp(t *testing.T) {
 	n := s.runChanging(homeOf(t, "a", config.Master, s.port), check.NewLog())
 	awaitReady(t, n.Node)
 	old := n.roles.latest()
-	old.health.Raise("of-the-role", status.Critical, "", "")
-	n.health.Raise("of-the-node", status.Warning, "", "")
+	old.health.Raise(status.Declaration{Name: "of-the-role", Severity: status.Critical}, "", "")
+	n.health.Raise(status.Declaration{Name: "of-the-node", Severity: status.Warning}, "", "")
 	n.stopRole()
 	if left := fmt.Sprint(n.health.All()); strings.Contains(left, "of-the-role") || !strings.Contains(left, "of-the-node") {
 		t.Errorf("conditions after the role: %s", left)

@@ -12,12 +12,20 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
+// upgradesUnusable means that the settings for upgrades of agents have a mistake
+// (docs/agents.md#upgrade-agents).
+var upgradesUnusable = status.Declaration{
+	Name:     "upgrades-unusable",
+	Severity: status.Warning,
+	Title:    "Agents can't be upgraded",
+}
+
 // newUpgrades builds the service that upgrades agents, and the socket on which the API
 // requests upgrades. If the socket can't be opened, the node runs without the service.
 func newUpgrades(b *base, db *database, roles *roleSwitch) *service {
 	s, set := new(service), b.cfg.Upgrades
 	if len(set.Unusable) > 0 {
-		b.health.Raise("upgrades-unusable", status.Warning, "Agents can't be upgraded: "+set.Unusable[0].String(), "Correct ossec.conf and restart the node.")
+		b.health.Raise(upgradesUnusable, "Agents can't be upgraded: "+set.Unusable[0].String(), "Correct ossec.conf and restart the node.")
 	}
 	if !b.plan.Embeds(config.UpgradeService) || !set.Enabled || !b.plan.ReceivesEvents() {
 		return s

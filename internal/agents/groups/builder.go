@@ -27,9 +27,14 @@ const (
 	// keepUnneeded is how long the directory of a multigroup (a combination of groups)
 	// is kept after its last agent has left.
 	keepUnneeded = time.Minute
-
-	condition = "groups-not-merged"
 )
+
+// condition means that the agents of some groups keep their old files (docs/files.md).
+var condition = status.Declaration{
+	Name:     "groups-not-merged",
+	Severity: status.Warning,
+	Title:    "The files of some groups can't be merged",
+}
 
 // Source lists the combinations of groups that agents belong to.
 type Source interface {
@@ -173,7 +178,7 @@ func (b *Builder) round(ctx context.Context) (again bool) {
 	}
 	if err != nil {
 		b.mergeFailures.Fail(b.log, slog.LevelError, "Can't merge group files; retrying.", slog.Any("error", err))
-		b.cfg.Health.Raise(condition, status.Warning,
+		b.cfg.Health.Raise(condition,
 			fmt.Sprintf("Can't merge the files of some groups; their agents keep the old files: %.300s.", err),
 			"Check the files named in the log. The node retries automatically.")
 		return result.postponed

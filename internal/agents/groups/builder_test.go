@@ -188,7 +188,7 @@ func TestBuilder_OneBadGroupAmongGood(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.round(context.Background())
-	if c := w.health.All(); len(c) != 1 || c[0].Name != condition || !strings.Contains(c[0].Detail, "merge group bad") {
+	if c := w.health.All(); len(c) != 1 || c[0].Name != condition.Name || !strings.Contains(c[0].Detail, "merge group bad") {
 		t.Errorf("conditions: %+v", c)
 	}
 	if got := w.read("etc/shared/good/merged.mg"); !strings.HasPrefix(got, "#good\n") {

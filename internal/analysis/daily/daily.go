@@ -63,23 +63,47 @@ type job struct {
 	round    func(w *worker, ctx context.Context, today time.Time) error
 	isUrgent func(w *worker) bool // if true, run the job again although it has already run today; may be nil
 
-	condition                 string // name of the health condition that a failure raises
-	failure, remedy, recovery string // texts for the log and the condition
+	condition                 status.Declaration // raised by a failure
+	failure, remedy, recovery string             // texts for the log and the condition
+}
+
+// unfinishedCondition means that the daily work on old alerts and archives fails; the node
+// retries every ten minutes (docs/reference/alerts.md#old-files).
+var unfinishedCondition = status.Declaration{
+	Name:     "old-alerts-unfinished",
+	Severity: status.Warning,
+	Title:    "Old alerts can't be signed, compressed or deleted",
+}
+
+// notRotatedCondition means that the rotation of ossec.log or ossec.json fails; the node retries
+// every ten minutes (docs/reference/alerts.md#old-files).
+var notRotatedCondition = status.Declaration{
+	Name:     "ossec-log-not-rotated",
+	Severity: status.Warning,
+	Title:    "A log file can't be rotated",
+}
+
+// notSentCondition means that a daily report can't be mailed
+// (docs/reference/alerts.md#daily-reports).
+var notSentCondition = status.Declaration{
+	Name:     "reports-not-sent",
+	Severity: status.Warning,
+	Title:    "A daily report can't be sent",
 }
 
 const checkDisk = "Free disk space, or make the files and directories writable for the node's account."
 
 var (
 	finishJob = job{
-		round: (*worker).finishDays, isUrgent: (*worker).hasNotices, condition: "old-alerts-unfinished", remedy: checkDisk,
+		round: (*worker).finishDays, isUrgent: (*worker).hasNotices, condition: unfinishedCondition, remedy: checkDisk,
 		failure: "Can't sign, compress or delete old alerts or archives", recovery: "The work on old alerts and archives succeeds again.",
 	}
 	rotateJob = job{
-		round: (*worker).rotateLogs, isUrgent: (*worker).isLogFull, condition: "ossec-log-not-rotated", remedy: checkDisk,
+		round: (*worker).rotateLogs, isUrgent: (*worker).isLogFull, condition: notRotatedCondition, remedy: checkDisk,
 		failure: "Can't rotate logs/ossec.log or logs/ossec.json", recovery: "The rotation of logs/ossec.log works again.",
 	}
 	reportJob = job{
-		round: (*worker).sendReports, condition: "reports-not-sent", remedy: "Check the mail server and the report's addresses.",
+		round: (*worker).sendReports, condition: notSentCondition, remedy: "Check the mail server and the report's addresses.",
 		failure: "Unable to send report email", recovery: "Reports can be sent again.",
 	}
 )
@@ -125,7 +149,7 @@ func (w *worker) repeat(ctx context.Context, j *job) {
 		default:
 			pause = retryInterval
 			failing.Fail(w.Log, slog.LevelError, j.failure+"; retrying every ten minutes. "+j.remedy, slog.Any("err", err))
-			w.Health.Raise(j.condition, status.Warning, j.failure+": "+err.Error(), j.remedy)
+			w.Health.Raise(j.condition, j.failure+": "+err.Error(), j.remedy)
 			continue
 		}
 		failing.Recovered(w.Log, j.recovery)

@@ -26,10 +26,26 @@ const (
 	lossShownFor  = 24 * time.Hour // files go at midnight, so the condition must last until someone is at work
 	maxSettleTime = 10 * time.Minute
 
-	expiringCondition = "alerts-expiring:"
-	deletedCondition  = "alerts-deleted:"
-	dueFormat         = "2006-01-02 15:04 MST"
+	dueFormat = "2006-01-02 15:04 MST"
 )
+
+// expiringCondition means that retention will delete a file that the destination hasn't finished
+// (docs/alerts.md#delete-old-days).
+var expiringCondition = status.Declaration{
+	Name:     "alerts-expiring:",
+	Subject:  "DESTINATION",
+	Severity: status.Warning,
+	Title:    "Undelivered alerts will be deleted",
+}
+
+// deletedCondition means that retention has deleted a file that the destination hadn't finished
+// (docs/alerts.md#delete-old-days).
+var deletedCondition = status.Declaration{
+	Name:     "alerts-deleted:",
+	Subject:  "DESTINATION",
+	Severity: status.Warning,
+	Title:    "Undelivered alerts were deleted",
+}
 
 // Deliveries tells which files the destinations of alerts still need. Paths are relative to
 // the home.
@@ -164,7 +180,7 @@ func (w *worker) reportDeleted(name string, waiting []string) {
 		remedy := "Repair the destination; it continues with the oldest file that is left."
 		w.Log.Error("Retention has deleted a file that a destination hadn't finished; its undelivered alerts count as lost. "+remedy,
 			"path", name, "destination", destination)
-		w.Health.Raise(deletedCondition+destination, status.Warning,
+		w.Health.Raise(deletedCondition.For(destination),
 			fmt.Sprintf("Retention has deleted undelivered alerts: %s hadn't finished the files up to %s.", destination, name), remedy)
 		r.lostAt[destination] = time.Now()
 	}
@@ -182,18 +198,18 @@ func (w *worker) endNotices() error {
 		if len(files) > 1 {
 			later = fmt.Sprintf(" Later files that go soon: %d.", len(files)-1)
 		}
-		w.Health.Raise(expiringCondition+destination, status.Warning,
+		w.Health.Raise(expiringCondition.For(destination),
 			fmt.Sprintf("Retention will delete undelivered alerts: %s goes on %s, and %s hasn't finished it.%s",
 				files[0], r.next.due[files[0]].Local().Format(dueFormat), destination, later), keepRemedy(files[0]))
 	}
 	for destination := range r.last.files {
 		if r.next.files[destination] == nil {
-			w.Health.Clear(expiringCondition + destination)
+			w.Health.Clear(expiringCondition.For(destination))
 		}
 	}
 	for destination, at := range r.lostAt {
 		if time.Since(at) >= lossShownFor {
-			w.Health.Clear(deletedCondition + destination)
+			w.Health.Clear(deletedCondition.For(destination))
 			delete(r.lostAt, destination)
 		}
 	}

@@ -9,9 +9,6 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// analysisBehind is the health condition of a node that can't keep up with its events.
-const analysisBehind = "analysis-behind"
-
 const (
 	// examineTime is the interval between two checks of whether the analysis keeps up.
 	examineTime = time.Minute
@@ -24,6 +21,14 @@ const (
 	// the number of good checks needed to clear it.
 	checksToChange = 2
 )
+
+// analysisBehind means that for two minutes, events waited 6 s in the spool, or senders for a
+// tenth of the time: the node is too slow, or <eps> too low.
+var analysisBehind = status.Declaration{
+	Name:     "analysis-behind",
+	Severity: status.Warning,
+	Title:    "Events arrive faster than they are analysed",
+}
 
 // watch checks periodically whether the analysis keeps up, until ctx ends.
 func (s *Service) watch(ctx context.Context) error {
@@ -60,7 +65,7 @@ func (s *Service) examine(score int, waited, limited time.Duration) int {
 			text = fmt.Sprintf("Events arrive faster than the limit of %d a second allows", s.c.Settings.EPS.Maximum)
 			remedy = "Raise <maximum> in <limits><eps> of etc/ossec.conf, or have agents send less."
 		}
-		s.c.Health.Raise(analysisBehind, status.Warning,
+		s.c.Health.Raise(analysisBehind,
 			fmt.Sprintf("%s: they had to wait %d s. No events are lost unless the spool and then the senders' own buffers fill up.", text, int(waited.Seconds())), remedy)
 	}
 	return score

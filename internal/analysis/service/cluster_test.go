@@ -83,7 +83,7 @@ func TestService_FullMemoryIsReported(t *testing.T) {
 		}
 	}
 	until(func() bool { return len(c.Health.All()) > 0 && s.totals().received == 1000 })
-	if all := c.Health.All(); all[0].Name != memoryFull || !strings.Contains(all[0].Detail, "64KiB. Rule 102") {
+	if all := c.Health.All(); all[0].Name != memoryFull.Name || !strings.Contains(all[0].Detail, "64KiB. Rule 102") {
 		t.Errorf("%+v", all)
 	}
 	if st := s.Statistics(); st.Evicted == 0 || st.MemoryBytes > c.MemoryBytes || st.MemoryUsed < 0.9 {

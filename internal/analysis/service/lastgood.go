@@ -15,8 +15,13 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// brokenRuleset is the health condition of a node whose ruleset can't be loaded.
-const brokenRuleset = "ruleset-broken"
+// brokenRuleset means that decoders, rules or lists can't be loaded; file and line are named. It
+// is a warning if an older ruleset is in use.
+var brokenRuleset = status.Declaration{
+	Name:     "ruleset-broken",
+	Severity: status.Critical,
+	Title:    "The ruleset can't be loaded",
+}
 
 // RulesetState describes the ruleset in use.
 type RulesetState struct {
@@ -104,7 +109,7 @@ func (l *loader) refuse(faults []*ruleset.Problem) {
 	// not drop a node that is still analysing events.
 	severity, effect := status.Warning, "The changed ruleset is broken, so the last good one stays in use: "
 	remedy := "Correct the file (on the master, if this node is a worker). The node then reloads it automatically."
-	if strings.HasPrefix(faults[0].Text, config.ErrInvalid.Error()) {
+	if isInSettings(faults[0]) {
 		effect = "The last good ruleset stays in use, and changed rules wait, because the "
 	}
 	if state.Rules == 0 {
@@ -120,9 +125,28 @@ func (l *loader) refuse(faults []*ruleset.Problem) {
 		l.log.Error(detail)
 	}
 	l.broken, l.findings = detail, reasons
-	l.c.Health.Raise(brokenRuleset, severity, detail, remedy)
+	l.c.Health.Raise(brokenRuleset.As(severity).Unless(l.coveringConditions(faults)...), detail, remedy)
 	state.Fault = faults[0]
 	l.state.Store(&state)
+}
+
+// isInSettings reports whether the ruleset can't be loaded because the settings are invalid.
+func isInSettings(fault *ruleset.Problem) bool {
+	return strings.HasPrefix(fault.Text, config.ErrInvalid.Error())
+}
+
+// coveringConditions returns the names of the other conditions that may report the same faults.
+// No single condition covers faults in several files.
+func (l *loader) coveringConditions(faults []*ruleset.Problem) []string {
+	if isInSettings(faults[0]) {
+		return []string{"settings-held", "settings-invalid"}
+	}
+	file := faults[0].File
+	if file == "" || slices.ContainsFunc(faults, func(p *ruleset.Problem) bool { return p.File != file }) {
+		return nil
+	}
+	file = ruleset.HomePath(l.c.Home, file)
+	return []string{"broken-file-held:" + file, "broken-file-received:" + file}
 }
 
 // accept records c as the last good ruleset, and logs those of its warnings that

@@ -12,13 +12,17 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// memoryFull is the health condition of a node whose frequency rules have to evict
-// events early.
-const memoryFull = "correlation-memory-full"
-
 // calmTime is how long the memoryFull health condition stays raised after the last
 // event was evicted.
 const calmTime = 10 * time.Minute
+
+// memoryFull means that a frequency rule forgets events early
+// (docs/reference/rules.md#memory-for-counts).
+var memoryFull = status.Declaration{
+	Name:     "correlation-memory-full",
+	Severity: status.Warning,
+	Title:    "The memory of frequency rules is full",
+}
 
 // memoryBytes returns the size limit of each store in which frequency rules keep
 // earlier events. It allows at least 1 KiB for each event that <memory_size> asks for.
@@ -49,7 +53,7 @@ func (s *Service) watchMemory(ctx context.Context) error {
 			text := fmt.Sprintf("The memory of frequency rules is full at %v. Rule %d uses the most; its oldest events are evicted early, so it can miss slow attacks.",
 				config.ByteSize(u.Limit), u.EvictedFrom)
 			const remedy = "Shorten the rule's timeframe, or raise correlation.memory_bytes in etc/testudo.yaml."
-			s.c.Health.Raise(memoryFull, status.Warning, text, remedy)
+			s.c.Health.Raise(memoryFull, text, remedy)
 			failures.Fail(s.log, slog.LevelWarn, "The memory of frequency rules is full, so a rule can miss slow attacks. "+remedy, slog.Int("rule", u.EvictedFrom))
 		}
 	}

@@ -86,20 +86,43 @@ func (s *Service) outputOptions(a *config.Analysis, labels output.Labels) output
 	}
 }
 
+// alertsNotWritten means that the files in logs/alerts can't be written (docs/alerts.md#limits).
+var alertsNotWritten = status.Declaration{
+	Name:     "analysis-alerts-not-written",
+	Severity: status.Critical,
+	Title:    "Alerts can't be written",
+}
+
+// archivesNotWritten means that the files in logs/archives can't be written
+// (docs/alerts.md#limits).
+var archivesNotWritten = status.Declaration{
+	Name:     "analysis-archives-not-written",
+	Severity: status.Critical,
+	Title:    "Archives can't be written",
+}
+
+// firewallNotWritten means that the files in logs/firewall can't be written
+// (docs/alerts.md#limits).
+var firewallNotWritten = status.Declaration{
+	Name:     "analysis-firewall-not-written",
+	Severity: status.Critical,
+	Title:    "The firewall log can't be written",
+}
+
 // reportFolder raises a health condition when a folder's log files can't be written,
 // and clears it when err is nil.
 func (s *Service) reportFolder(folder string, err error) {
-	name := "analysis-" + folder + "-not-written"
+	condition := map[string]status.Declaration{"alerts": alertsNotWritten, "archives": archivesNotWritten, "firewall": firewallNotWritten}[folder]
 	wakeup.Notify(s.reported)
 	if err == nil {
-		s.c.Health.Clear(name)
+		s.c.Health.Clear(condition)
 		return
 	}
 	remedy := "Free disk space, or make the directory writable for the node's account. Events wait until then"
 	if folder != "alerts" {
 		remedy += " if the disk of the alerts is full. Otherwise they are left out of these files after 30 seconds"
 	}
-	s.c.Health.Raise(name, status.Critical, fmt.Sprintf("The files in logs/%s can't be written: %v", folder, err), remedy+".")
+	s.c.Health.Raise(condition, fmt.Sprintf("The files in logs/%s can't be written: %v", folder, err), remedy+".")
 }
 
 // serveTests serves the logtest socket until ctx ends.

@@ -129,7 +129,7 @@ func TestService_ChangedRules(t *testing.T) {
 	f.write(counting)
 	send("b", "c")
 	f.write(broken)
-	if conditions := f.c.Health.All(); len(conditions) != 1 || conditions[0].Name != brokenRuleset || conditions[0].Severity != status.Warning ||
+	if conditions := f.c.Health.All(); len(conditions) != 1 || conditions[0].Name != brokenRuleset.Name || conditions[0].Severity != status.Warning ||
 		!strings.Contains(conditions[0].Detail, "0001-test.xml:2") {
 		t.Errorf("conditions of a broken file: %+v", conditions)
 	}

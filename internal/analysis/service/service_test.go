@@ -185,7 +185,7 @@ func TestService_FilesAtStart(t *testing.T) {
 		opened := make(chan bool)
 		go func() { opened <- s.waitForFiles(t.Context(), rules) }()
 		synctest.Wait()
-		if all := c.Health.All(); len(all) != 1 || all[0].Name != notStarted || !strings.Contains(all[0].Detail, "alerts") {
+		if all := c.Health.All(); len(all) != 1 || all[0].Name != notStarted.Name || !strings.Contains(all[0].Detail, "alerts") {
 			t.Errorf("%+v", all)
 		}
 		if err := os.Remove(alerts); err != nil {

@@ -10,12 +10,15 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// notStarted is the health condition of a node whose analysis can't open its files or
-// sockets.
-const notStarted = "analysis-not-started"
-
 // retryStart is the time between two attempts to open the files and sockets.
 const retryStart = 5 * time.Second
+
+// notStarted means that a log file or socket of the analysis can't be opened; events wait.
+var notStarted = status.Declaration{
+	Name:     "analysis-not-started",
+	Severity: status.Critical,
+	Title:    "The analysis can't start",
+}
 
 // waitForFiles opens the files and sockets. If that fails, for instance on a full disk
 // or for lack of permission, it reports the error and retries; events wait meanwhile.
@@ -30,7 +33,7 @@ func (s *Service) waitForFiles(ctx context.Context, rules *ruleset.Ruleset) bool
 			return true
 		}
 		s.startFailures.Fail(s.log, slog.LevelError, "No events are analysed, since a file or socket can't be opened; retrying", slog.Any("err", err))
-		s.c.Health.Raise(notStarted, status.Critical, "No events are analysed: "+err.Error(),
+		s.c.Health.Raise(notStarted, "No events are analysed: "+err.Error(),
 			"Free disk space, make the file writable for the node's account, or stop the program that uses the socket. The analysis then starts automatically; events wait until then.")
 		s.markTried()
 		if !lifecycle.Sleep(ctx, retryStart) {

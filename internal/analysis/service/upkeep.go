@@ -15,6 +15,14 @@ import (
 	"testudo/internal/platform/status"
 )
 
+// senderFloods means that the named agents or devices send more than the node analyses
+// (docs/reference/spool.md#floods).
+var senderFloods = status.Declaration{
+	Name:     "sender-floods",
+	Severity: status.Warning,
+	Title:    "A sender floods the analysis",
+}
+
 // maintain syncs the output files and maintains the spool until ctx ends.
 func (s *Service) maintain(ctx context.Context) {
 	for lifecycle.WaitTick(ctx, time.Second) {
@@ -110,8 +118,6 @@ func (s *Service) measureBacklog(now time.Time) []spool.Backlog {
 }
 
 const (
-	// senderFloods is the health condition of a node on which a sender has a long backlog.
-	senderFloods = "sender-floods"
 	// floodAge is how long a flooding sender must have had a backlog before it is named.
 	floodAge = 3 * time.Second
 	maxNamed = 3
@@ -131,7 +137,7 @@ func (s *Service) watchFloods(ctx context.Context) error {
 		if s.limit != nil {
 			remedy += " Or raise <maximum> in <limits><eps> of etc/ossec.conf."
 		}
-		s.c.Health.Raise(senderFloods, status.Warning, "The analysis is behind with the events of "+text+". Senders without a backlog aren't delayed.", remedy)
+		s.c.Health.Raise(senderFloods, "The analysis is behind with the events of "+text+". Senders without a backlog aren't delayed.", remedy)
 		lines.Fail(s.log, slog.LevelWarn, "A sender sends more than the node analyses; its events wait in the spool.", slog.String("senders", text))
 	}
 	return nil

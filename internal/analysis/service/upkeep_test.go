@@ -40,7 +40,7 @@ func TestService_Flood(t *testing.T) {
 	})
 	check.Eventually(t, "the flood is named", func() bool {
 		all := c.Health.All()
-		return len(all) == 1 && all[0].Name == senderFloods && strings.Contains(all[0].Detail, "agent 001 (")
+		return len(all) == 1 && all[0].Name == senderFloods.Name && strings.Contains(all[0].Detail, "agent 001 (")
 	})
 	stop()
 	if n := countAlerts(t, c.Home, `"id":"001"`); n > flood/2 {

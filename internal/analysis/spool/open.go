@@ -21,6 +21,13 @@ const (
 	maxSegments = 1_000_000
 )
 
+// partSkipped means that a damaged part of the spool was skipped, within the last ten minutes.
+var partSkipped = status.Declaration{
+	Name:     "spool-damaged",
+	Severity: status.Warning,
+	Title:    "Part of the event spool was damaged",
+}
+
 // Open reads the spool of a home, and queues the events that aren't finished. It creates no
 // file. It skips and reports the damaged parts of segments. It returns an error if a file
 // can't be opened, or has the format of a later release.
@@ -28,7 +35,7 @@ func Open(o Options) (*Spool, error) {
 	s := &Spool{
 		o: o, dir: filepath.Join(o.Home, layout.EventSpoolDir), next: 1, queues: make([]queue, o.Workers),
 		senders: map[string]*sender{}, positions: map[string]note{}, answers: map[uint64][]note{},
-		losses: status.Losses{Health: o.Health, Name: "spool-damaged"},
+		losses: status.Losses{Health: o.Health, Condition: partSkipped},
 	}
 	s.commits.spool = s
 	for i := range s.queues {

@@ -22,9 +22,15 @@ const (
 	// maxSpare is the total size of the empty segments that are kept. They save the work of
 	// creating new ones, and take events while the disk is full.
 	maxSpare = 16 << 20
-
-	notWritten = "spool-not-written" // a health condition
 )
+
+// notWritten means that the spool can't take more events, because its files can't be written;
+// senders wait (docs/reference/spool.md).
+var notWritten = status.Declaration{
+	Name:     "spool-not-written",
+	Severity: status.Critical,
+	Title:    "The event spool can't be written",
+}
 
 // store appends records to one segment, and reports whether there was room. The caller holds s.mu.
 func (s *Spool) store(lane int, records []record) bool {
@@ -101,7 +107,7 @@ func (s *Spool) fail(err error) {
 	s.failure = err
 	s.limit = s.total
 	s.failures.Fail(s.o.Log, slog.LevelError, "Can't store more events in the spool; their senders wait.", slog.Any("err", err))
-	s.o.Health.Raise(notWritten, status.Critical, "Can't store more events in the spool: "+err.Error(),
+	s.o.Health.Raise(notWritten, "Can't store more events in the spool: "+err.Error(),
 		"Free disk space, or make "+s.dir+" writable for the node's account. Senders wait until then.")
 }
 

@@ -19,6 +19,15 @@ import (
 // has taken over one of the node's sockets.
 const rivalMemory = 10 * time.Minute
 
+// socketTaken means that another process took a socket of the node, which has taken it back
+// (docs/reference/wazuh.md#another-process-takes-a-socket).
+var socketTaken = status.Declaration{
+	Name:     "socket-taken-",
+	Subject:  "DAEMON",
+	Severity: status.Warning,
+	Title:    "Another process has taken a socket",
+}
+
 // Socket is a local socket of the node.
 type Socket struct {
 	unixsock.Named
@@ -54,8 +63,6 @@ type rival struct {
 	seen   time.Time
 	logged logging.Recurring
 }
-
-func rivalCondition(daemon string) string { return "socket-taken-" + daemon }
 
 // keepSocket recreates a socket that was deleted, or taken over by another process. If
 // Config.StepAside is set, it leaves a socket that was taken over alone and returns a
@@ -96,7 +103,7 @@ func (k *Keeper) reportRival(taken *TakenError, now time.Time) {
 	if taken.Service != "" {
 		remedy += fmt.Sprintf(" To leave the work to it, set %s to external in %s.", taken.Service, layout.Settings)
 	}
-	k.cfg.Health.Raise(rivalCondition(taken.Daemon), status.Warning, detail, remedy)
+	k.cfg.Health.Raise(socketTaken.For(taken.Daemon), detail, remedy)
 	r.logged.Fail(k.cfg.Log, slog.LevelError, detail+" "+remedy)
 }
 
@@ -107,7 +114,7 @@ func (k *Keeper) forgetRivals(now time.Time) {
 		ended := program(r.PID) != r.Program
 		if ended || r.Program == "" && now.Sub(r.seen) > rivalMemory {
 			delete(k.rivals, daemon)
-			k.cfg.Health.Clear(rivalCondition(daemon))
+			k.cfg.Health.Clear(socketTaken.For(daemon))
 		}
 	}
 }

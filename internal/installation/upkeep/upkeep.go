@@ -26,6 +26,14 @@ import (
 // interval is the time between two checks of the node's files.
 const interval = time.Second
 
+// homeIncomplete means that the node can't create a deleted directory or socket again
+// (docs/reference/home.md#deleted-files).
+var homeIncomplete = status.Declaration{
+	Name:     "home-incomplete",
+	Severity: status.Critical,
+	Title:    "A directory or socket can't be restored",
+}
+
 // Config configures a Keeper.
 type Config struct {
 	Home      confine.Dir
@@ -139,14 +147,13 @@ func (k *Keeper) keepDirectories() (settled bool, err error) {
 }
 
 func (k *Keeper) report(err error) {
-	const condition = "home-incomplete"
 	if err == nil {
-		k.cfg.Health.Clear(condition)
+		k.cfg.Health.Clear(homeIncomplete)
 		k.failing.Recovered(k.cfg.Log, "The node has its directories and sockets again.")
 		return
 	}
 	detail := fmt.Sprintf("The node can't restore its files: %v.", err)
 	const remedy = "Remove the cause. If a directory is missing, run 'testudo init --force' as root."
-	k.cfg.Health.Raise(condition, status.Critical, detail, remedy)
+	k.cfg.Health.Raise(homeIncomplete, detail, remedy)
 	k.failing.Fail(k.cfg.Log, slog.LevelError, detail+" "+remedy)
 }

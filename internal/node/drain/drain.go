@@ -25,8 +25,7 @@ import (
 const (
 	stateVersion = 1
 
-	condition = "drained"
-	reason    = "it is drained"
+	reason = "it is drained"
 
 	countInterval = time.Second
 	// returnTime is how long agents take to come back by themselves. They retry every 10 s, and a
@@ -35,6 +34,15 @@ const (
 	// forgetTime is how long a node waits for a master to bring its agents back.
 	forgetTime = 30 * time.Minute
 )
+
+// condition means that the node takes no agents, because an operator has drained it
+// (docs/operating.md#drain-a-node).
+var condition = status.Declaration{
+	Name:     "drained",
+	Severity: status.Warning,
+	Title:    "The node is drained",
+	Planned:  true,
+}
 
 // saved is the content of layout.Drain.
 type saved struct {
@@ -100,7 +108,7 @@ func (k *Keeper) enforceLocked() {
 		return
 	}
 	k.cfg.Port.TurnAway(reason)
-	k.cfg.Health.Raise(condition, status.Warning, "The node is drained: it takes no agents, even after a restart.",
+	k.cfg.Health.Raise(condition, "The node is drained: it takes no agents, even after a restart.",
 		fmt.Sprintf("Run 'testudo ctl undrain %s' when the work on it is done.", k.cfg.Name))
 }
 

@@ -14,10 +14,15 @@ import (
 	"testudo/internal/platform/status"
 )
 
-const (
-	notAdmitted       = "voter-not-admitted"   // name of a health condition
-	candidateInterval = 100 * time.Millisecond // between two steps of an admission
-)
+const candidateInterval = 100 * time.Millisecond // between two steps of an admission
+
+// notAdmitted means that a node joined to vote 15 s ago, but isn't a member of the election
+// (docs/reference/identities.md#voters).
+var notAdmitted = status.Declaration{
+	Name:     "voter-not-admitted",
+	Severity: status.Warning,
+	Title:    "A voter isn't admitted to the election",
+}
 
 // admission is the state of AdmitCandidates for one node.
 type admission struct {
@@ -78,7 +83,7 @@ func (c *Controller) AdmitCandidates(ctx context.Context) error {
 			c.cfg.Health.Clear(notAdmitted)
 			continue
 		}
-		c.cfg.Health.Raise(notAdmitted, status.Warning, fmt.Sprintf("%s: %v.", problem, overdue), remedy)
+		c.cfg.Health.Raise(notAdmitted, fmt.Sprintf("%s: %v.", problem, overdue), remedy)
 		lines.Fail(c.cfg.Log, slog.LevelWarn, problem+". "+remedy, slog.Any("error", overdue))
 	}
 	return nil

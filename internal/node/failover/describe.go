@@ -22,7 +22,7 @@ func (c *Controller) readiness() (notReady string, workers []string) {
 		workers = append(workers, m.Name)
 	}
 	for _, raised := range c.cfg.Health.All() {
-		if raised.Severity == status.Critical || raised.Name == storesFailing {
+		if raised.Severity == status.Critical || raised.Name == storesFailing.Name {
 			return strings.TrimSuffix(raised.Detail, "."), workers
 		}
 	}

@@ -15,14 +15,6 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// The names of health conditions.
-const (
-	storesFailing = "stores-failing"
-	workersLossy  = "workers-lose-packets"
-	masterLossy   = "master-loses-packets"
-	handedOver    = "master-handed-over"
-)
-
 const (
 	checkInterval = 250 * time.Millisecond
 	// failTime is how long a fault must last before a master hands over.
@@ -32,16 +24,47 @@ const (
 	avoidTime = 10 * time.Minute
 )
 
+// storesFailing means that for 5 s, the node's stores can't be written, and no other node has
+// taken over (docs/reference/failover.md#a-master-that-cant-work). It is a warning on a standby.
+var storesFailing = status.Declaration{
+	Name:     "stores-failing",
+	Severity: status.Critical,
+	Title:    "The node's stores can't be written",
+}
+
+// workersLossy means that most workers can't exchange full-sized packets with this master, and no
+// other node has taken over (docs/reference/failover.md#a-master-that-cant-work).
+var workersLossy = status.Declaration{
+	Name:     "workers-lose-packets",
+	Severity: status.Critical,
+	Title:    "Packets between the master and most workers get lost",
+}
+
+// masterLossy means that this worker can't exchange full-sized packets with the elected master.
+var masterLossy = status.Declaration{
+	Name:     "master-loses-packets",
+	Severity: status.Warning,
+	Title:    "Packets to or from the master get lost",
+}
+
+// handedOver means that this node has given up the master's role because of a fault; it lasts at
+// least ten minutes.
+var handedOver = status.Declaration{
+	Name:     "master-handed-over",
+	Severity: status.Warning,
+	Title:    "A master has given up its role",
+}
+
 // fault is a problem that keeps a node from working as the master. The zero value is none.
 type fault struct {
-	condition string // also the kind of fault that the node reports to the other members
+	condition status.Declaration // its name is also the kind of fault that the node reports to the other members
 	err       error
 	probed    bool // a standby would notice it too
 }
 
 // describe returns the texts for the node with the given name.
 func (f fault) describe(name string) (reason, summary, remedy string) {
-	if f.condition == workersLossy {
+	if f.condition.Name == workersLossy.Name {
 		return name + " had a network fault", "The node's network fails", findmaster.LossRemedy + "."
 	}
 	return "the stores of " + name + " failed", "The node's stores fail",
@@ -86,13 +109,13 @@ func (c *Controller) checkFitness(ctx context.Context, w *fitnessWatch, now time
 		if !c.master.Load() {
 			w.noteMasterFault(own.MasterFault(), now)
 		}
-		own.SetFitness(replica.Fitness{Ailing: f.err != nil || now.Before(w.avoidUntil), Fault: f.condition, LossyTerm: lossyTerm})
+		own.SetFitness(replica.Fitness{Ailing: f.err != nil || now.Before(w.avoidUntil), Fault: f.condition.Name, LossyTerm: lossyTerm})
 	}
 	if now.Sub(w.handedOver) > avoidTime && now.After(w.avoidUntil) {
 		c.cfg.Health.Clear(handedOver)
 	}
-	for _, condition := range []string{storesFailing, workersLossy} {
-		if condition != f.condition {
+	for _, condition := range []status.Declaration{storesFailing, workersLossy} {
+		if condition.Name != f.condition.Name {
 			c.cfg.Health.Clear(condition)
 		}
 	}
@@ -117,14 +140,14 @@ func (c *Controller) handOverOrReport(ctx context.Context, w *fitnessWatch, own 
 			if !f.probed || now.Sub(w.handedOver) < avoidTime {
 				w.avoidUntil = now.Add(avoidTime)
 			}
-			w.handedOver, w.cause = now, f.condition
-			c.cfg.Health.Raise(handedOver, status.Warning, fmt.Sprintf("This node has given up the master's role. %s: %v.", summary, f.err), remedy)
+			w.handedOver, w.cause = now, f.condition.Name
+			c.cfg.Health.Raise(handedOver, fmt.Sprintf("This node has given up the master's role. %s: %v.", summary, f.err), remedy)
 			c.cfg.Log.Error(summary+"; it has given up its role. "+remedy, slog.Any("error", f.err))
 			return
 		}
 		severity, effect = status.Critical, "It stays the master, because no other node can take over"
 	}
-	c.cfg.Health.Raise(f.condition, severity, fmt.Sprintf("%s: %v. %s.", summary, f.err, effect), remedy)
+	c.cfg.Health.Raise(f.condition.As(severity), fmt.Sprintf("%s: %v. %s.", summary, f.err, effect), remedy)
 	w.lines.Fail(c.cfg.Log, slog.LevelError, summary+". "+effect+". "+remedy, slog.Any("error", f.err))
 }
 
@@ -164,7 +187,7 @@ func (c *Controller) reportLoss() (lossyTerm uint64) {
 		c.cfg.Health.Clear(masterLossy)
 		return 0
 	}
-	c.cfg.Health.Raise(masterLossy, status.Warning, "Full-sized packets get lost between this node and the master "+loss.Master+".", findmaster.LossRemedy+".")
+	c.cfg.Health.Raise(masterLossy, "Full-sized packets get lost between this node and the master "+loss.Master+".", findmaster.LossRemedy+".")
 	if loss.Relay == "" {
 		return 0
 	}

@@ -119,10 +119,10 @@ func TestTransfer_FailsIfTheNewMasterResigns(t *testing.T) {
 func TestFitness_AMasterThatCantDistributeFilesHandsOver(t *testing.T) {
 	withVoters(t, func(_ *testing.T, a, b, _ voter) {
 		b.Replica().SetFitness(replica.Fitness{Ailing: true})
-		a.cfg.Health.Raise("files-not-distributed", status.Warning, "The spool is full.", "Free some space.")
+		a.cfg.Health.Raise(status.Declaration{Name: "files-not-distributed", Severity: status.Warning}, "The spool is full.", "Free some space.")
 		a.expect(failTime-time.Second, "a", "files-not-distributed")
 		a.expect(2*time.Second, "c", "files-not-distributed master-handed-over")
-		a.cfg.Health.Clear("files-not-distributed")
+		a.cfg.Health.Clear(status.Declaration{Name: "files-not-distributed"})
 		a.expect(2*time.Second, "c", "master-handed-over")
 	})
 }
@@ -141,9 +141,9 @@ func TestFitness_AMasterThatLosesPacketsHandsOverOnlyToAFitNode(t *testing.T) {
 }
 
 func TestFitness_ASharedFaultKeepsTheFormerMasterAway(t *testing.T) {
-	for fault, want := range map[string]bool{workersLossy: true, storesFailing: false, "": false} {
+	for fault, want := range map[string]bool{workersLossy.Name: true, storesFailing.Name: false, "": false} {
 		now := time.Now()
-		w := fitnessWatch{cause: workersLossy, avoidUntil: now.Add(avoidTime)}
+		w := fitnessWatch{cause: workersLossy.Name, avoidUntil: now.Add(avoidTime)}
 		for range 5 {
 			now = now.Add(avoidTime / 2)
 			w.noteMasterFault(fault, now)
@@ -152,7 +152,7 @@ func TestFitness_ASharedFaultKeepsTheFormerMasterAway(t *testing.T) {
 			t.Errorf("the successor has the fault %q, and the node is avoided: %v", fault, avoided)
 		}
 		now = now.Add(avoidTime)
-		w.noteMasterFault(workersLossy, now)
+		w.noteMasterFault(workersLossy.Name, now)
 		if now.Before(w.avoidUntil) {
 			t.Error("a later fault of the master counts against a node that has recovered")
 		}

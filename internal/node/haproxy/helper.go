@@ -24,6 +24,13 @@ import (
 	"testudo/internal/platform/status"
 )
 
+// condition means that the master can't keep HAProxy in sync (docs/haproxy.md#find-a-problem).
+var condition = status.Declaration{
+	Name:     "haproxy-problem",
+	Severity: status.Warning,
+	Title:    "HAProxy may not follow the cluster",
+}
+
 // Node is a node that accepts agents.
 type Node struct{ Name, Address string }
 
@@ -75,7 +82,6 @@ type Helper struct {
 }
 
 const (
-	condition    = "haproxy-problem"
 	checkAddress = "check that the Data Plane API runs, and that <haproxy_address>, <haproxy_port>, <haproxy_protocol> and the certificates fit it"
 	checkProxy   = "check that HAProxy runs, and read the log of its Data Plane API"
 
@@ -148,7 +154,7 @@ func (h *Helper) report(next *Status, err error) {
 	next.Problem = err.Error()
 	remedy := cmp.Or(p.remedy, "the next round tries again; if this stays, run 'testudo status'")
 	h.Metrics.Inc(rounds, "failed")
-	h.Health.Raise(condition, status.Warning, "HAProxy may not follow the cluster: "+next.Problem, remedy)
+	h.Health.Raise(condition, "HAProxy may not follow the cluster: "+next.Problem, remedy)
 	h.failures.Fail(h.Log, slog.LevelWarn, "HAProxy may not follow the cluster; "+remedy+".", slog.String("error", next.Problem))
 }
 

@@ -23,6 +23,14 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
+// condUnrecorded means that the master can't write the history
+// (docs/reference/configuration.md#history).
+var condUnrecorded = status.Declaration{
+	Name:     "history-not-recorded",
+	Severity: status.Warning,
+	Title:    "Changes aren't recorded in the history",
+}
+
 // Source is a set of files that the master checks before it accepts a change.
 type Source interface {
 	// Subscribe signals wake after each accepted change, until cancel is called.
@@ -86,8 +94,7 @@ func New(cfg Config) *History {
 }
 
 const (
-	condUnrecorded = "history-not-recorded"
-	retryPause     = 10 * time.Second
+	retryPause = 10 * time.Second
 	// A change of more than manyFiles waits this long for each file, so that the workers get it
 	// before the history competes with them for the disk.
 	pausePerFile, maxPause = time.Millisecond, 10 * time.Second
@@ -109,7 +116,7 @@ func (h *History) Run(ctx context.Context) error {
 		case ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed):
 			text := "Can't record changes in the history, so they can't be rolled back: " + err.Error()
 			failures.Fail(h.cfg.Log, slog.LevelWarn, text)
-			h.cfg.Health.Raise(condUnrecorded, status.Warning, text, "Check the free space and the permissions of queue/db. Changes are distributed meanwhile.")
+			h.cfg.Health.Raise(condUnrecorded, text, "Check the free space and the permissions of queue/db. Changes are distributed meanwhile.")
 			retry = time.After(retryPause)
 		}
 		select {

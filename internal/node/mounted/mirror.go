@@ -20,11 +20,17 @@ import (
 )
 
 const (
-	condHeld = "mounted-files-held"
-
 	pollInterval = time.Second
 	retryTime    = 30 * time.Second // between attempts at unchanged files that were refused
 )
+
+// condHeld means that the master can't use a mounted file
+// (docs/reference/containers.md#mounted-files).
+var condHeld = status.Declaration{
+	Name:     "mounted-files-held",
+	Severity: status.Warning,
+	Title:    "Some mounted files aren't in force",
+}
 
 // Mirror keeps the master's files equal to the mounted ones.
 type Mirror struct {
@@ -72,7 +78,7 @@ func (m *Mirror) Run(ctx context.Context) error {
 			reported = err.Error()
 			text := "Some mounted files aren't in force, and the nodes keep their last good ones: " + logging.Printable(reported) + "."
 			m.Log.Error(text + " " + remedy)
-			m.Health.Raise(condHeld, status.Warning, text, remedy)
+			m.Health.Raise(condHeld, text, remedy)
 		}
 	}
 	return nil

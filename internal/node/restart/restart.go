@@ -29,10 +29,25 @@ const (
 	// master doesn't become ready.
 	trialTime, trialStep = 10 * time.Second, 20 * time.Millisecond
 
-	condRefused  = "restart-refused"
-	condLastGood = "last-good-settings"
-	remedy       = "Remove the cause, correct the settings ('testudo node -t' checks them), or undo the change with 'testudo config rollback' on the master. Then run 'testudo restart --needed' on the master."
+	remedy = "Remove the cause, correct the settings ('testudo node -t' checks them), or undo the change with 'testudo config rollback' on the master. Then run 'testudo restart --needed' on the master."
 )
+
+// condRefused means that the API or 'testudo restart' asked for a restart, but the node couldn't
+// start with its new settings (docs/reference/configuration.md#restarts).
+var condRefused = status.Declaration{
+	Name:      "restart-refused",
+	Severity:  status.Warning,
+	Title:     "A restart was refused",
+	CoveredBy: []string{"settings-held", "settings-invalid"},
+}
+
+// condLastGood means that a start with new settings failed, and the node runs with its last good
+// ones (docs/reference/configuration.md#last-good-settings).
+var condLastGood = status.Declaration{
+	Name:     "last-good-settings",
+	Severity: status.Warning,
+	Title:    "The node runs with its last good settings",
+}
 
 // Config configures a Restarter.
 type Config struct {
@@ -185,11 +200,11 @@ func (r *Restarter) restart(ctx context.Context) {
 }
 
 // fail reports that the node couldn't start with its new settings.
-func (r *Restarter) fail(condition, effect string, err error) {
+func (r *Restarter) fail(condition status.Declaration, effect string, err error) {
 	cause := strings.TrimPrefix(err.Error(), config.ErrInvalid.Error()+":\n")
 	cause = fmt.Sprintf("%.1000s", strings.ReplaceAll(cause, "\n", "; "))
 	r.cfg.Log.Error(effect+". "+remedy, "err", cause)
-	r.cfg.Health.Raise(condition, status.Warning, effect+": "+cause, remedy)
+	r.cfg.Health.Raise(condition, effect+": "+cause, remedy)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.restarting, r.failure = false, cause

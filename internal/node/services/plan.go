@@ -16,6 +16,15 @@ import (
 	"testudo/internal/platform/status"
 )
 
+// steppedAside means that a daemon has taken its work back
+// (docs/reference/wazuh.md#another-process-takes-a-socket).
+var steppedAside = status.Declaration{
+	Name:     "stepped-aside-",
+	Subject:  "DAEMON",
+	Severity: status.Warning,
+	Title:    "Another process has taken over a service",
+}
+
 // Mode says whether a service runs in the node, in another process or not at all.
 type Mode int
 
@@ -155,7 +164,7 @@ func (d Decision) Warn(log *slog.Logger, health *status.Board) {
 	switch d.Reason {
 	case Taken:
 		remedy := fmt.Sprintf("Set %s to external in %s, or stop that process. Then restart the node.", d.Service.Setting(), layout.Settings)
-		health.Raise("stepped-aside-"+d.Service.Daemon(), status.Warning, d.Warning(), remedy)
+		health.Raise(steppedAside.For(d.Service.Daemon()), d.Warning(), remedy)
 		log.Warn(d.Warning() + " " + remedy)
 	case NoSocket:
 		log.Warn(d.Warning(), "err", d.Cause)

@@ -23,6 +23,23 @@ const (
 	watchInterval = time.Second
 )
 
+// doneTwice means that the node does the work of a daemon that is running
+// (docs/reference/wazuh.md#services-that-follow-the-installation).
+var doneTwice = status.Declaration{
+	Name:     "twice-",
+	Subject:  "DAEMON",
+	Severity: status.Warning,
+	Title:    "A daemon's work may be done twice",
+}
+
+// workUndone means that a service or module is left to a daemon that isn't running
+// (docs/reference/wazuh.md#services-that-follow-the-installation).
+var workUndone = status.Declaration{
+	Name:     "work-undone",
+	Severity: status.Warning,
+	Title:    "Work is left to daemons that aren't running",
+}
+
 // Unattended returns a problem for each task that the plan leaves to a daemon that isn't
 // running.
 func (p Plan) Unattended(ctx context.Context, processes config.Processes) []config.Problem {
@@ -66,7 +83,7 @@ func (w *Watch) Use(plan Plan, provided []config.Service) {
 	for _, s := range w.provided {
 		if !slices.Contains(provided, s) {
 			delete(w.twice, s.Daemon())
-			w.health.Clear("twice-" + s.Daemon())
+			w.health.Clear(doneTwice.For(s.Daemon()))
 		}
 	}
 	w.plan, w.provided = plan, provided
@@ -96,10 +113,10 @@ func (w *Watch) Look(ctx context.Context) error {
 		case running && !w.twice[daemon]:
 			detail := fmt.Sprintf("This node does the work of %s, but that daemon is running, so the work may be done twice.", daemon)
 			remedy := fmt.Sprintf("Stop the daemon, or set %s to external in %s and restart the node.", s.Setting(), layout.Settings)
-			w.health.Raise("twice-"+daemon, status.Warning, detail, remedy)
+			w.health.Raise(doneTwice.For(daemon).Unless("socket-taken-"+daemon), detail, remedy)
 			w.log.Warn(detail + " " + remedy)
 		case !running:
-			w.health.Clear("twice-" + daemon)
+			w.health.Clear(doneTwice.For(daemon))
 		}
 		w.twice[daemon] = running
 	}
@@ -128,9 +145,9 @@ func (w *Watch) warnOfUndone(ctx context.Context, processes config.Processes) {
 		}
 	}
 	if settings == nil {
-		w.health.Clear("work-undone")
+		w.health.Clear(workUndone)
 	} else {
-		w.health.Raise("work-undone", status.Warning, "Work is left to daemons of Wazuh that aren't running: "+strings.Join(settings, ", ")+".",
+		w.health.Raise(workUndone, "Work is left to daemons of Wazuh that aren't running: "+strings.Join(settings, ", ")+".",
 			"'testudo node -t' names the daemons and says what to do.")
 	}
 }

@@ -24,6 +24,14 @@ import (
 	"testudo/internal/platform/status"
 )
 
+// Condition means that in the last ten minutes, a connection was refused because the limit of
+// open files is too low (docs/reference/inputs.md#open-files).
+var Condition = status.Declaration{
+	Name:     "descriptors-short",
+	Severity: status.Warning,
+	Title:    "The limit of open files is too low",
+}
+
 // Size caps a server's share: the server gets at most 1/Size of the file descriptors.
 type Size int
 
@@ -45,9 +53,6 @@ const (
 	// Local is the host name reported for a connection to a Unix socket.
 	Local = "a local program"
 
-	// Condition is the name of the health condition that is raised while connections are
-	// refused for lack of descriptors.
-	Condition = "descriptors-short"
 	remedy    = "Raise the limit of open files (LimitNOFILE in the service, or 'ulimit -n' before starting), and restart the node."
 	quietTime = 10 * time.Minute // the condition ends after this long without a refusal
 )
@@ -193,7 +198,7 @@ func (b *Budget) updateLocked() {
 		b.health.Clear(Condition)
 		return
 	}
-	b.health.Raise(Condition, status.Warning,
+	b.health.Raise(Condition,
 		fmt.Sprintf("The node may open only %d files, and has refused connections: %s.", b.limit, strings.Join(full, ", ")), remedy)
 }
 

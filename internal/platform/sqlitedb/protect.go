@@ -22,6 +22,15 @@ import (
 // pause after a failed rebuild.
 const checkInterval = 250 * time.Millisecond
 
+// notRebuilt means that a deleted database can't be rebuilt; don't stop the node
+// (docs/reference/databases.md#deleted-or-replaced-files).
+var notRebuilt = status.Declaration{
+	Name:     "database-vanished:",
+	Subject:  "FILE",
+	Severity: status.Critical,
+	Title:    "A vanished database can't be rebuilt",
+}
+
 // Protection configures [DB.Protect].
 type Protection struct {
 	Log    *slog.Logger
@@ -190,7 +199,7 @@ func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
 		const remedy = "Don't stop the node: it holds the only copy. Make the directory writable and free some space; the node retries automatically."
 		p.failure, p.failedAt, p.lossy = fmt.Errorf("%w: %w", ErrVanished, err), time.Now(), r.lossy
 		p.failing.Fail(p.Log, slog.LevelError, event+" and can't be rebuilt. "+remedy, slog.Any("error", err))
-		p.Health.Raise(db.condition(), status.Critical, event+" and can't be rebuilt: "+Text(err)+".", remedy)
+		p.Health.Raise(db.condition(), event+" and can't be rebuilt: "+Text(err)+".", remedy)
 		return c, p.failure
 	}
 	files.close()
@@ -214,4 +223,4 @@ func (db *DB) clearFailure(p *protector) {
 	}
 }
 
-func (db *DB) condition() string { return "database-vanished:" + filepath.Base(db.o.Path) }
+func (db *DB) condition() status.Declaration { return notRebuilt.For(filepath.Base(db.o.Path)) }

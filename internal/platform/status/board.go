@@ -52,25 +52,6 @@ func (s *Severity) UnmarshalJSON(data []byte) error {
 // because a condition's name may come from a peer.
 const maxConditions = 256
 
-// Condition is a named problem that needs an operator's attention.
-type Condition struct {
-	Name     string    `json:"name"`   // a stable identifier, such as "master-unreachable"
-	Detail   string    `json:"detail"` // what is wrong, one sentence
-	Remedy   string    `json:"remedy"` // what to do about it, one sentence
-	Severity Severity  `json:"severity"`
-	Since    time.Time `json:"since"`
-}
-
-// Conditions is a snapshot of a Board.
-type Conditions []Condition
-
-// Measure implements Measurer.
-func (list Conditions) Measure(m Samples) {
-	for _, c := range list {
-		m.Gauge("condition", "1 for each raised condition.", 1, "name", c.Name, "severity", c.Severity.String())
-	}
-}
-
 // Board holds a node's current health problems, each as a [Condition]. It is safe for
 // concurrent use. A nil *Board discards all conditions.
 type Board struct{ *conditionSet }
@@ -97,36 +78,48 @@ func (b *Board) Scope() *Board {
 }
 
 // ClearOwn removes the conditions that were last raised through b.
-func (b *Board) ClearOwn() {
+func (b *Board) ClearOwn() { b.Replace(nil) }
+
+// Replace atomically makes list the conditions of this scope. It raises them as Raise does,
+// and removes the others that were last raised through b.
+func (b *Board) Replace(list Conditions) {
 	if b == nil {
 		return
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for name, by := range b.raisedBy {
-		if by == b {
+		isListed := slices.ContainsFunc(list, func(c Condition) bool { return c.Name == name })
+		if by == b && !isListed {
 			b.clearLocked(name)
 		}
+	}
+	for _, c := range list {
+		b.raiseLocked(c)
 	}
 }
 
 // Raise adds a condition. If one with this name exists, Raise updates it but keeps its
 // Since time. A full board (256 conditions) ignores new warnings, and drops its newest
 // warning to make room for a critical condition.
-func (b *Board) Raise(name string, severity Severity, detail, remedy string) {
+func (b *Board) Raise(d Declaration, detail, remedy string) {
 	if b == nil {
 		return
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	since := time.Now()
-	if old, ok := b.conditions[name]; ok {
-		since = old.Since
-	} else if len(b.conditions) >= maxConditions && !b.makeRoomLocked(severity) {
+	b.raiseLocked(d.With(detail, remedy))
+}
+
+func (b *Board) raiseLocked(c Condition) {
+	c.Since = time.Now()
+	if old, ok := b.conditions[c.Name]; ok {
+		c.Since = old.Since
+	} else if len(b.conditions) >= maxConditions && !b.makeRoomLocked(c.Severity) {
 		return
 	}
-	b.conditions[name] = Condition{Name: name, Detail: detail, Remedy: remedy, Severity: severity, Since: since}
-	b.raisedBy[name] = b
+	b.conditions[c.Name] = c
+	b.raisedBy[c.Name] = b
 }
 
 // makeRoomLocked tries to make room on a full board for a new condition of the given
@@ -146,13 +139,13 @@ func (b *Board) makeRoomLocked(severity Severity) bool {
 }
 
 // Clear removes a condition if it is raised.
-func (b *Board) Clear(name string) {
+func (b *Board) Clear(d Declaration) {
 	if b == nil {
 		return
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.clearLocked(name)
+	b.clearLocked(d.Name)
 }
 
 func (b *Board) clearLocked(name string) {

@@ -11,6 +11,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+func warning(name string) Declaration { return Declaration{Name: name, Severity: Warning} }
+
+func critical(name string) Declaration { return Declaration{Name: name, Severity: Critical} }
+
 func names(list []Condition) (names []string) {
 	for _, c := range list {
 		names = append(names, c.Name)
@@ -25,15 +29,15 @@ func TestBoard_WorstAndOldestFirst(t *testing.T) {
 			t.Error("a new board is not empty")
 		}
 		start := time.Now()
-		b.Raise("watch", Warning, "The watch is off.", "Raise the limit.")
+		b.Raise(warning("watch"), "The watch is off.", "Raise the limit.")
 		if b.Worst() != Warning {
 			t.Errorf("worst is %v", b.Worst())
 		}
 		time.Sleep(time.Minute)
-		b.Raise("held-back", Critical, "Half of the files are gone.", "Bring them back.")
-		b.Raise("disk", Warning, "a", "b")
+		b.Raise(critical("held-back"), "Half of the files are gone.", "Bring them back.")
+		b.Raise(warning("disk"), "a", "b")
 		time.Sleep(time.Minute)
-		b.Raise("watch", Warning, "The watch is still off.", "Raise the limit.")
+		b.Raise(warning("watch"), "The watch is still off.", "Raise the limit.")
 		if diff := cmp.Diff([]string{"held-back", "watch", "disk"}, names(b.All())); diff != "" {
 			t.Error(diff)
 		}
@@ -44,9 +48,9 @@ func TestBoard_WorstAndOldestFirst(t *testing.T) {
 		if b.Worst() != Critical {
 			t.Errorf("worst is %v", b.Worst())
 		}
-		b.Clear("held-back")
-		b.Clear("held-back")
-		b.Raise("watch", Critical, "", "")
+		b.Clear(warning("held-back"))
+		b.Clear(warning("held-back"))
+		b.Raise(critical("watch"), "", "")
 		if b.Worst() != Critical {
 			t.Error("a condition that got worse is not known as worse")
 		}
@@ -57,18 +61,18 @@ func TestBoard_IsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := NewBoard()
 		for i := range 2 * maxConditions {
-			b.Raise(fmt.Sprint("warning ", i), Warning, "", "")
+			b.Raise(warning(fmt.Sprint("warning ", i)), "", "")
 			time.Sleep(time.Millisecond)
 		}
 		if n := len(b.All()); n != maxConditions {
 			t.Errorf("%d conditions, want %d", n, maxConditions)
 		}
-		b.Raise("critical", Critical, "", "")
+		b.Raise(critical("critical"), "", "")
 		if all := b.All(); len(all) != maxConditions || all[0].Name != "critical" || all[1].Name != "warning 0" {
 			t.Errorf("a critical condition found no place: %d conditions", len(all))
 		}
 		for i := range 2 * maxConditions {
-			b.Raise(fmt.Sprint("critical ", i), Critical, "", "")
+			b.Raise(critical(fmt.Sprint("critical ", i)), "", "")
 		}
 		if n := len(b.All()); n != maxConditions {
 			t.Errorf("%d conditions, want %d", n, maxConditions)
@@ -78,8 +82,8 @@ func TestBoard_IsBounded(t *testing.T) {
 
 func TestBoard_Nil(t *testing.T) {
 	var b *Board
-	b.Raise("a", Critical, "", "")
-	b.Clear("a")
+	b.Raise(critical("a"), "", "")
+	b.Clear(warning("a"))
 	if b.All() != nil || b.Worst() != 0 {
 		t.Error("a nil board holds something")
 	}
@@ -91,10 +95,10 @@ func TestBoard_ManyAtOnce(t *testing.T) {
 	for w := range 8 {
 		wg.Go(func() {
 			for range 100 {
-				b.Raise(fmt.Sprint(w), Warning, "", "")
+				b.Raise(warning(fmt.Sprint(w)), "", "")
 				b.All()
 				b.Worst()
-				b.Clear(fmt.Sprint(w))
+				b.Clear(warning(fmt.Sprint(w)))
 			}
 		})
 	}
@@ -111,7 +115,7 @@ func TestCondition_JSON(t *testing.T) {
 		t.Errorf("got %s, %v", data, err)
 	}
 	var back Condition
-	if err := json.Unmarshal(data, &back); err != nil || back != c {
+	if err := json.Unmarshal(data, &back); err != nil || !cmp.Equal(back, c) {
 		t.Errorf("got %+v, %v", back, err)
 	}
 	for _, bad := range []string{`{"severity":"awful"}`, `{"severity":7}`} {
@@ -127,10 +131,10 @@ func TestCondition_JSON(t *testing.T) {
 func TestBoard_ClearOwn(t *testing.T) {
 	board := NewBoard()
 	scope := board.Scope()
-	board.Raise("node", Critical, "", "")
-	scope.Raise("role", Warning, "", "")
-	scope.Raise("taken over", Warning, "", "")
-	board.Raise("taken over", Warning, "", "")
+	board.Raise(critical("node"), "", "")
+	scope.Raise(warning("role"), "", "")
+	scope.Raise(warning("taken over"), "", "")
+	board.Raise(warning("taken over"), "", "")
 	if got := len(board.All()); got != 3 {
 		t.Errorf("the board shows %d conditions, want 3", got)
 	}

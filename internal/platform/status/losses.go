@@ -8,8 +8,8 @@ const lossWarningTime = 10 * time.Minute
 // Losses raises a warning when a counter of lost items grows, and clears it after ten
 // minutes without growth. It isn't safe for concurrent use.
 type Losses struct {
-	Health *Board
-	Name   string
+	Health    *Board
+	Condition Declaration
 
 	count uint64
 	grown time.Time
@@ -22,9 +22,9 @@ func (l *Losses) Update(now time.Time, count uint64, describe func() (detail, re
 	case count > l.count:
 		l.count, l.grown = count, now
 		detail, remedy := describe()
-		l.Health.Raise(l.Name, Warning, detail, remedy)
+		l.Health.Raise(l.Condition, detail, remedy)
 	case !l.grown.IsZero() && now.Sub(l.grown) >= lossWarningTime:
 		l.grown = time.Time{} // clear the warning only once, because another Losses may use the same name
-		l.Health.Clear(l.Name)
+		l.Health.Clear(l.Condition)
 	}
 }

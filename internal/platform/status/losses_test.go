@@ -7,7 +7,7 @@ import (
 
 func TestLosses(t *testing.T) {
 	b := NewBoard()
-	l := Losses{Health: b, Name: "lost"}
+	l := Losses{Health: b, Condition: warning("lost")}
 	now := time.Unix(0, 0)
 	for _, step := range []struct {
 		after time.Duration

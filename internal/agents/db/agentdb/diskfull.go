@@ -10,14 +10,17 @@ import (
 	"testudo/internal/platform/status"
 )
 
-const (
-	condUnwritable = "agent-database-unwritable"
+// quietPeriod is how much time must pass after the last "disk full" error before
+// the disk counts as writable again. One successful write isn't enough, because a
+// small write may fit on a full disk.
+const quietPeriod = 5 * time.Second
 
-	// quietPeriod is how much time must pass after the last "disk full" error before
-	// the disk counts as writable again. One successful write isn't enough, because a
-	// small write may fit on a full disk.
-	quietPeriod = 5 * time.Second
-)
+// condUnwritable means that agents' states can't be saved.
+var condUnwritable = status.Declaration{
+	Name:     "agent-database-unwritable",
+	Severity: status.Critical,
+	Title:    "The agent database can't be written",
+}
 
 // diskFull tracks whether writes fail because the disk is full. Only the writer uses
 // it.
@@ -49,7 +52,7 @@ func (s *Store) checkDiskFull(ran []*op, err error) {
 	text := sqlitedb.Text(err)
 	s.diskFull.failing.Fail(s.log, slog.LevelError, "The agent database cannot be written.",
 		slog.String("path", s.o.Path), slog.String("error", text))
-	s.o.Health.Raise(condUnwritable, status.Critical, "The agent database cannot be written: "+text+".", remedy)
+	s.o.Health.Raise(condUnwritable, "The agent database cannot be written: "+text+".", remedy)
 	s.diskFull.arm()
 }
 

@@ -36,7 +36,7 @@ func TestWriter_ReportsFullDisk(t *testing.T) {
 	if line := <-logged; line != "ERROR The agent database cannot be written." || len(logged) > 0 {
 		t.Errorf("%q, and %d more", line, len(logged))
 	}
-	if up := board.All(); len(up) != 1 || up[0].Name != condUnwritable {
+	if up := board.All(); len(up) != 1 || up[0].Name != condUnwritable.Name {
 		t.Errorf("conditions: %v", up)
 	}
 	limitPages(t, s, 1000)

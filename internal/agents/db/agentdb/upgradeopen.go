@@ -14,12 +14,16 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-const (
-	condNotUpgraded = "agent-database-not-upgraded"
+// upgradeRetry is how long RunUpgrades waits after a failed upgrade.
+const upgradeRetry = time.Minute
 
-	// upgradeRetry is how long RunUpgrades waits after a failed upgrade.
-	upgradeRetry = time.Minute
-)
+// condNotUpgraded means that the upgrade of global.db failed; the node works with the old schema
+// and retries (docs/reference/databases.md#older-and-newer-files).
+var condNotUpgraded = status.Declaration{
+	Name:     "agent-database-not-upgraded",
+	Severity: status.Warning,
+	Title:    "The agent database can't be upgraded",
+}
 
 // Schema returns the schema version of the open file.
 func (s *Store) Schema() int { return int(s.schema.Load()) }
@@ -69,7 +73,7 @@ func (s *Store) upgradeOpenFile(ctx context.Context, exclusively runner) {
 func (s *Store) reportNotUpgraded(from, to int, err error) {
 	s.upgradeFailing.Fail(s.log, slog.LevelWarn, "Can't upgrade the agent database; the node works with the old schema, and retries every minute.",
 		slog.Int("from", from), slog.Int("to", to), slog.Any("error", err))
-	s.o.Health.Raise(condNotUpgraded, status.Warning,
+	s.o.Health.Raise(condNotUpgraded,
 		fmt.Sprintf("The agent database stays at schema %d, because its upgrade to %d failed: %s.", from, to, sqlitedb.Text(err)),
 		"Make queue/db and backup/db writable, with free space for two copies of global.db; the node retries every minute.")
 }

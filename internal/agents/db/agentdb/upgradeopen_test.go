@@ -190,7 +190,7 @@ func TestUpgradeOpenFile_FullDisk(t *testing.T) {
 	s.upgradeOpenFile(t.Context(), s.runExclusive)
 	wantSchema(t, s, BaseSchema)
 	wantRows(t, s, allContent, before)
-	if up := board.All(); len(up) != 1 || up[0].Name != condNotUpgraded {
+	if up := board.All(); len(up) != 1 || up[0].Name != condNotUpgraded.Name {
 		t.Errorf("conditions: %v", up)
 	}
 	if names, _ := s.Backups(); len(names) > 0 {

@@ -14,6 +14,14 @@ import (
 	"testudo/internal/platform/status"
 )
 
+// condition means that most agents fell silent at about the same time
+// (docs/agents.md#notice-silent-agents).
+var condition = status.Declaration{
+	Name:     "agents-fell-silent",
+	Severity: status.Warning,
+	Title:    "Most agents fell silent at once",
+}
+
 // Source is the part of the agent database that a Census uses.
 type Source interface {
 	// DisconnectSilent marks agents as disconnected if they are active or pending and
@@ -36,7 +44,6 @@ const (
 	maxSweepInterval = time.Minute
 	countInterval    = 5 * time.Second
 
-	condition = "agents-fell-silent"
 	// manySilent is the threshold for a health warning. The warning is raised if one
 	// check finds that at least this many agents, and more than half of the connected
 	// ones, have timed out.
@@ -173,7 +180,7 @@ func (c *Census) sweep(ctx context.Context) {
 	}
 	if present := before.connected() - c.leftOver(before); n >= manySilent && n > present/2 {
 		c.connectedBefore = present
-		c.cfg.Health.Raise(condition, status.Warning,
+		c.cfg.Health.Raise(condition,
 			fmt.Sprintf("%d of %d agents fell silent at about the same time.", n, present),
 			"Check that their nodes are running and that the network and any load balancer in front of them work.")
 	}

@@ -174,7 +174,7 @@ func TestRun_ManyFallSilent(t *testing.T) {
 		db.keepAlive(ids[:5]...)
 		advance(51 * time.Second)
 		conditions := board.All()
-		if len(conditions) != 1 || conditions[0].Name != condition || conditions[0].Detail != "15 of 20 agents fell silent at about the same time." {
+		if len(conditions) != 1 || conditions[0].Name != condition.Name || conditions[0].Detail != "15 of 20 agents fell silent at about the same time." {
 			t.Errorf("conditions %+v; %v", conditions, c.Latest().ByState)
 		}
 		db.keepAlive(ids...)

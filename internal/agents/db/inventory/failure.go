@@ -11,8 +11,6 @@ import (
 )
 
 const (
-	condUnwritable = "agent-data-unwritable"
-
 	// The pause after a failed write equals the time since the first failure, within
 	// these bounds.
 	minRetry = time.Second
@@ -29,6 +27,14 @@ const (
 	// maxLogged limits how much of a refused command is logged.
 	maxLogged = 200
 )
+
+// condUnwritable means that an agent's inventory, files or policy results can't be saved
+// (docs/reference/databases.md#files-that-cant-be-written).
+var condUnwritable = status.Declaration{
+	Name:     "agent-data-unwritable",
+	Severity: status.Critical,
+	Title:    "An agent's data can't be saved",
+}
 
 // failure describes why a file can't be written. It is zero after a successful commit.
 // Store.mu guards it; the holder of the file's lock may also read err and retryAt.
@@ -61,7 +67,7 @@ func (s *Store) noteFailure(f *file, err error) {
 
 func (s *Store) raiseConditionLocked(f *file, err error) {
 	s.lastFailure = time.Now()
-	s.o.Health.Raise(condUnwritable, status.Critical, "The database "+s.path(f.id)+" can't be written: "+sqlitedb.Text(err)+".",
+	s.o.Health.Raise(condUnwritable, "The database "+s.path(f.id)+" can't be written: "+sqlitedb.Text(err)+".",
 		"Check the free space and the permissions of queue/db, and that no other program locks the file. "+
 			"Delete a file that comes from a later release. The node recovers automatically.")
 	wakeup.Notify(s.wake)

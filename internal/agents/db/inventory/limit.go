@@ -10,13 +10,19 @@ import (
 )
 
 const (
-	condFull = "agent-data-full"
-
 	// fullWarningTime is how long condFull stays raised after the last refused command.
 	fullWarningTime = 10 * time.Minute
 
 	replyFull = "err Database of the agent is full"
 )
+
+// condFull means that an agent's database has reached its size limit
+// (docs/reference/databases.md#limits).
+var condFull = status.Declaration{
+	Name:     "agent-data-full",
+	Severity: status.Warning,
+	Title:    "An agent's database is full",
+}
 
 // atLimit reports whether a file has reached Options.FileBytes.
 func (s *Store) atLimit(f *file) bool {
@@ -63,7 +69,7 @@ func (s *Store) noteFull(f *file) {
 	defer s.mu.Unlock()
 	s.counts.OverLimit++
 	s.forgetResultsLocked(f)
-	s.o.Health.Raise(condFull, status.Warning, "The database "+s.path(f.id)+" has reached its size limit; further data of that agent is refused.",
+	s.o.Health.Raise(condFull, "The database "+s.path(f.id)+" has reached its size limit; further data of that agent is refused.",
 		"Monitor fewer files on the agent, remove the agent, or raise agentdb.file_bytes in etc/testudo.yaml.")
 	if s.fullExpiry == nil {
 		s.fullExpiry = time.AfterFunc(fullWarningTime, func() { s.o.Health.Clear(condFull) })

@@ -26,7 +26,7 @@ func TestPost_StopsAtTheFileLimit(t *testing.T) {
 			t.Errorf("the file's sizes are %v", sizes)
 		}
 		counts := s.Status().Counts
-		if all := board.All(); len(all) != 1 || all[0].Name != condFull || counts.OverLimit < batch || counts.Refused != 0 {
+		if all := board.All(); len(all) != 1 || all[0].Name != condFull.Name || counts.OverLimit < batch || counts.Refused != 0 {
 			t.Errorf("conditions: %+v, %+v", all, counts)
 		}
 

@@ -11,15 +11,32 @@ import (
 	"testudo/internal/platform/status"
 )
 
-const (
-	condFailing = "inventory-index-failing"
-	condRefused = "inventory-index-refused"
-	condUnknown = "inventory-index-unknown-agents"
+// masterPatience is the number of rounds for which a worker may fail to ask the master
+// before it reports that. It outlasts a start or an election.
+const masterPatience = 30
 
-	// masterPatience is the number of rounds for which a worker may fail to ask the master
-	// before it reports that. It outlasts a start or an election.
-	masterPatience = 30
-)
+// condFailing means that the inventory in the indexer can't be updated; the node retries
+// (docs/reference/databases.md#inventory-in-the-indexer).
+var condFailing = status.Declaration{
+	Name:     "inventory-index-failing",
+	Severity: status.Warning,
+	Title:    "The inventory in the indexer isn't updated",
+}
+
+// condRefused means that the indexer lacks rows of the inventory, because it refuses them.
+var condRefused = status.Declaration{
+	Name:     "inventory-index-refused",
+	Severity: status.Warning,
+	Title:    "The indexer refuses part of the inventory",
+}
+
+// condUnknown means that the indexer has the inventory of many agents that the master has never
+// had.
+var condUnknown = status.Declaration{
+	Name:     "inventory-index-unknown-agents",
+	Severity: status.Warning,
+	Title:    "The indexer has the inventory of unknown agents",
+}
 
 // Status is the state of a Mirror, as /status shows it. The counts of documents start with
 // the node.
@@ -107,11 +124,11 @@ func (m *Mirror) report() {
 	} else {
 		m.failing.Fail(m.Log, slog.LevelWarn, "Can't update the inventory in the indexer; retrying.", slog.String("error", problem), slog.String("remedy", remedy))
 	}
-	set := func(name string, holds bool, detail, remedy string) {
+	set := func(condition status.Declaration, holds bool, detail, remedy string) {
 		if holds {
-			m.Health.Raise(name, status.Warning, detail, remedy)
+			m.Health.Raise(condition, detail, remedy)
 		} else {
-			m.Health.Clear(name)
+			m.Health.Clear(condition)
 		}
 	}
 	s := m.Status()

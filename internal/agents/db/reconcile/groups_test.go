@@ -97,7 +97,7 @@ func TestGroups_NotRemovedWithoutTheDefault(t *testing.T) {
 			w.round()
 			time.Sleep(time.Hour)
 		}
-		if w.groups() != "[default web]" || !slices.Equal(w.conditions(), []string{condGroups}) {
+		if w.groups() != "[default web]" || !slices.Equal(w.conditions(), []string{condGroups.Name}) {
 			t.Errorf("groups %s, conditions %v", w.groups(), w.conditions())
 		}
 		if err := os.Remove(shared); err != nil {

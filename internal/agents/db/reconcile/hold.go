@@ -12,9 +12,6 @@ import (
 )
 
 const (
-	condAgents = "agents-removal-held"
-	condGroups = "groups-removal-held"
-
 	// manyAgents and manyGroups are the thresholds for a mass removal. A removal is a
 	// mass removal if it exceeds the threshold and also affects more than half of all
 	// agents or groups.
@@ -30,6 +27,22 @@ const (
 	holdLong  = time.Hour
 	never     = time.Duration(-1)
 )
+
+// condAgents means that the node delays a mass removal of agents
+// (docs/reference/agents.md#protection-against-accidents). It can become critical if it lasts.
+var condAgents = status.Declaration{
+	Name:     "agents-removal-held",
+	Severity: status.Warning,
+	Title:    "A removal of agents is held back",
+}
+
+// condGroups means that the node delays a mass removal of groups
+// (docs/reference/agents.md#protection-against-accidents). It becomes critical if it lasts.
+var condGroups = status.Declaration{
+	Name:     "groups-removal-held",
+	Severity: status.Warning,
+	Title:    "A removal of groups is held back",
+}
 
 // holdTime returns how long an agent must have been missing from client.keys before it
 // is deleted from the database. The delay protects agents if the file is damaged. The
@@ -105,7 +118,7 @@ func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time
 	if longest >= escalateAfter && (r.cfg.IsMaster() || d != empty) {
 		severity, level, line = status.Critical, slog.LevelError, "Still delaying the removal of agents that are missing from client.keys; restore the file if this is a mistake."
 	}
-	r.cfg.Health.Raise(condAgents, severity,
+	r.cfg.Health.Raise(condAgents.As(severity),
 		fmt.Sprintf("%s %s; %d of %d agents are kept in the database without a key.", layout.Keys, d, held, known), remedy)
 	r.holding.Fail(r.log, level, line, slog.String("why", layout.Keys+" "+d.String()),
 		slog.Int("kept", held), slog.Int("known", known))
@@ -136,7 +149,7 @@ func (r *Reconciler) holdGroups(directories, remove []string, known int) bool {
 	if stable >= escalateAfter {
 		severity, level, line = status.Critical, slog.LevelError, "Still delaying the removal of groups whose directory is missing; restore the directories if this is a mistake."
 	}
-	r.cfg.Health.Raise(condGroups, severity,
+	r.cfg.Health.Raise(condGroups.As(severity),
 		fmt.Sprintf("In %s %s; %d of %d groups are kept in the database without one.", layout.SharedDir, why, len(remove), known),
 		"Restore the directories. No group is removed while the directory of \"default\" is missing; otherwise they are removed after "+holdShort.String()+".")
 	r.cfg.Metrics.Set(removalsHeldBack, float64(len(remove)), "groups")

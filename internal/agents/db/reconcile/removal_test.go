@@ -101,7 +101,7 @@ func TestAccidents(t *testing.T) {
 				start := time.Now()
 				time.Sleep(Grace)
 				w.round()
-				if count() != 40 || !slices.Equal(w.conditions(), []string{condAgents}) {
+				if count() != 40 || !slices.Equal(w.conditions(), []string{condAgents.Name}) {
 					t.Errorf("at once: %d agents, conditions %v", count(), w.conditions())
 				}
 				if test.holds == 0 {

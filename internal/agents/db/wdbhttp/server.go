@@ -30,13 +30,20 @@ import (
 const Socket = "queue/sockets/wdb-http.sock"
 
 const (
-	condition   = "database-http"
 	listenPause = 5 * time.Second // wait between attempts to create the socket
 	requestTime = time.Minute     // time limit for receiving, running and answering one request
 	idleTime    = 5 * time.Second
 	maxHeader   = 16 << 10
 	maxRunning  = 4 // limit on concurrent requests, which hold their body and answer in memory
 )
+
+// condition means that the database's HTTP socket can't be created; the node retries
+// (docs/internals/agentdb-http.md).
+var condition = status.Declaration{
+	Name:     "database-http",
+	Severity: status.Warning,
+	Title:    "The agent database has no HTTP socket",
+}
 
 // Options configures a Server. A zero limit gets the default named in its comment.
 type Options struct {
@@ -120,7 +127,7 @@ func (s *Server) listen(ctx context.Context) *unixsock.Listener {
 			}
 			detail := fmt.Sprintf("Can't create the agent database's HTTP socket, which Wazuh's API and cluster daemon need: %v.", err)
 			remedy := "Stop a wazuh-db that runs in this home, and check the permissions of queue/sockets."
-			s.o.Health.Raise(condition, status.Warning, detail, remedy)
+			s.o.Health.Raise(condition, detail, remedy)
 			failed.Fail(s.o.Log, slog.LevelWarn, detail+" "+remedy)
 			retry = time.After(listenPause)
 		}

@@ -253,19 +253,25 @@ func (m *Master) insertion(e keystore.Entry, w candidate) change {
 	}}
 }
 
+// conditionKeys means that client.keys can't be written, so agents can't enrol.
+var conditionKeys = status.Declaration{
+	Name:     "keys-not-written",
+	Severity: status.Critical,
+	Title:    "Agents' keys can't be saved",
+}
+
 // reportKeyWrite raises a health condition when a write of client.keys fails, and
 // clears it after the next successful write. It ignores transient errors. It also
 // ignores the error for an unreadable client.keys, because separate health conditions
 // report that until the file is repaired.
 func (m *Master) reportKeyWrite(err error) {
-	const name = "keys-not-written"
 	_, passing := errors.AsType[*keystore.ConflictError](err)
 	for _, known := range []error{context.Canceled, context.DeadlineExceeded, keystore.ErrClosed, keystore.ErrBusy, keystore.ErrEntry, agent.ErrKeysUnreadable, ledger.ErrDeposed} {
 		passing = passing || errors.Is(err, known)
 	}
 	switch {
 	case err == nil:
-		m.cfg.Health.Clear(name)
+		m.cfg.Health.Clear(conditionKeys)
 		m.keyFailures.Recovered(m.log, "Writing client.keys works again.")
 	case !passing:
 		m.keyFailures.Fail(m.log, slog.LevelError, "Can't write client.keys; agents can't enrol.", slog.Any("err", err))
@@ -273,6 +279,6 @@ func (m *Master) reportKeyWrite(err error) {
 		if errors.Is(err, keystore.ErrNoID) {
 			remedy = "Agents can't enrol because an agent has the highest possible id. Remove that agent with purge, stop the node, and delete queue/db/testudo-keys."
 		}
-		m.cfg.Health.Raise(name, status.Critical, "Can't update etc/client.keys: "+err.Error()+".", remedy)
+		m.cfg.Health.Raise(conditionKeys, "Can't update etc/client.keys: "+err.Error()+".", remedy)
 	}
 }

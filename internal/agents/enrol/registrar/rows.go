@@ -29,9 +29,16 @@ const (
 	// commits concurrent changes in one transaction.
 	retryBatch = 64
 
-	queueName     = "enrolment database"
-	conditionRows = "enrolment-database"
+	queueName = "enrolment database"
 )
+
+// conditionRows means that new agents have keys, but can't be added to the database yet.
+var conditionRows = status.Declaration{
+	Name:      "enrolment-database",
+	Severity:  status.Warning,
+	Title:     "Enrolments wait for the agent database",
+	CoveredBy: []string{"agent-database-unwritable"},
+}
 
 // change is the insertion or deletion of one agent in the database.
 type change struct {
@@ -225,7 +232,7 @@ const maxIDDigits = 8
 func (r *rowWriter) report(err error) {
 	r.failing.Fail(r.log, slog.LevelError, "Can't write enrolment changes to the agent database; retrying. Agents still get their keys.",
 		slog.Any("err", err))
-	r.health.Raise(conditionRows, status.Warning,
+	r.health.Raise(conditionRows,
 		"New and removed agents are queued because the agent database can't be written: "+err.Error()+".",
 		"Check that the agent database (queue/db/wdb) is running and that its disk isn't full. Nothing is lost while this node runs.")
 }

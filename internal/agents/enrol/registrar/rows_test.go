@@ -33,7 +33,7 @@ func TestRows_DatabaseOutage(t *testing.T) {
 		if n := strings.Count(w.log.String(), "write enrolment changes"); n != 1 {
 			t.Errorf("%d lines in the log", n)
 		}
-		if all := w.health.All(); len(all) != 1 || all[0].Name != conditionRows {
+		if all := w.health.All(); len(all) != 1 || all[0].Name != conditionRows.Name {
 			t.Error(all)
 		}
 		w.db.setError(nil)

@@ -79,7 +79,7 @@ func TestDescriptors_SilentConnectionsGiveWay(t *testing.T) {
 	first.send("1:a:still served")
 	next(t, n.events)
 	n.waitLog("Too few file descriptors; closed a connection from 127.0.0.1")
-	if got := conditions(board); !strings.Contains(got, descriptors.Condition) {
+	if got := conditions(board); !strings.Contains(got, descriptors.Condition.Name) {
 		t.Errorf("conditions: %s", got)
 	}
 	first.conn.Close()

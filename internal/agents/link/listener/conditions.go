@@ -11,13 +11,6 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Names of the health conditions that the listener raises.
-const (
-	cannotAccept = "agents-not-accepted"
-	manyRefused  = "agents-refused"
-	eventsLost   = "agents-events-lost"
-)
-
 const (
 	// healthInterval is how often the health conditions are updated from the counters.
 	healthInterval = time.Minute
@@ -28,6 +21,27 @@ const (
 	fewRefusals  = 30
 )
 
+// cannotAccept means that the system fails to accept connections.
+var cannotAccept = status.Declaration{
+	Name:     "agents-not-accepted",
+	Severity: status.Critical,
+	Title:    "Agents can't connect",
+}
+
+// manyRefused means that 60 messages a minute arrive without a valid key.
+var manyRefused = status.Declaration{
+	Name:     "agents-refused",
+	Severity: status.Warning,
+	Title:    "Agents without a valid key are refused",
+}
+
+// eventsLost means that events were lost before the analysis, within the last ten minutes.
+var eventsLost = status.Declaration{
+	Name:     "agents-events-lost",
+	Severity: status.Warning,
+	Title:    "Events of agents were lost",
+}
+
 // healthCounters holds the counter values at the previous health check.
 type healthCounters struct {
 	acceptFailures, refused, drops uint64
@@ -36,7 +50,7 @@ type healthCounters struct {
 // watchHealth updates the health conditions on every tick until stop is closed.
 func (l *Listener) watchHealth(ticks <-chan time.Time, stop <-chan struct{}) {
 	var last healthCounters
-	losses := status.Losses{Health: l.c.Health, Name: eventsLost}
+	losses := status.Losses{Health: l.c.Health, Condition: eventsLost}
 	for {
 		select {
 		case <-stop:
@@ -62,7 +76,7 @@ func (l *Listener) updateConditions(last healthCounters, s *Statistics) healthCo
 	}
 	switch refused := next.refused - last.refused; {
 	case refused >= manyRefusals:
-		l.c.Health.Raise(manyRefused, status.Warning,
+		l.c.Health.Raise(manyRefused,
 			fmt.Sprintf("Refused %d messages from agents without a valid key in the last minute. The latest: %s", refused, logging.Cut(*l.keyRefusal.Load())),
 			"Enrol these agents again. On a worker, first check with 'testudo doctor' that it has the master's client.keys.")
 	case refused < fewRefusals:
@@ -90,5 +104,5 @@ func (l *Listener) acceptFailed(err error) {
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
 		remedy = "Raise the limit of open files (LimitNOFILE in the service, or 'ulimit -n' before starting). Each agent needs one file descriptor."
 	}
-	l.c.Health.Raise(cannotAccept, status.Critical, fmt.Sprintf("Agents can't connect: %v.", err), remedy)
+	l.c.Health.Raise(cannotAccept, fmt.Sprintf("Agents can't connect: %v.", err), remedy)
 }

@@ -33,8 +33,8 @@ func TestWatch_Refused(t *testing.T) {
 		want    string
 	}{
 		{10, ""},
-		{60, manyRefused},
-		{40, manyRefused},
+		{60, manyRefused.Name},
+		{40, manyRefused.Name},
 		{0, ""},
 	} {
 		for range step.refused {
@@ -59,7 +59,7 @@ func TestWatch_Refused(t *testing.T) {
 		close(stop)
 	}()
 	n.l.watchHealth(ticks, stop)
-	if got := conditions(board); got != manyRefused {
+	if got := conditions(board); got != manyRefused.Name {
 		t.Errorf("after a tick: conditions %q", got)
 	}
 }
@@ -75,7 +75,7 @@ func TestWatch_CannotAccept(t *testing.T) {
 	l.conns, l.keys = map[*conn]struct{}{}, &keyTable{}
 	s := l.Statistics()
 	last := l.updateConditions(healthCounters{}, &s)
-	if got := conditions(l.c.Health); got != cannotAccept {
+	if got := conditions(l.c.Health); got != cannotAccept.Name {
 		t.Errorf("a failure in the last minute: conditions %q", got)
 	}
 	l.updateConditions(last, &s)

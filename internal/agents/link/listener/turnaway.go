@@ -26,8 +26,6 @@ const (
 	dismissPatience = 3 * time.Second
 	// deadPatience is how long it gets after that, before the listener takes it for dead.
 	deadPatience = 15 * time.Second
-
-	portClosed = "agents-port-closed" // a health condition
 )
 
 var (
@@ -36,6 +34,14 @@ var (
 	elsewhereMessage = []byte(`#!-err {"message":"This node sends its agents to other nodes"}`)
 	startupMark      = []byte("agent startup ")
 )
+
+// portClosed means that another program took the agents' port while the node sent its agents
+// away.
+var portClosed = status.Declaration{
+	Name:     "agents-port-closed",
+	Severity: status.Critical,
+	Title:    "The agents' port can't be opened again",
+}
 
 // admission holds the reasons for which the listener turns agents away.
 type admission struct {
@@ -207,7 +213,7 @@ func (l *Listener) reopen() bool {
 	err := l.bindTCP(l.address.String())
 	l.cannotReopen.Store(err != nil)
 	if err != nil {
-		l.c.Health.Raise(portClosed, status.Critical, fmt.Sprintf("Can't open the agents' port again: %v.", err),
+		l.c.Health.Raise(portClosed, fmt.Sprintf("Can't open the agents' port again: %v.", err),
 			"Stop the program that has taken the port; the node retries every second.")
 		l.failing.Fail(l.log, slog.LevelError, "Can't open the agents' port again; retrying every second", slog.Any("err", err))
 		return false

@@ -31,6 +31,15 @@ import (
 // ErrNobodyAllowed is returned if Config.Allowed is empty.
 var ErrNobodyAllowed = errors.New("(1501): IP or network must be present in syslog access list (allowed-ips). Syslog server disabled")
 
+// messagesLost means that messages to that port were lost before the analysis, within the last
+// ten minutes.
+var messagesLost = status.Declaration{
+	Name:     "syslog-lost-",
+	Subject:  "ADDRESS",
+	Severity: status.Warning,
+	Title:    "Syslog messages were lost",
+}
+
 // Events receives the messages, in the form `2:192.0.2.1:TEXT`.
 type Events interface {
 	// Submit passes a message to the analysis engine, and blocks while the engine can't
@@ -125,7 +134,7 @@ func New(c Config) (*Port, error) {
 	}
 	p.name = p.Addr().String() + "/" + p.Protocol()
 	p.log = c.Log.With(slog.String("port", p.name))
-	p.losses = status.Losses{Health: c.Health, Name: "syslog-lost-" + p.Addr().String()}
+	p.losses = status.Losses{Health: c.Health, Condition: messagesLost.For(p.Addr().String())}
 	if !c.UDP {
 		p.share = c.Descriptors.Claim("syslog "+p.Addr().String(), descriptors.Large, c.Connections)
 	}

@@ -19,12 +19,19 @@ import (
 )
 
 const (
-	condition = "agents-too-new"
 	// quietTime is how long the health condition stays raised after the last refusal. A
 	// refused agent tries again much sooner.
 	quietTime     = 10 * time.Minute
 	checkInterval = time.Minute
 )
+
+// condition means that an agent of a later release was refused in the last ten minutes
+// (docs/reference/wazuh.md#agents-of-later-releases).
+var condition = status.Declaration{
+	Name:     "agents-too-new",
+	Severity: status.Warning,
+	Title:    "Agents of a later release are refused",
+}
 
 // Refusals logs refused agents, and raises a health condition while the refusals continue.
 // It is safe for concurrent use.
@@ -49,7 +56,7 @@ func (r *Refusals) Note(name, version string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.last, r.own = time.Now(), own
-	r.Health.Raise(condition, status.Warning, detail, fix)
+	r.Health.Raise(condition, detail, fix)
 }
 
 // remedy returns the ways to admit agents of a version. It never suggests that version

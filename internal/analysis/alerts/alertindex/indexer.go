@@ -27,9 +27,16 @@ const (
 	// stepTime is how long a round goes on with older files, before it returns to the newest.
 	stepTime = 10 * time.Second
 
-	condition = "search-index-not-written"
-	remedy    = "Free disk space, or make the directory writable for the node's account."
+	remedy = "Free disk space, or make the directory writable for the node's account."
 )
+
+// condition means that the index of the alerts can't be written; searches are complete, but slow
+// (docs/reference/search.md#the-index).
+var condition = status.Declaration{
+	Name:     "search-index-not-written",
+	Severity: status.Warning,
+	Title:    "The search index can't be written",
+}
 
 // Indexer keeps the indexes of a home up to date. Only one may run on a home.
 type Indexer struct {
@@ -64,7 +71,7 @@ func (x *Indexer) Run(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil {
 			const detail = "Can't write the index of the alerts, so searches are slow"
 			x.failing.Fail(x.Log, slog.LevelWarn, detail+". "+remedy, slog.Any("err", err))
-			x.Health.Raise(condition, status.Warning, detail+": "+err.Error(), remedy)
+			x.Health.Raise(condition, detail+": "+err.Error(), remedy)
 		} else if isDone {
 			x.failing.Recovered(x.Log, "The index of the alerts can be written again.")
 			x.Health.Clear(condition)

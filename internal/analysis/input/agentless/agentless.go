@@ -23,6 +23,15 @@ var Metrics = new(status.MetricSet)
 var checksTotal = Metrics.Counter("agentless_checks_total",
 	"Checks of devices without an agent, by result: ok or failed.", status.By("result"))
 
+// checkFailed means that the last check of a device failed
+// (docs/get-logs-in.md#check-a-device-with-a-script). CHECK is the check's number and the device.
+var checkFailed = status.Declaration{
+	Name:     "agentless-failed:",
+	Subject:  "CHECK",
+	Severity: status.Warning,
+	Title:    "An agentless check has failed",
+}
+
 // Options configures Run.
 type Options struct {
 	Home      confine.Dir
@@ -50,7 +59,7 @@ type job struct {
 	check config.AgentlessCheck
 	host  config.AgentlessHost
 
-	condition string // name of the health condition
+	condition status.Declaration
 	due       time.Time
 	isTested  bool
 	failing   logging.Recurring
@@ -64,7 +73,7 @@ func Run(ctx context.Context, o Options) error {
 	for i, check := range o.Checks {
 		for _, host := range check.Hosts {
 			jobs = append(jobs, &job{
-				Options: &o, check: check, host: host, due: first, condition: fmt.Sprintf("agentless-failed:%d %s", i+1, host.Name),
+				Options: &o, check: check, host: host, due: first, condition: checkFailed.For(fmt.Sprintf("%d %s", i+1, host.Name)),
 				dropped: dropped.New(o.Log, o.Metrics),
 			})
 		}
@@ -98,7 +107,7 @@ func (j *job) runAndReport(ctx context.Context) {
 	default:
 		j.Metrics.Inc(checksTotal, "failed")
 		j.failing.Fail(j.Log, slog.LevelError, j.prefix()+err.Error())
-		j.Health.Raise(j.condition, status.Warning, "An agentless check has failed: "+j.prefix()+err.Error(),
+		j.Health.Raise(j.condition, "An agentless check has failed: "+j.prefix()+err.Error(),
 			"Run the script by hand in the home, as the node's account. The node tries again at the next interval.")
 	}
 }

@@ -104,17 +104,33 @@ func summary(obstacles []obstacle) (o obstacle) {
 	return o
 }
 
+// fileUnreadable means that a log of this machine can't be read
+// (docs/get-logs-in.md#give-the-node-access-to-a-log).
+var fileUnreadable = status.Declaration{
+	Name:     "localfile-unreadable",
+	Severity: status.Warning,
+	Title:    "A local log can't be read",
+}
+
+// journalUnreadable means that the journal of this machine can't be read
+// (docs/get-logs-in.md#give-the-node-access-to-a-log).
+var journalUnreadable = status.Declaration{
+	Name:     "journald-unreadable",
+	Severity: status.Warning,
+	Title:    "The system's journal can't be read",
+}
+
 // reporter reports obstacles in a health condition and in the log.
 type reporter struct{ last obstacle }
 
-func (r *reporter) update(c *Collector, condition string, obstacles []obstacle) {
+func (r *reporter) update(c *Collector, condition status.Declaration, obstacles []obstacle) {
 	switch o := summary(obstacles); {
 	case o == r.last:
 		return
 	case len(obstacles) == 0:
 		c.o.Health.Clear(condition)
 	default:
-		c.o.Health.Raise(condition, status.Warning, o.detail, o.remedy)
+		c.o.Health.Raise(condition, o.detail, o.remedy)
 		c.warnings.Log(c.o.Log, slog.LevelWarn, o.detail+" "+o.remedy)
 	}
 	r.last = summary(obstacles)

@@ -97,7 +97,7 @@ func (f *follower) round(now time.Time) (more bool) {
 	more = len(behind) > 0 || len(f.Files) > known
 	f.dropDone()
 	f.Scanned, f.isStarting = now, false
-	f.reported.update(f.c, "localfile-unreadable", f.obstacles)
+	f.reported.update(f.c, fileUnreadable, f.obstacles)
 	return more
 }
 

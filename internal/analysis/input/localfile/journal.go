@@ -110,7 +110,7 @@ func (j *journal) run(ctx context.Context, s *sender) {
 		if ctx.Err() != nil || s.err != nil {
 			return
 		}
-		j.reported.update(j.c, "journald-unreadable", obstacles)
+		j.reported.update(j.c, journalUnreadable, obstacles)
 		lifecycle.Sleep(ctx, journalRetry)
 	}
 }
@@ -122,7 +122,7 @@ func (j *journal) follow(ctx context.Context, s *sender) error {
 	if err := j.read(ctx, s); err != nil {
 		return err
 	}
-	j.reported.update(j.c, "journald-unreadable", nil)
+	j.reported.update(j.c, journalUnreadable, nil)
 	return cmp.Or(j.read(ctx, s, "--follow"), errors.New("it has ended"))
 }
 

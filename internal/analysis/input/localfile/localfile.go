@@ -31,6 +31,13 @@ var (
 	flawsTotal  = Metrics.Counter("localfile_flaws_total", "Input from the logs of this machine that was cut, changed or missed, by reason.", status.By("reason"))
 )
 
+// sectionUnusable means that a log of this machine isn't read, because its section has a mistake.
+var sectionUnusable = status.Declaration{
+	Name:     "localfile-unusable",
+	Severity: status.Warning,
+	Title:    "The settings of a local log have a mistake",
+}
+
 // Options holds the arguments of New.
 type Options struct {
 	Home  confine.Dir
@@ -97,7 +104,7 @@ func New(o Options) *Collector {
 		}
 	}
 	if len(unusable) > 0 {
-		o.Health.Raise("localfile-unusable", status.Warning, "A log of this machine isn't read: "+unusable[0], "Correct ossec.conf and run 'testudo reload'.")
+		o.Health.Raise(sectionUnusable, "A log of this machine isn't read: "+unusable[0], "Correct ossec.conf and run 'testudo reload'.")
 	}
 	c.files = newFollower(c, len(unusable) > 0)
 	c.journal = newJournal(c, len(unusable) > 0)

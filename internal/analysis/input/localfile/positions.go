@@ -19,6 +19,20 @@ import (
 // The saved positions (docs/reference/inputs.md#saved-positions).
 const formatVersion = 1
 
+// positionsUnsaved means that a restart would repeat or miss lines of this machine's logs.
+var positionsUnsaved = status.Declaration{
+	Name:     "localfile-unsaved",
+	Severity: status.Warning,
+	Title:    "The positions in local logs can't be saved",
+}
+
+// cursorUnsaved means that a restart would repeat or miss entries of this machine's journal.
+var cursorUnsaved = status.Declaration{
+	Name:     "journald-unsaved",
+	Severity: status.Warning,
+	Title:    "The position in the system's journal can't be saved",
+}
+
 // positions is the content of layout.LogPositions.
 type positions struct {
 	Version int       `json:"version"`
@@ -165,12 +179,12 @@ func (c *Collector) save(name string, value any) bool {
 	if err == nil {
 		err = atomicfile.Write(c.o.Home, name, text, atomicfile.Options{Mode: 0o640, UID: c.o.UID, GID: c.o.GID, Sync: true})
 	}
-	condition := map[string]string{layout.LogPositions: "localfile-unsaved", layout.JournaldCursor: "journald-unsaved"}[name]
+	condition := map[string]status.Declaration{layout.LogPositions: positionsUnsaved, layout.JournaldCursor: cursorUnsaved}[name]
 	if err == nil || len(c.sections) == 0 {
 		c.o.Health.Clear(condition)
 		return true
 	}
-	c.o.Health.Raise(condition, status.Warning, "Can't save the positions in this machine's logs, so a restart would repeat or miss lines: "+err.Error(),
+	c.o.Health.Raise(condition, "Can't save the positions in this machine's logs, so a restart would repeat or miss lines: "+err.Error(),
 		"Free disk space, or make "+layout.DatabaseDir+" writable for the node's account.")
 	return false
 }

@@ -150,6 +150,6 @@ func newForwarder(o Options, d Destination) *Forwarder {
 	o.Health = o.Health.Scope()
 	f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name)}
 	f.in = reader{dir: filepath.Join(o.Home.Name(), d.Source.dir()), source: d.Source, lost: f.reportGap}
-	f.losses = status.Losses{Health: o.Health, Name: "alerts-lost:" + d.Name}
+	f.losses = status.Losses{Health: o.Health, Condition: alertsLost.For(d.Name)}
 	return f
 }

@@ -239,7 +239,7 @@ func (f *Forwarder) waitForQuota(ctx context.Context) {
 	if f.d.PerHour == 0 {
 		return
 	}
-	condition := "alerts-held:" + f.d.Name
+	condition := alertsHeld.For(f.d.Name)
 	defer f.o.Health.Clear(condition)
 	for logged := false; ctx.Err() == nil; logged = true {
 		hour := time.Now().Truncate(time.Hour)
@@ -252,7 +252,7 @@ func (f *Forwarder) waitForQuota(ctx context.Context) {
 		}
 		if !logged {
 			f.log.Info("The hourly limit is reached; further alerts are sent together in the next hour.", "limit", f.d.PerHour)
-			f.o.Health.Raise(condition, status.Warning, "Alerts for "+f.d.Name+" wait for the next hour, because the hourly limit is reached.",
+			f.o.Health.Raise(condition, "Alerts for "+f.d.Name+" wait for the next hour, because the hourly limit is reached.",
 				"If that is too late, raise <email_maxperhour> or <email_alert_level>.")
 		}
 		f.held = true

@@ -136,7 +136,7 @@ func (f *Forwarder) reportSend(alerts int, err error) {
 func (f *Forwarder) warnIfFailing() {
 	f.warning.Lock()
 	defer f.warning.Unlock()
-	condition := "alerts-undelivered:" + f.d.Name
+	condition := alertsUndelivered.For(f.d.Name)
 	s, at := f.snapshot()
 	if s.Error == "" {
 		f.o.Health.Clear(condition)
@@ -149,7 +149,7 @@ func (f *Forwarder) warnIfFailing() {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.o.Health.Raise(condition, status.Warning, detail, f.remedy)
+	f.o.Health.Raise(condition, detail, f.remedy)
 }
 
 // maxFallbackFields bounds Status.Fallbacks, because agents choose the names of fields.
@@ -193,14 +193,14 @@ func (f *Forwarder) reportCuts(alerts []*Alert) {
 
 // reportRead records whether the source could be read.
 func (f *Forwarder) reportRead(err error) {
-	condition := "alerts-unread:" + f.d.Name
+	condition := alertsUnread.For(f.d.Name)
 	if err == nil {
 		f.readLog.Recovered(f.log, "The file of alerts can be read again.")
 		f.o.Health.Clear(condition)
 		return
 	}
 	f.readLog.Fail(f.log, slog.LevelError, "Can't read the file of alerts; retrying.", slog.Any("error", err))
-	f.o.Health.Raise(condition, status.Warning, fmt.Sprintf("Can't read the alerts for %s: %v.", f.d.Name, err),
+	f.o.Health.Raise(condition, fmt.Sprintf("Can't read the alerts for %s: %v.", f.d.Name, err),
 		"Check the permissions in logs/alerts.")
 }
 

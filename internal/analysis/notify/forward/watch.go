@@ -13,7 +13,6 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/screen"
-	"testudo/internal/platform/status"
 )
 
 const (
@@ -48,7 +47,7 @@ func (f *Forwarder) watch(ctx context.Context) {
 
 // warnIfBehind explains a backlog that neither a failure nor the hourly limit explains.
 func (f *Forwarder) warnIfBehind(s *Status, log *logging.Recurring) {
-	condition := "alerts-behind:" + s.Name
+	condition := alertsBehind.For(s.Name)
 	limit := farBehind
 	age := time.Duration(s.Behind) * time.Second
 	if f.d.PerHour > 0 {
@@ -63,13 +62,13 @@ func (f *Forwarder) warnIfBehind(s *Status, log *logging.Recurring) {
 		remedy = fmt.Sprintf("If the age doesn't fall, make the destination faster or select fewer alerts for it; alerts older than %s are skipped.", f.o.MaxAge)
 	}
 	log.Fail(f.log, slog.LevelWarn, "A destination of alerts is far behind, although no attempt fails. "+remedy, slog.Duration("age", age))
-	f.o.Health.Raise(condition, status.Warning, fmt.Sprintf("Alerts reach %s late: no attempt fails, but the oldest alert has waited for %s, and the backlog is %s.",
+	f.o.Health.Raise(condition, fmt.Sprintf("Alerts reach %s late: no attempt fails, but the oldest alert has waited for %s, and the backlog is %s.",
 		s.Name, age, screen.Size(f.report().BacklogBytes)), remedy)
 }
 
 // warnOfFallbacks names the most frequent of the fields that have recently caused a fallback.
 func (f *Forwarder) warnOfFallbacks(fields []string, counts map[string]uint64) {
-	condition := "alerts-reduced:" + f.d.Name
+	condition := alertsReduced.For(f.d.Name)
 	if len(fields) == 0 {
 		f.o.Health.Clear(condition)
 		return
@@ -81,7 +80,7 @@ func (f *Forwarder) warnOfFallbacks(fields []string, counts map[string]uint64) {
 	if more := len(fields) - namedFields; more > 0 {
 		fields = append(fields[:namedFields], fmt.Sprintf("and %d more", more))
 	}
-	f.o.Health.Raise(condition, status.Warning,
+	f.o.Health.Raise(condition,
 		fmt.Sprintf("Alerts reach %s only in a reduced form: these fields don't fit its mapping: %s.", f.d.Name, strings.Join(fields, ", ")),
 		"Search the index for \"testudo.error:* OR message:*\" to see these alerts. Rename the field in its decoder, or change its type in the index template.")
 }

@@ -32,6 +32,24 @@ const (
 //go:embed template.json
 var templateJSON []byte
 
+// templateUnchecked means that the indexer doesn't let the node read its templates
+// (docs/reference/opensearch.md).
+var templateUnchecked = status.Declaration{
+	Name:     "indexer-template:",
+	Subject:  "DESTINATION",
+	Severity: status.Warning,
+	Title:    "The indexer's template can't be checked",
+}
+
+// geoIPDenied means that the indexer doesn't let the node install the pipelines for GeoIP
+// (docs/reference/opensearch.md).
+var geoIPDenied = status.Declaration{
+	Name:     "indexer-geoip:",
+	Subject:  "DESTINATION",
+	Severity: status.Warning,
+	Title:    "Alerts are indexed without GeoLocation",
+}
+
 // setup keeps the template and the pipelines of one kind of index installed.
 type setup struct {
 	client     *opensearch.Client
@@ -61,7 +79,7 @@ func (s *setup) ensure(ctx context.Context) error {
 	if err != nil && !isDenied(err) {
 		return err
 	}
-	s.warn("indexer-template", err, "Can't check that the indexer has a template", "Let the node's user read templates.")
+	s.warn(templateUnchecked, err, "Can't check that the indexer has a template", "Let the node's user read templates.")
 	if err == nil && !slices.ContainsFunc(templates, s.isSufficient) {
 		if err := s.installTemplate(ctx); err != nil {
 			return fmt.Errorf("install the template: %w", err)
@@ -73,7 +91,7 @@ func (s *setup) ensure(ctx context.Context) error {
 			return fmt.Errorf("install the pipelines for GeoIP: %w", err)
 		}
 		s.hasGeoIP = err == nil
-		s.warn("indexer-geoip", err, "Alerts are indexed without GeoLocation", "Let the node's user manage ingest pipelines, or set indexer.geoip to false.")
+		s.warn(geoIPDenied, err, "Alerts are indexed without GeoLocation", "Let the node's user manage ingest pipelines, or set indexer.geoip to false.")
 	}
 	s.checkedAt = time.Now()
 	return nil
@@ -86,18 +104,18 @@ func isDenied(err error) bool {
 }
 
 // warn raises a condition while err isn't nil, and logs it once.
-func (s *setup) warn(condition string, err error, detail, remedy string) {
-	condition += ":" + s.name
+func (s *setup) warn(condition status.Declaration, err error, detail, remedy string) {
+	condition = condition.For(s.name)
 	if err == nil {
 		s.health.Clear(condition)
-		delete(s.warned, condition)
+		delete(s.warned, condition.Name)
 		return
 	}
-	s.health.Raise(condition, status.Warning, fmt.Sprintf("%s: %v.", detail, err), remedy)
-	if !s.warned[condition] {
+	s.health.Raise(condition, fmt.Sprintf("%s: %v.", detail, err), remedy)
+	if !s.warned[condition.Name] {
 		s.log.Warn(detail+". "+remedy, "error", err)
 	}
-	s.warned[condition] = true
+	s.warned[condition.Name] = true
 }
 
 // listedTemplate is a row of _cat/templates, which lists legacy and composable templates.

@@ -30,8 +30,13 @@ const (
 	publicKeyFile  = userdb.PublicKeyFile
 )
 
-// keyCondition is raised while the key files are unusable.
-const keyCondition = "api-key-unusable"
+// keyCondition means that the node can't use the key for tokens, so logins fail
+// (docs/reference/access.md#what-a-token-holds).
+var keyCondition = status.Declaration{
+	Name:     "api-key-unusable",
+	Severity: status.Warning,
+	Title:    "The key for API tokens can't be used",
+}
 
 // keyFiles holds a node's signing key. The private key's file is authoritative: Wazuh's own
 // API may replace it at any time, and the public key's file is written only for that API.
@@ -142,6 +147,6 @@ func (k *keyFiles) report(err error) error {
 	const remedy = "Let the node read and write api/configuration/security, or delete " + privateKeyFile + " to get a new key."
 	detail := "Can't use the key for API tokens, so nobody can log in: " + err.Error() + "."
 	k.failing.Fail(k.log, slog.LevelError, detail+" "+remedy)
-	k.health.Raise(keyCondition, status.Warning, detail, remedy)
+	k.health.Raise(keyCondition, detail, remedy)
 	return fault.Wrap(fault.TokenKey, nil, err)
 }

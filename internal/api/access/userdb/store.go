@@ -37,8 +37,7 @@ const (
 )
 
 const (
-	fileMode  fs.FileMode = 0o640
-	condition             = "users-unavailable"
+	fileMode fs.FileMode = 0o640
 
 	// lockTimeout bounds one operation, which may wait for another process's lock.
 	lockTimeout = 30 * time.Second
@@ -46,6 +45,14 @@ const (
 	// locked by another process is reported as locked, not as a request timeout.
 	readTimeout = 5 * time.Second
 )
+
+// condition means that the master can't use rbac.db or security.yaml, so requests to the API fail
+// (docs/reference/access.md#the-database).
+var condition = status.Declaration{
+	Name:     "users-unavailable",
+	Severity: status.Warning,
+	Title:    "The API's users are unavailable",
+}
 
 // Config configures a Store.
 type Config struct {
@@ -276,7 +283,7 @@ func (s *Store) report(err error) *fault.Error {
 		remedy = "Move " + File + " away; the master then writes it again from the replicated users."
 	}
 	s.failures.Fail(s.cfg.Log, slog.LevelError, "Can't use the API's users; requests to the API fail. "+remedy, slog.Any("error", failure.Err))
-	s.cfg.Health.Raise(condition, status.Warning, fmt.Sprintf("Requests to the API fail: %v.", failure.Err), remedy)
+	s.cfg.Health.Raise(condition, fmt.Sprintf("Requests to the API fail: %v.", failure.Err), remedy)
 	return failure
 }
 

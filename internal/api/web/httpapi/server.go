@@ -25,12 +25,16 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Unserved is the name of the condition that is raised while the API should be served
-// but isn't.
-const Unserved = "api-unserved"
-
 // flushTime is how long the last answers may take to be sent when the server stops.
 const flushTime = 100 * time.Millisecond
+
+// Unserved means that the HTTP API is off because of its port, certificate, settings or logs
+// (docs/api.md#turn-the-api-on-or-off).
+var Unserved = status.Declaration{
+	Name:     "api-unserved",
+	Severity: status.Warning,
+	Title:    "The API isn't served",
+}
 
 // Server serves the HTTP API of one node.
 type Server struct {
@@ -76,7 +80,7 @@ func New(ctx context.Context, cfg Config) (*Server, error) {
 func (s *Server) listen(ctx context.Context) {
 	listeners, remedy, err := s.open(ctx)
 	if err != nil {
-		s.cfg.Health.Raise(Unserved, status.Warning, fmt.Sprintf("The API isn't served: %v.", err), remedy)
+		s.cfg.Health.Raise(Unserved, fmt.Sprintf("The API isn't served: %v.", err), remedy)
 		s.unserved.Fail(s.cfg.Log, slog.LevelError, "Can't serve the API; trying again. "+remedy, slog.Any("error", err))
 		return
 	}

@@ -70,11 +70,11 @@ func TestPortInUse(t *testing.T) {
 	other, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port})
 	check.Must(t, err)
 	f := start(t, "", func(c *Config) { c.Settings.Port = port })
-	if f.Status().Serving || !f.raised(Unserved) {
+	if f.Status().Serving || !f.raised(Unserved.Name) {
 		t.Errorf("%+v, %+v", f.Status(), f.cfg.Health.All())
 	}
 	check.Must(t, other.Close())
-	f.wait("the port is open", func() bool { return f.Status().Serving && !f.raised(Unserved) })
+	f.wait("the port is open", func() bool { return f.Status().Serving && !f.raised(Unserved.Name) })
 	f.client(nil).do("GET /agents", nil, asAnn).want(t, 200, "")
 }
 
@@ -111,11 +111,11 @@ func TestCertificate_IsCreated(t *testing.T) {
 func TestCertificate_IsRenewed(t *testing.T) {
 	f := start(t, "", func(c *Config) { writePair(t, c.Dir, "server", 24*time.Hour) })
 	old := f.client(nil)
-	if !f.raised(certificateExpires) {
+	if !f.raised(certificateExpires.Name) {
 		t.Error("no warning about the expiry")
 	}
 	check.Must(t, os.WriteFile(f.cfg.Settings.HTTPS.Key, []byte("half a key"), 0o600))
-	f.wait("the broken key is reported", func() bool { return f.raised(certificateUnusable) })
+	f.wait("the broken key is reported", func() bool { return f.raised(certificateUnusable.Name) })
 	old.do("GET /agents", nil, asAnn).want(t, 200, "")
 
 	writePair(t, f.cfg.Dir, "server", 2*expiryNotice)
@@ -125,7 +125,7 @@ func TestCertificate_IsRenewed(t *testing.T) {
 
 func TestClientCertificates(t *testing.T) {
 	f := start(t, "https: {use_ca: yes}", nil)
-	if f.Status().Serving || !f.raised(Unserved) {
+	if f.Status().Serving || !f.raised(Unserved.Name) {
 		t.Fatal("the API is served without its CA file")
 	}
 	signed, foreign := writePair(t, f.cfg.Dir, "ca", time.Hour), writePair(t, f.cfg.Dir, "other", time.Hour)
@@ -164,7 +164,7 @@ func TestVersionsAndCiphers(t *testing.T) {
 			t.Errorf("{%s} with %s: got %q (%v), want %q", test.https, tls.VersionName(test.version), r.proto, r.err, test.want)
 		}
 	}
-	if f := start(t, "https: {ssl_ciphers: eNULL}", nil); !f.raised(Unserved) {
+	if f := start(t, "https: {ssl_ciphers: eNULL}", nil); !f.raised(Unserved.Name) {
 		t.Error("the API is served although no cipher is selected")
 	}
 }

@@ -22,18 +22,28 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Names of the health conditions that report certificate problems.
-const (
-	certificateExpires  = "api-certificate-expires"
-	certificateUnusable = "api-certificate-unusable"
-)
-
 // expiryNotice is how far in advance the operator is warned that a certificate will expire.
 const expiryNotice = 30 * 24 * time.Hour
 
 // oldestVersions maps https.ssl_protocol to the oldest TLS version that clients may use.
 // The other values mean TLS 1.2.
 var oldestVersions = map[string]uint16{"tlsv1": tls.VersionTLS10, "tlsv1.1": tls.VersionTLS11, "tlsv1.3": tls.VersionTLS13} // read-only
+
+// certificateExpires means that the API's certificate expires within 30 days, or has expired
+// (docs/api.md#use-your-own-certificate).
+var certificateExpires = status.Declaration{
+	Name:     "api-certificate-expires",
+	Severity: status.Warning,
+	Title:    "The API's certificate must be renewed",
+}
+
+// certificateUnusable means that the changed files of the API's certificate can't be used
+// (docs/api.md#use-your-own-certificate).
+var certificateUnusable = status.Declaration{
+	Name:     "api-certificate-unusable",
+	Severity: status.Warning,
+	Title:    "The API's new certificate can't be used",
+}
 
 // LoadTLS reads the files that the settings name, and returns the server's TLS
 // configuration. warnings describes parts of the cipher list that have no effect.
@@ -131,7 +141,7 @@ func (f *tlsFiles) reload() error {
 		}
 	}
 	if warning := ExpiryWarning(f.leaf().NotAfter, time.Now()); warning != "" {
-		f.cfg.Health.Raise(certificateExpires, status.Warning, warning, RenewalAdvice)
+		f.cfg.Health.Raise(certificateExpires, warning, RenewalAdvice)
 	} else {
 		f.cfg.Health.Clear(certificateExpires)
 	}
@@ -142,7 +152,7 @@ func (f *tlsFiles) reload() error {
 func (f *tlsFiles) watch(ctx context.Context) {
 	for lifecycle.WaitTick(ctx, f.cfg.Limits.CheckTime) {
 		if err := f.reload(); err != nil {
-			f.cfg.Health.Raise(certificateUnusable, status.Warning,
+			f.cfg.Health.Raise(certificateUnusable,
 				fmt.Sprintf("The API keeps its old certificate, and wouldn't start with the new files: %v.", err), RenewalAdvice)
 			f.failing.Fail(f.cfg.Log, slog.LevelWarn, "Can't read the API's changed TLS files; the old ones stay in use.", slog.Any("error", err))
 			continue

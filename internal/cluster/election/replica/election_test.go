@@ -64,13 +64,13 @@ func TestElection_IsolatedMasterAcknowledgesNothing(t *testing.T) {
 		}
 		_, next := c.master()
 		c.put(next, "kept")
-		c.eventually("the old master warns", 10*time.Second, func() bool { return old.hasCondition(ConditionNoMaster) })
+		c.eventually("the old master warns", 10*time.Second, func() bool { return old.hasCondition(ConditionNoMaster.Name) })
 		if s := old.Status(); s.Majority || s.Master != "" {
 			t.Errorf("status without a majority: %+v", s)
 		}
 		c.isolate(old.name, false)
 		c.converge(three, "kept")
-		if next.Err() != nil || old.hasCondition(ConditionNoMaster) {
+		if next.Err() != nil || old.hasCondition(ConditionNoMaster.Name) {
 			t.Errorf("the returning node disturbed the master (%v) or still warns", next.Err())
 		}
 	})
@@ -82,7 +82,7 @@ func TestElection_ReturningNodeCatchesUpAtOnce(t *testing.T) {
 		c.kill("c")
 		c.put(lease, "1")
 		time.Sleep(25 * time.Second)
-		if m, _ := a.Status().Member("c"); m.Reachable || m.Lag == 0 || !a.hasCondition(ConditionMemberDown) {
+		if m, _ := a.Status().Member("c"); m.Reachable || m.Lag == 0 || !a.hasCondition(ConditionMemberDown.Name) {
 			t.Errorf("the dead member: %+v", m)
 		}
 		n := c.start("c")

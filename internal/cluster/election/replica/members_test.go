@@ -31,7 +31,7 @@ func TestFounding_WaitsForAMajorityOfTheList(t *testing.T) {
 		a := c.start("a")
 		time.Sleep(2 * patience)
 		c.awaitProblem(a, "when 2 of the 3 listed nodes are running")
-		if HasState(a.cfg.Dir) || !a.hasCondition(ConditionProblem) {
+		if HasState(a.cfg.Dir) || !a.hasCondition(ConditionProblem.Name) {
 			t.Error("a lone node has founded the cluster, or doesn't warn")
 		}
 		c.start("b")

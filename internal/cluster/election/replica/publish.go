@@ -28,16 +28,32 @@ var (
 	commitSeconds = Metrics.Histogram("masters_commit_seconds", "Time until a majority has stored a change.")
 )
 
-// The health conditions. They are warnings, because agents can still use the node.
-const (
-	ConditionNoMaster   = "masters-no-master"
-	ConditionProblem    = "masters-node-problem"
-	ConditionMemberDown = "masters-member-down"
-)
-
 // patience is how long a bad state must last before it is reported as a problem. It is
 // longer than an election, a member's restart or a cluster's first start.
 const patience = 5 * time.Second
+
+// ConditionNoMaster means that no master has been elected for 5 s; agents connect and events
+// become alerts, but nobody can enrol or change anything (docs/failover.md).
+var ConditionNoMaster = status.Declaration{
+	Name:     "masters-no-master",
+	Severity: status.Warning,
+	Title:    "No master is elected",
+}
+
+// ConditionProblem means that this node can't join the masters or become the master, for example
+// because of its disk.
+var ConditionProblem = status.Declaration{
+	Name:     "masters-node-problem",
+	Severity: status.Warning,
+	Title:    "A master-eligible node can't become the master",
+}
+
+// ConditionMemberDown means that a member hasn't answered this elected master for 5 s.
+var ConditionMemberDown = status.Declaration{
+	Name:     "masters-member-down",
+	Severity: status.Warning,
+	Title:    "A member of the election doesn't answer",
+}
 
 // shown is the state that the node has last published.
 type shown struct {
@@ -114,7 +130,7 @@ func (r *Replica) raiseConditions(now *shown) {
 	if orphaned && (s.Problem == "" || !s.IsLeftOut()) {
 		const detail = "No master is elected: agents connect and events become alerts, but nobody can enrol or change anything"
 		const remedy = "Start the other master-eligible nodes; if a majority is lost for good, see 'testudo ctl masters promote --help'"
-		board.Raise(ConditionNoMaster, status.Warning, detail+".", remedy+".")
+		board.Raise(ConditionNoMaster, detail+".", remedy+".")
 		if !now.warned {
 			r.cfg.Log.Warn(detail + ". " + remedy)
 			now.warned = true
@@ -128,7 +144,7 @@ func (r *Replica) raiseConditions(now *shown) {
 		if s.State == StateJoining {
 			detail = "This node can't join the master-eligible nodes: " + s.Problem
 		}
-		board.Raise(ConditionProblem, status.Warning, detail+".", "See 'testudo ctl masters' and the node's log.")
+		board.Raise(ConditionProblem, detail+".", "See 'testudo ctl masters' and the node's log.")
 		if orphaned && s.Problem != now.problem {
 			r.cfg.Log.Warn(detail)
 			now.problem = s.Problem
@@ -157,7 +173,7 @@ func (r *Replica) reportSilentMembers(now *shown, l *leadership) {
 	}
 	now.down = down
 	if len(down) > 0 {
-		board.Raise(ConditionMemberDown, status.Warning, "The master can't replicate to "+strings.Join(down, ", ")+".",
+		board.Raise(ConditionMemberDown, "The master can't replicate to "+strings.Join(down, ", ")+".",
 			"Start or repair these members; 'testudo ctl masters' shows their state.")
 	} else {
 		board.Clear(ConditionMemberDown)

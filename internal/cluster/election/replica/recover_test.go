@@ -259,7 +259,7 @@ func TestDisk_MasterIsReplacedAndReturns(t *testing.T) {
 				}
 				next, nextLease := c.master("b", "c")
 				c.put(nextLease, "1")
-				if m, _ := next.Survey(t.Context()).Member("a"); m.Problem == "" || !a.hasCondition(ConditionProblem) {
+				if m, _ := next.Survey(t.Context()).Member("a"); m.Problem == "" || !a.hasCondition(ConditionProblem.Name) {
 					t.Errorf("the failed node: %+v", m)
 				}
 				a.fault.Store(nil)

@@ -16,10 +16,15 @@ import (
 	"testudo/internal/platform/status"
 )
 
-const (
-	upkeepInterval = time.Second
-	notRenewed     = "identities-not-renewed" // name of a health condition
-)
+const upkeepInterval = time.Second
+
+// notRenewed means that the master can't renew certificates
+// (docs/reference/identities.md#certificates).
+var notRenewed = status.Declaration{
+	Name:     "identities-not-renewed",
+	Severity: status.Warning,
+	Title:    "The nodes' certificates can't be renewed",
+}
 
 // Run renews the certificates of the nodes that are present, until ctx ends.
 func (m *Master) Run(ctx context.Context) error {
@@ -30,7 +35,7 @@ func (m *Master) Run(ctx context.Context) error {
 			m.cfg.Health.Clear(notRenewed)
 			failures.Recovered(m.cfg.Log, "Certificates can be renewed again.")
 		case ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed):
-			m.cfg.Health.Raise(notRenewed, status.Warning, fmt.Sprintf("The nodes' certificates can't be renewed: %v.", err),
+			m.cfg.Health.Raise(notRenewed, fmt.Sprintf("The nodes' certificates can't be renewed: %v.", err),
 				"Check the free space and the permissions of etc and queue/db.")
 			failures.Fail(m.cfg.Log, slog.LevelError, "Can't renew the nodes' certificates; retrying.", slog.Any("error", err))
 		}

@@ -21,7 +21,13 @@ import (
 	"testudo/internal/platform/status"
 )
 
-const notStored = "identity-not-stored" // name of a health condition
+// notStored means that this node can't store its own certificate
+// (docs/reference/identities.md#certificates).
+var notStored = status.Declaration{
+	Name:     "identity-not-stored",
+	Severity: status.Warning,
+	Title:    "A new certificate can't be stored",
+}
 
 // WorkerConfig configures a Worker.
 type WorkerConfig struct {
@@ -93,7 +99,7 @@ func (w *Worker) renew(_ context.Context, s *session.Session, payload []byte) (s
 	own.Credentials = credentials
 	before, _ := w.cfg.Own.Self()
 	if err := w.cfg.Own.Save(own); err != nil {
-		w.cfg.Health.Raise(notStored, status.Warning, fmt.Sprintf("The node can't store its newest certificate: %v.", err),
+		w.cfg.Health.Raise(notStored, fmt.Sprintf("The node can't store its newest certificate: %v.", err),
 			"Let the node's account replace "+identity.Path+", and check the free space.")
 		return session.Reply{}, session.PlainError(err.Error())
 	}

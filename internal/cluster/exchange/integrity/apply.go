@@ -21,7 +21,12 @@ import (
 	"testudo/internal/platform/status"
 )
 
-const condApply = "files-not-applied"
+// condApply means that this worker can't get or store the master's files (docs/files.md).
+var condApply = status.Declaration{
+	Name:     "files-not-applied",
+	Severity: status.Warning,
+	Title:    "Files from the master can't be stored",
+}
 
 func isReceiveTimeout(err error) bool { return fault.Has(err, fault.ReceiveTimeout) }
 
@@ -184,7 +189,7 @@ func (c *workerSession) reportProblems(ctx context.Context, log *slog.Logger, pr
 	text := fmt.Sprintf("Found errors: %d overwriting, %d creating and %d removing", count["shared"], count["missing"], count["extra"])
 	c.w.failed.Fail(log, slog.LevelError, fmt.Sprintf("{'%s': [\"Error processing %s file '%s': %s\"]} %s",
 		first.Class, first.Class, logging.Quote(first.Path), logging.Quote(first.Err.Error()), text))
-	c.w.cfg.Health.Raise(condApply, status.Warning, text, "see 'testudo files --state failed'")
+	c.w.cfg.Health.Raise(condApply, text, "see 'testudo files --state failed'")
 	c.sendFailures(ctx, log, problems)
 }
 

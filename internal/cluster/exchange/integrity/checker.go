@@ -69,8 +69,9 @@ func describe(reasons map[string]string) (paths, texts []string) {
 // brokenCondition is a health condition that is raised for each broken file, under the
 // name NAME:PATH.
 type brokenCondition struct {
-	name, detail, remedy string
-	ofKeys               status.Severity // the severity for client.keys; other files get status.Warning
+	declared       status.Declaration
+	detail, remedy string
+	ofKeys         status.Severity // the severity for client.keys
 }
 
 // update raises the condition for each file that is broken now, and clears it for files
@@ -79,14 +80,14 @@ func (c brokenCondition) update(board *status.Board, before, now map[string]stri
 	paths, texts := describe(now)
 	for path := range before {
 		if !slices.Contains(paths, path) {
-			board.Clear(c.name + ":" + path)
+			board.Clear(c.declared.For(path))
 		}
 	}
 	for i, path := range paths {
-		severity := status.Warning
+		condition := c.declared.For(path)
 		if path == layout.Keys {
-			severity = c.ofKeys
+			condition = condition.As(c.ofKeys)
 		}
-		board.Raise(c.name+":"+path, severity, c.detail+texts[i], c.remedy)
+		board.Raise(condition, c.detail+texts[i], c.remedy)
 	}
 }

@@ -21,14 +21,20 @@ import (
 )
 
 const (
-	condUncommitted = "files-not-replicated"
-
 	// commitPause is the delay before a failed commit is repeated.
 	commitPause = 2 * time.Second
 	// maxCommitScans limits how many times Commit rescans while the requested files keep
 	// changing.
 	maxCommitScans = 10
 )
+
+// condUncommitted means that an elected master can't commit changed files, so workers don't get
+// them (docs/files.md#edit-files-with-an-elected-master).
+var condUncommitted = status.Declaration{
+	Name:     "files-not-replicated",
+	Severity: status.Warning,
+	Title:    "Changed files can't be replicated",
+}
 
 // Commit scans paths and the other files that are known to have changed, and returns when the
 // ledger has them. It also proves that this node was still the master when the call began. Without
@@ -298,5 +304,5 @@ func (c *committer) report(err error) {
 	}
 	text := "Can't replicate changed files, so workers don't get them: " + err.Error()
 	c.failed.Fail(l.log, slog.LevelError, text+". To go on: "+remedy+".")
-	l.cfg.Health.Raise(condUncommitted, status.Warning, text, remedy)
+	l.cfg.Health.Raise(condUncommitted, text, remedy)
 }

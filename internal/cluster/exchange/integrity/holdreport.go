@@ -15,14 +15,36 @@ import (
 )
 
 const (
-	condShrink     = "shrink-held"
-	condUnreadable = "files-unreadable"
-
 	remedyShrink = "restore the files, or run 'testudo files --accept' if this is intended"
 	remedyBroken = "repair the file, or run 'testudo files --accept' to send it as it is"
 )
 
-var condBrokenHeld = brokenCondition{"broken-file-held", "a broken file is held back: ", remedyBroken, status.Critical}
+// condShrink means that files or keys have vanished on the master, and the workers keep theirs
+// (docs/files.md). It is a warning for a single file other than client.keys.
+var condShrink = status.Declaration{
+	Name:     "shrink-held",
+	Severity: status.Critical,
+	Title:    "The master holds back a deletion of files",
+}
+
+// condUnreadable means that files don't reach all nodes, because this node can't read them
+// (docs/files.md).
+var condUnreadable = status.Declaration{
+	Name:     "files-unreadable",
+	Severity: status.Warning,
+	Title:    "Synchronised files can't be read",
+}
+
+// condBrokenHeld means that a synchronised file is broken, so workers don't get it
+// (docs/files.md#repair-a-file-that-is-held-back). It is critical for client.keys.
+var condBrokenHeld = status.Declaration{
+	Name:     "broken-file-held:",
+	Subject:  "FILE",
+	Severity: status.Warning,
+	Title:    "The master holds back a broken file",
+}
+
+var brokenHeld = brokenCondition{condBrokenHeld, "a broken file is held back: ", remedyBroken, status.Critical}
 
 // holdReport tells the operator about changes that the master holds back from the
 // workers: deletions that look accidental, and files that fail validation. It also
@@ -78,7 +100,7 @@ func (r *holdReport) update(ctx context.Context, lost losses, lostFiles int, bro
 		if lostFiles == 1 && lost[layout.Keys] == "" { // a single deleted file is probably intended: only warn
 			severity = status.Warning
 		}
-		r.cfg.Health.Raise(condShrink, severity, why, remedyShrink)
+		r.cfg.Health.Raise(condShrink.As(severity), why, remedyShrink)
 	} else {
 		r.lost.Recovered(r.log, "Changes are no longer held back.")
 		r.cfg.Health.Clear(condShrink)
@@ -99,7 +121,7 @@ func (r *holdReport) updateBroken(broken map[string]string) {
 			r.log.Info("A file is no longer held back as broken: " + path)
 		}
 	}
-	condBrokenHeld.update(r.cfg.Health, r.broken, broken)
+	brokenHeld.update(r.cfg.Health, r.broken, broken)
 	r.broken = broken
 }
 

@@ -15,9 +15,14 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// ConditionUndistributed is the health condition of a master that can't distribute files
-// because of a fault of its own.
-const ConditionUndistributed = "files-not-distributed"
+// ConditionUndistributed means that the master's scan, spool or store of uploads keeps failing
+// (docs/reference/failover.md#a-master-that-cant-work).
+var ConditionUndistributed = status.Declaration{
+	Name:      "files-not-distributed",
+	Severity:  status.Warning,
+	Title:     "The master can't distribute files",
+	CoveredBy: []string{"stores-failing"},
+}
 
 // obstacles raises ConditionUndistributed while some work of the master fails repeatedly.
 // It is safe for concurrent use.
@@ -52,7 +57,7 @@ func (o *obstacles) note(c *masterSession, outcome obstacle) {
 		o.health.Clear(ConditionUndistributed)
 		return
 	}
-	o.health.Raise(ConditionUndistributed, status.Warning, "The master can't distribute files: "+logging.Quote(lasting[0].err.Error()),
+	o.health.Raise(ConditionUndistributed, "The master can't distribute files: "+logging.Quote(lasting[0].err.Error()),
 		"check the free space, the mounts and the permissions of queue/cluster and of the synchronised directories")
 }
 

@@ -15,10 +15,15 @@ import (
 	"testudo/internal/platform/status"
 )
 
-const (
-	condLost   = "lost-files-saved"
-	remedyLost = "If this is a mistake, see \"Get lost keys and files back\" in docs/operating.md. Delete the archive when you no longer need it."
-)
+const remedyLost = "If this is a mistake, see \"Get lost keys and files back\" in docs/operating.md. Delete the archive when you no longer need it."
+
+// condLost means that the master made this worker delete most of its keys or files
+// (docs/reference/files.md#what-a-worker-saves).
+var condLost = status.Declaration{
+	Name:     "lost-files-saved",
+	Severity: status.Warning,
+	Title:    "A synchronisation has deleted most keys or files",
+}
 
 // damage describes the data that a package removes from a worker.
 type damage struct {
@@ -107,7 +112,7 @@ func (c *workerSession) reportLoss(ctx context.Context, log *slog.Logger, archiv
 	if earlier := w.lossArchive.Swap(&archive); earlier != nil {
 		text += ". Earlier losses are saved in " + *earlier
 	}
-	w.cfg.Health.Raise(condLost, status.Warning, text+".", remedyLost)
+	w.cfg.Health.Raise(condLost, text+".", remedyLost)
 }
 
 // forgetLoss clears the health warning about lost files once the operator has deleted

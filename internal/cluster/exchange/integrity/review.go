@@ -8,10 +8,19 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// condBrokenReceived is the health condition of a worker that has received a broken
+// condBrokenReceived means that a synchronised file on this worker is broken
+// (docs/files.md#repair-a-file-that-is-held-back).
+var condBrokenReceived = status.Declaration{
+	Name:     "broken-file-received:",
+	Subject:  "FILE",
+	Severity: status.Warning,
+	Title:    "The master has sent a broken file",
+}
+
+// brokenReceived is the health condition of a worker that has received a broken
 // file. It is only a warning: all workers get the same file, so a critical condition
 // would make a load balancer drop all of them at once.
-var condBrokenReceived = brokenCondition{"broken-file-received", "the master has sent a broken file: ", "repair it on the master", status.Warning}
+var brokenReceived = brokenCondition{condBrokenReceived, "the master has sent a broken file: ", "repair it on the master", status.Warning}
 
 // review holds the results of validating a worker's files with its Checker. Workers
 // validate files themselves because a Wazuh 4.7.5 master sends broken files too.
@@ -57,6 +66,6 @@ func (w *Worker) reviewFiles(ctx context.Context, log *slog.Logger) {
 			log.Error("The master has sent a broken file: " + c.Path + ", " + c.Err.Error() + ". Repair it on the master.")
 		}
 	}
-	condBrokenReceived.update(w.cfg.Health, w.review.broken, next.broken)
+	brokenReceived.update(w.cfg.Health, w.review.broken, next.broken)
 	w.review = next
 }

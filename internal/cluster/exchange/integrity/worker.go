@@ -352,7 +352,7 @@ func (c *workerSession) receive(ctx context.Context, d *session.Delivery) {
 	}
 	recordRound(c.w.cfg.Metrics, "failed", time.Since(began))
 	c.w.failed.Fail(log, slog.LevelError, "Error synchronizing files: "+logging.Quote(err.Error()))
-	c.w.cfg.Health.Raise(condApply, status.Warning, err.Error(), "see logs/cluster.log and 'testudo files --state failed'")
+	c.w.cfg.Health.Raise(condApply, err.Error(), "see logs/cluster.log and 'testudo files --state failed'")
 	if !isReceiveTimeout(err) {
 		c.s.ReportFailure(ctx, cmdCheck, err)
 	}

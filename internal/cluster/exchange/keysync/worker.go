@@ -20,8 +20,6 @@ import (
 )
 
 const (
-	condBehind = "keys-not-applied"
-
 	// batchTime is the pause after a change, so that a burst of enrolments arrives in batches.
 	batchTime = 50 * time.Millisecond
 	// retryTime is the pause after a failure. It doubles up to maxRetryTime, because a repair reads all keys.
@@ -29,6 +27,14 @@ const (
 	// awaitTime is how long Await waits for a key.
 	awaitTime = 2 * time.Second
 )
+
+// condBehind means that a worker can't get or write the master's keys, and refuses new agents
+// (docs/internals/client-keys.md#between-nodes).
+var condBehind = status.Declaration{
+	Name:     "keys-not-applied",
+	Severity: status.Warning,
+	Title:    "Agents' keys don't arrive from the master",
+}
 
 // WorkerConfig configures a Worker.
 type WorkerConfig struct {
@@ -154,7 +160,7 @@ func (c *workerSession) run(ctx context.Context) {
 			c.endWait()
 			text := "Can't get the master's keys, so new agents are refused here: " + logging.Quote(err.Error())
 			c.failing.Fail(c.log, slog.LevelError, text+"; retrying.")
-			c.cfg.Health.Raise(condBehind, status.Warning, text, "Check this node's disk and its "+layout.Keys+", and 'testudo doctor' on the master.")
+			c.cfg.Health.Raise(condBehind, text, "Check this node's disk and its "+layout.Keys+", and 'testudo doctor' on the master.")
 			lifecycle.Sleep(ctx, pause)
 			pause = min(2*pause, maxRetryTime)
 		case changed:

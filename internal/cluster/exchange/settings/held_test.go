@@ -34,7 +34,7 @@ func TestBrokenChangeIsHeld(t *testing.T) {
 				a.write(config.ConfPath, good)
 				damage(a)
 				aWhile()
-				a.wantCondition(condHeld, reason)
+				a.wantCondition(condHeld.Name, reason)
 				a.wantLevel(3)
 				b.wantLevel(3)
 				if a.log.Count("are held back") != 1 {
@@ -46,7 +46,7 @@ func TestBrokenChangeIsHeld(t *testing.T) {
 				a.write(config.APIConfPath, "")
 				a.write("ruleset/rules/0.xml", "<group/>")
 				aSecond()
-				a.wantCondition(condHeld, "")
+				a.wantCondition(condHeld.Name, "")
 				b.wantLevel(7)
 			})
 		})
@@ -58,7 +58,7 @@ func TestSyntaxErrorIsNamedPlainly(t *testing.T) {
 		a, _ := pair(t)
 		a.edit("</alerts>", "</alert>")
 		aSecond()
-		a.wantCondition(condHeld, "etc/ossec.conf:14: closing tag")
+		a.wantCondition(condHeld.Name, "etc/ossec.conf:14: closing tag")
 	})
 }
 
@@ -98,21 +98,21 @@ func TestUndoneEditRaisesAWarning(t *testing.T) {
 		a, b := pair(t)
 		b.edit(">3<", ">5<")
 		aWhile()
-		b.wantCondition(condUndone, "etc/ossec.conf was undone, because the settings follow the master; the edited files are saved in "+undonePrefix)
+		b.wantCondition(condUndone.Name, "etc/ossec.conf was undone, because the settings follow the master; the edited files are saved in "+undonePrefix)
 		if remedy := b.health.All()[0].Remedy; !strings.Contains(remedy, "on the master, a,") {
 			t.Error(remedy)
 		}
 		a.edit(">3<", ">5<")
 		aSecond()
-		b.wantCondition(condUndone, "")
+		b.wantCondition(condUndone.Name, "")
 
 		b.edit(">5<", ">6<")
 		aWhile()
-		b.wantCondition(condUndone, "was undone")
+		b.wantCondition(condUndone.Name, "was undone")
 		b.stop() // an hour of polling takes too long
 		a.stop()
 		pairtest.Quiet(undoneTime)
-		b.wantCondition(condUndone, "")
+		b.wantCondition(condUndone.Name, "")
 	})
 }
 
@@ -124,7 +124,7 @@ func TestLossOfPasswordNeedsTheOperator(t *testing.T) {
 		aSecond()
 		check.Must(t, os.Remove(a.path(layout.EnrolPassword)))
 		aWhile()
-		a.wantCondition(condHeld, "authd.pass is missing")
+		a.wantCondition(condHeld.Name, "authd.pass is missing")
 		a.wantNoFile(layout.EnrolPassword)
 		b.wantFile(layout.EnrolPassword, "chosen")
 		a.accept.Store(true)
@@ -142,7 +142,7 @@ func TestLossOfRulesetNeedsTheOperator(t *testing.T) {
 			check.Must(t, os.Remove(a.path(fmt.Sprintf("ruleset/rules/%d.xml", i))))
 		}
 		aWhile()
-		a.wantCondition(condHeld, "only 1 of its 4 files")
+		a.wantCondition(condHeld.Name, "only 1 of its 4 files")
 		b.wantFile("ruleset/rules/0.xml", "group")
 		a.start()
 		if a.keeper.CheckLoss() == nil {
@@ -243,7 +243,7 @@ func TestHeldOverridesCanBeDiscarded(t *testing.T) {
 		}
 		check.Must(t, a.master.Restore(t.Context(), Set{layout.Overrides: nil}, false))
 		a.wantFile(layout.Overrides, "level: 5")
-		a.wantCondition(condHeld, "")
+		a.wantCondition(condHeld.Name, "")
 	})
 }
 
@@ -253,7 +253,7 @@ func TestOverridesDontHideAnError(t *testing.T) {
 		a.write(layout.Overrides, "alerts.log_alert_level: 5\n")
 		a.edit(">3<", ">high<")
 		aSecond()
-		a.wantCondition(condHeld, "log_alert_level")
-		b.wantCondition(condUnusable, "")
+		a.wantCondition(condHeld.Name, "log_alert_level")
+		b.wantCondition(condUnusable.Name, "")
 	})
 }

@@ -24,11 +24,17 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// condUndone warns of an undone edit. It ends with the master's next change, or after undoneTime.
-const (
-	condUndone = "settings-undone"
-	undoneTime = time.Hour
-)
+// undoneTime is the longest time for which condUndone stays raised.
+const undoneTime = time.Hour
+
+// condUndone means that this node has undone a local edit of the master's settings
+// (docs/reference/configuration.md#on-a-follower). It ends with the master's next change, or
+// after an hour.
+var condUndone = status.Declaration{
+	Name:     "settings-undone",
+	Severity: status.Warning,
+	Title:    "A local edit of the settings was undone",
+}
 
 // Config configures a Keeper.
 type Config struct {
@@ -293,7 +299,7 @@ func (k *Keeper) warnUndone(text, remedy string) {
 	if k.undone != nil {
 		k.undone.Stop()
 	}
-	k.nodeHealth.Raise(condUndone, status.Warning, text, remedy+" This warning ends with the master's next change, or after an hour.")
+	k.nodeHealth.Raise(condUndone, text, remedy+" This warning ends with the master's next change, or after an hour.")
 	k.undone = time.AfterFunc(undoneTime, func() { k.nodeHealth.Clear(condUndone) })
 }
 

@@ -23,10 +23,17 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-const condHeld = "settings-held"
-
 // packKeys are the keys of the packs in the ledger's table.
 var packKeys = [2]string{"settings", rulesetDir}
+
+// condHeld means that all nodes keep their last good settings
+// (docs/reference/configuration.md#a-broken-change). It is a warning if the master doesn't
+// follow.
+var condHeld = status.Declaration{
+	Name:     "settings-held",
+	Severity: status.Critical,
+	Title:    "The master holds back a change of settings",
+}
 
 // MasterConfig configures a Master.
 type MasterConfig struct {
@@ -292,7 +299,7 @@ func (m *Master) reportHeld(ctx context.Context, err error) {
 		}
 		text := "Changes of settings are held back, and all nodes keep the last good ones: " + reason + "."
 		m.log.Error(text + " " + remedy)
-		m.cfg.Health.Raise(condHeld, severity, text, remedy)
+		m.cfg.Health.Raise(condHeld.As(severity), text, remedy)
 	}
 	m.recordHeld(ctx, reason)
 }

@@ -24,10 +24,17 @@ const (
 	getCommand     = "t_set_get"  // worker: "DIGEST OFFSET"; the reply is the next piece of that pack
 	changedCommand = "t_set_new"  // master: ask again
 
-	pieceBytes      = 1 << 20
-	maxProblem      = 1000 // bytes
-	condNotFollowed = "settings-not-followed"
+	pieceBytes = 1 << 20
+	maxProblem = 1000 // bytes
 )
+
+// condNotFollowed means that one of this master's followers can't use the master's settings
+// (docs/reference/configuration.md#on-a-follower).
+var condNotFollowed = status.Declaration{
+	Name:     "settings-not-followed",
+	Severity: status.Warning,
+	Title:    "The settings aren't in force on all nodes",
+}
 
 // report is the payload of followCommand.
 type report struct {
@@ -155,7 +162,7 @@ func (m *Master) setProblem(s *session.Session, problem string) {
 		return
 	}
 	text := strings.Join(all[:min(len(all), 3)], "; ")
-	m.cfg.Health.Raise(condNotFollowed, status.Warning, fmt.Sprintf("The settings aren't in force on %d of the nodes: %s.", len(all), text), remedy)
+	m.cfg.Health.Raise(condNotFollowed, fmt.Sprintf("The settings aren't in force on %d of the nodes: %s.", len(all), text), remedy)
 }
 
 // Publishes reports whether the master offers settings to followers.

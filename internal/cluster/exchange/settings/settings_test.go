@@ -213,16 +213,16 @@ func TestFollowerThatCantFollow(t *testing.T) {
 				a.add("<syslog_output><server>192.0.2.6</server></syslog_output>")
 				a.write("ruleset/rules/new.xml", "<group/>")
 				aSecond()
-				b.wantCondition(condUnusable, reason)
-				a.wantCondition(condNotFollowed, "b: ")
+				b.wantCondition(condUnusable.Name, reason)
+				a.wantCondition(condNotFollowed.Name, "b: ")
 				if b.read(config.ConfPath) != before {
 					t.Errorf("ossec.conf has changed:\n%s", b.read(config.ConfPath))
 				}
 				check.Must(t, os.RemoveAll(b.path(strings.TrimSuffix(c.file, "/.hidden"))))
 				aWhile()
 				b.wantFile(config.ConfPath, "192.0.2.6")
-				b.wantCondition(condUnusable, "")
-				a.wantCondition(condNotFollowed, "")
+				b.wantCondition(condUnusable.Name, "")
+				a.wantCondition(condNotFollowed.Name, "")
 			})
 		})
 	}
@@ -240,13 +240,13 @@ func TestWazuhsDaemonsKeepTheirOptions(t *testing.T) {
 			n.write(config.OptionsPath, options)
 			n.follow(a)
 		}
-		b.wantCondition(condUnusable, "add them there: syscheck.debug")
+		b.wantCondition(condUnusable.Name, "add them there: syscheck.debug")
 		b.wantFile(config.OptionsPath, options)
-		c.wantCondition(condUnusable, "")
+		c.wantCondition(condUnusable.Name, "")
 
 		a.write(config.OptionsPath, "syscheck.debug=1\nwazuh_clusterd.debug=0\n")
 		aSecond()
-		b.wantCondition(condUnusable, "")
+		b.wantCondition(condUnusable.Name, "")
 		b.wantFile(config.OptionsPath, "syscheck.debug=1")
 	})
 }
@@ -257,8 +257,8 @@ func TestFaultsOfTheMasterAndOfAFollower(t *testing.T) {
 		a.write(layout.Overrides, "integration.hook_url: https://192.0.2.9/\nintegration.name: slack\nintegration.alert_format: json\n")
 		a.add("<integration><name>slack</name></integration>") // works on the master only
 		aSecond()
-		a.wantCondition(condHeld, "integration")
-		b.wantCondition(condUnusable, "")
+		a.wantCondition(condHeld.Name, "integration")
+		b.wantCondition(condUnusable.Name, "")
 		a.edit(">3<", ">7<")
 		aSecond()
 		a.accept.Store(true)
@@ -269,8 +269,8 @@ func TestFaultsOfTheMasterAndOfAFollower(t *testing.T) {
 		b.write(layout.Overrides, "integration.hook_url: []\nintegration.alert_format: []\n")
 		a.add("<integration><name>slack</name><hook_url>https://192.0.2.9/</hook_url><alert_format>json</alert_format></integration>")
 		aSecond()
-		a.wantCondition(condHeld, "")
-		b.wantCondition(condUnusable, "integration")
+		a.wantCondition(condHeld.Name, "")
+		b.wantCondition(condUnusable.Name, "integration")
 	})
 }
 
@@ -301,7 +301,7 @@ func TestFailover(t *testing.T) {
 		b.follow(c)
 		b.wantFile(config.ConfPath, ">7<")
 		c.wantFile(config.ConfPath, ">12<")
-		c.wantCondition(condHeld, "doesn't follow")
+		c.wantCondition(condHeld.Name, "doesn't follow")
 		if !c.master.Publishes() || c.master.Applies() {
 			t.Error("c must pass the settings on, and not count its own files as applied")
 		}

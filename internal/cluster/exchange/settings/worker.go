@@ -16,15 +16,20 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-const (
-	condUnusable = "settings-unusable"
-	askEvery     = 30 * time.Second // in case an announcement is lost
-)
+const askEvery = 30 * time.Second // in case an announcement is lost
 
 var (
 	errNoOffer    = errors.New("the master has no settings to offer")
 	errNotApplied = errors.New("the settings are installed, but not applied")
 )
+
+// condUnusable means that this node can't use the master's settings
+// (docs/reference/configuration.md#on-a-follower).
+var condUnusable = status.Declaration{
+	Name:     "settings-unusable",
+	Severity: status.Warning,
+	Title:    "The master's settings can't be used",
+}
 
 // Worker is the worker's end of the exchange. It does nothing unless the node follows.
 type Worker struct {
@@ -134,7 +139,7 @@ func (w *Worker) reportProblem(err error) {
 	text := "This node keeps its last good settings, and can't use the master's: " + logging.Quote(problem) + "."
 	remedy := "Correct this here or on the master, or upgrade the older of the two. The node retries by itself."
 	w.problemLog.Fail(w.log, slog.LevelError, text+" "+remedy)
-	w.health.Raise(condUnusable, status.Warning, text, remedy)
+	w.health.Raise(condUnusable, text, remedy)
 }
 
 // Offer implements member.Exchange.

@@ -24,11 +24,15 @@ const (
 	retryTime = time.Second
 	// gatherTime is how long an idle worker collects records before it sends them.
 	gatherTime = 10 * time.Millisecond
-
-	// notCounted names the health condition that a worker raises while the master
-	// doesn't count its events.
-	notCounted = "cluster-correlation-incomplete"
 )
+
+// notCounted means that the master doesn't count this worker's events
+// (docs/writing-rules.md#count-events-over-all-nodes).
+var notCounted = status.Declaration{
+	Name:     "cluster-correlation-incomplete",
+	Severity: status.Warning,
+	Title:    "Cluster-wide frequency rules miss events",
+}
 
 // Worker queues event records on a worker node, and sends them to the master in
 // batches.
@@ -179,6 +183,6 @@ func (w *Worker) fail(reason, remedy string) {
 func (w *Worker) report(reason, remedy string) {
 	text := "Cluster-wide frequency rules miss this node's events: " + reason + "."
 	w.reported = true
-	w.health.Raise(notCounted, status.Warning, text, remedy)
+	w.health.Raise(notCounted, text, remedy)
 	w.failures.Fail(w.log, slog.LevelWarn, text+" "+remedy)
 }

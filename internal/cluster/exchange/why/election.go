@@ -185,7 +185,7 @@ func (e *Election) Findings() []Finding {
 // IsPartOfElection reports whether an Election already covers a health condition, so that a
 // caller that shows both can skip the condition.
 func IsPartOfElection(c status.Condition) bool {
-	return c.Name == replica.ConditionNoMaster || c.Name == replica.ConditionMemberDown
+	return c.Name == replica.ConditionNoMaster.Name || c.Name == replica.ConditionMemberDown.Name
 }
 
 // CheckMemberCount returns a warning if a cluster with this number of members, witnesses

@@ -35,7 +35,7 @@ func TestMaster_LostNodesComeFirst(t *testing.T) {
 		if r := w.master().Report("m"); r.State != Behind {
 			t.Errorf("%s: the master is %s", name, r.State)
 		}
-		w.health.Raise("x", status.Critical, "disk full", "make room")
+		w.health.Raise(status.Declaration{Name: "x", Severity: status.Critical}, "disk full", "make room")
 		if f := w.master().Report("m").Findings[0]; f.Kind != c.kind || !strings.Contains(f.Text, c.text) || f.Remedy == "" {
 			t.Errorf("%s: first finding %+v", name, f)
 		}

@@ -107,10 +107,14 @@ var reportTests = []struct {
 		{Note, "connected from 192.0.2.2", 0, "", ""}, {Note, "files match the master's", 0, "", ""},
 	}},
 	{"the master", "m", func(*world) {}, Well, "is the master and is running.", nil},
-	{"the master with a condition", "m", func(w *world) { w.health.Raise("x", status.Critical, "disk full", "make room") }, Behind, "but has problems", []finding{
+	{"the master with a condition", "m", func(w *world) {
+		w.health.Raise(status.Declaration{Name: "x", Severity: status.Critical}, "disk full", "make room")
+	}, Behind, "but has problems", []finding{
 		{Critical, "On this node: disk full.", 0, "", "Make room."},
 	}},
-	{"a worker of such a master", "w1", func(w *world) { w.health.Raise("shrink-held", status.Critical, "x", "y") }, Well, "in sync", []finding{
+	{"a worker of such a master", "w1", func(w *world) {
+		w.health.Raise(status.Declaration{Name: "shrink-held", Severity: status.Critical}, "x", "y")
+	}, Well, "in sync", []finding{
 		{Note, "shrink-held", 0, "", "'testudo doctor m'"},
 	}},
 	{"silent", "w1", func(w *world) { w.members[0].LastKeepAlive = time.Now().Add(-100 * time.Second) }, Behind, "has problems", []finding{

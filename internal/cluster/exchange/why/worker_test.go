@@ -95,7 +95,7 @@ func TestWorker_Report(t *testing.T) {
 		}
 	}
 	board := status.NewBoard()
-	board.Raise("files-not-applied", status.Warning, "disk full", "make room")
+	board.Raise(status.Declaration{Name: "files-not-applied", Severity: status.Warning}, "disk full", "make room")
 	if r := worker(link{connected: began}, true, board).Report(); r.State != Behind || !(finding{Warning, "disk full", 0, "", "Make room."}).in(r) {
 		t.Errorf("%+v", r)
 	}
@@ -146,7 +146,7 @@ func TestMaster_AsksForConditions(t *testing.T) {
 		world, board := healthyWorld(), status.NewBoard()
 		world.members[0].Connected, world.members[0].LastKeepAlive = time.Now(), time.Now()
 		for i := range maxConditions + 1 {
-			board.Raise(fmt.Sprint("flood-", i), status.Warning, "Agent 007 floods.", "Slow it down.")
+			board.Raise(status.Declaration{Name: fmt.Sprint("flood-", i), Severity: status.Warning}, "Agent 007 floods.", "Slow it down.")
 		}
 		m, w := world.master(), worker(link{connected: time.Now()}, true, board)
 		silent := func(_ *session.Session, mux *session.Mux) func(context.Context) {

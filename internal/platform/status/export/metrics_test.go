@@ -162,8 +162,8 @@ func TestPublish_Metrics(t *testing.T) {
 		t.Error("a scrape read a snapshot without metrics")
 		return 0
 	})
-	board.Raise("disk-full", status.Critical, "", "")
-	board.Raise("watch", status.Warning, "", "")
+	board.Raise(status.Declaration{Name: "disk-full", Severity: status.Critical}, "", "")
+	board.Raise(status.Declaration{Name: "watch", Severity: status.Warning}, "", "")
 	wantLines(t, scrape(t, r), "x_idle{pool=\"a\uFFFD\"} 3", "# TYPE x_closed_total counter", `x_closed_total{reason="slow"} 2`,
 		`x_condition{name="disk-full",severity="critical"} 1`, `x_condition{name="watch",severity="warning"} 1`)
 }

@@ -69,13 +69,13 @@ func TestServer_HealthAndReadiness(t *testing.T) {
 	expect("/healthz", 200, "ok", 0)
 	expect("/readyz", 503, "ok", 0)
 	ready = true
-	board.Raise("watch", status.Warning, "The watch is off.", "Raise the limit.")
+	board.Raise(status.Declaration{Name: "watch", Severity: status.Warning}, "The watch is off.", "Raise the limit.")
 	expect("/healthz", 200, "warning", 1)
 	expect("/readyz", 200, "warning", 1)
-	board.Raise("held-back", status.Critical, "Half of the files are gone.", "Bring them back.")
+	board.Raise(status.Declaration{Name: "held-back", Severity: status.Critical}, "Half of the files are gone.", "Bring them back.")
 	expect("/healthz", 503, "critical", 2)
 	expect("/readyz", 200, "critical", 2)
-	board.Clear("held-back")
+	board.Clear(status.Declaration{Name: "held-back"})
 	expect("/healthz", 200, "warning", 1)
 	if body := get(s, "/healthz").Body.String(); !strings.Contains(body, `"remedy": "Raise the limit."`) {
 		t.Errorf("no remedy in %s", body)
