@@ -84,6 +84,7 @@ func TestBoard_Nil(t *testing.T) {
 	var b *Board
 	b.Raise(critical("a"), "", "")
 	b.Clear(warning("a"))
+	b.Replace(Conditions{warning("a").With("", "")})
 	if b.All() != nil || b.Worst() != 0 {
 		t.Error("a nil board holds something")
 	}
@@ -142,4 +143,24 @@ func TestBoard_ClearOwn(t *testing.T) {
 	if diff := cmp.Diff([]string{"node", "taken over"}, names(board.All())); diff != "" {
 		t.Errorf("conditions (-want +got):\n%s", diff)
 	}
+}
+
+func TestBoard_Replace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		board := NewBoard()
+		scope := board.Scope()
+		start := time.Now()
+		board.Raise(warning("other"), "", "")
+		scope.Replace(Conditions{warning("ends").With("", ""), warning("stays").With("old", "")})
+		time.Sleep(time.Minute)
+		scope.Replace(Conditions{critical("stays").With("new", ""), warning("begins").Unless("stays").With("", "")})
+		want := Conditions{
+			{Name: "stays", Detail: "new", Severity: Critical, Since: start},
+			{Name: "other", Severity: Warning, Since: start},
+			{Name: "begins", Severity: Warning, Since: time.Now(), CoveredBy: []string{"stays"}},
+		}
+		if diff := cmp.Diff(want, board.All()); diff != "" {
+			t.Errorf("conditions (-want +got):\n%s", diff)
+		}
+	})
 }
