@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/home"
+	"testudo/internal/ops/agentadmin"
 	"testudo/internal/ops/ctl"
 )
 
@@ -161,9 +162,9 @@ func valuesOf(ctx context.Context, v *kong.Value, placeholder string, where comm
 	case placeholder == "FILE", placeholder == "PATH":
 		return []string{completeFiles}
 	case placeholder == "AGENT":
-		return command.AgentNames(dir)
+		return agentadmin.AgentNames(dir)
 	case placeholder == "GROUP":
-		return command.GroupNames(dir)
+		return agentadmin.GroupNames(dir)
 	case placeholder == "NODE":
 		return command.NodeNames(ctx, ctl.New(dir))
 	}

@@ -26,6 +26,16 @@ func Find(method, path string) *Operation {
 	return nil
 }
 
+// ByID returns the operation with the given ID, or nil.
+func ByID(id string) *Operation {
+	for _, op := range operations {
+		if op.ID == id {
+			return op
+		}
+	}
+	return nil
+}
+
 // Match returns the operation for a request, and the values of its path parameters. The
 // path must be percent-decoded and may end with a slash. If several templates match, a
 // literal segment wins over a parameter, from left to right. The error is ErrNoPath or

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/config"
+	"testudo/internal/ops/agentadmin"
 )
 
 // Agents groups the subcommands of "testudo agents".
@@ -38,40 +38,13 @@ type keyVerbs struct {
 	Export agentExportCmd `cmd:"" help:"Export the keys of all agents to a new file. Only its owner can read it."`
 }
 
-// OpenKeys opens a master's agent keys for editing. It prints a notice if it has to
-// edit client.keys directly because no registration service is running.
-func OpenKeys(e *command.Env, dir string) (*keyadmin.Keys, error) {
-	role, elected, err := command.RoleForChange(e.Ctx, dir)
+// openAdmin returns access to the agents and groups of the node that the flags select.
+func openAdmin(e *command.Env, f *command.RemoteFlags, h command.HomeFlag) (*agentadmin.Admin, error) {
+	node, err := f.Target(e, h)
 	if err != nil {
 		return nil, err
 	}
-	if elected {
-		return openElectedKeys(e, dir, role)
-	}
-	keys, err := keyadmin.Open(e.Ctx, dir)
-	switch {
-	case errors.Is(err, keyadmin.ErrWorker):
-		return nil, fmt.Errorf("%w, and %s is the home of a worker; %s. Agents can enrol at any node ('testudo enrol --server ADDR')", err, dir, command.RunOnMaster(e.Ctx, dir))
-	case err != nil:
-		return nil, err
-	}
-	if keys.Origin() == keyadmin.File {
-		fmt.Fprintf(e.Err, "testudo: no enrolment service is running in %s; editing etc/client.keys directly\n", dir)
-	}
-	return keys, nil
-}
-
-// openElectedKeys is like OpenKeys, but for a running master-eligible node.
-func openElectedKeys(e *command.Env, dir string, role config.Role) (*keyadmin.Keys, error) {
-	if role != config.Master {
-		return nil, fmt.Errorf("%w, and the node in %s isn't the master at the moment; run this on the master, which 'testudo ctl masters' names",
-			keyadmin.ErrWorker, dir)
-	}
-	keys, err := keyadmin.OpenSocket(e.Ctx, dir)
-	if errors.Is(err, keyadmin.ErrNoService) {
-		return nil, fmt.Errorf("%w; an elected master changes keys only through it, so set <disabled> to no in <auth> of %s; <remote_enrollment> can keep the port closed", err, config.ConfPath)
-	}
-	return keys, err
+	return agentadmin.Open(e.Ctx, node)
 }
 
 // agentReport is an agent in JSON output. It never includes the key.
@@ -116,7 +89,7 @@ func fullID(text string) string {
 
 // Run adds the agent and prints its ID.
 func (c *agentAddCmd) Run(e *command.Env) error {
-	access, err := openAccess(e, &c.RemoteFlags, c.HomeFlag, byFlag{})
+	admin, err := openAdmin(e, &c.RemoteFlags, c.HomeFlag)
 	if err != nil {
 		return err
 	}
@@ -126,14 +99,13 @@ func (c *agentAddCmd) Run(e *command.Env) error {
 			return err
 		}
 	}
-	keys, err := access.openKeys()
+	keys, err := admin.OpenKeys(e.Ctx)
 	if err != nil {
 		return err
 	}
 	added, err := keys.Add(e.Ctx, a)
 	if err = errors.Join(err, keys.Close()); err != nil {
-		known, _ := access.groupNames() // ignore the error: the suggestion is optional
-		return fmt.Errorf("add agent %.128s: %w%s", c.Name, err, command.SuggestAmong(known, c.Group...))
+		return fmt.Errorf("add agent %.128s: %w%s", c.Name, err, admin.SuggestGroup(e.Ctx, c.Group...))
 	}
 	if c.JSON {
 		return command.WriteJSON(e.Out, reportOf(added))
@@ -157,18 +129,18 @@ func (c *agentRemoveCmd) Validate() error { return c.check(c.Agents...) }
 
 // Run removes the agents. It continues with the rest if one can't be removed.
 func (c *agentRemoveCmd) Run(e *command.Env) error {
-	access, err := openAccess(e, &c.RemoteFlags, c.HomeFlag, c.byFlag)
+	admin, err := openAdmin(e, &c.RemoteFlags, c.HomeFlag)
 	if err != nil {
 		return err
 	}
-	keys, err := access.openKeys()
+	keys, err := admin.OpenKeys(e.Ctx)
 	if err != nil {
 		return err
 	}
 	removed := []agentReport{}
 	var failed []error
 	for _, word := range c.Agents {
-		k, err := access.find(word)
+		k, err := admin.Find(e.Ctx, word, c.By)
 		if err == nil {
 			err = keys.Remove(e.Ctx, k.Text, c.Purge)
 		}

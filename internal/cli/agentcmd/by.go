@@ -1,13 +1,10 @@
 package agentcmd
 
 import (
-	"errors"
 	"fmt"
 
 	"testudo/internal/agents/enrol/keyadmin"
-	"testudo/internal/cli/command"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/spelling"
 )
 
 // byFlag is the --by flag, which selects whether an argument is an agent's ID or name.
@@ -21,19 +18,6 @@ func (f byFlag) check(words ...string) error {
 		return checkIDs(words...)
 	}
 	return nil
-}
-
-// find returns the key of the agent whose ID or name is word. It fails if no agent
-// matches, or more than one.
-func (f byFlag) find(dir, word string) (agent.Key, error) {
-	key, err := keyadmin.Lookup(dir, word, f.By)
-	switch {
-	case errors.Is(err, keyadmin.ErrAmbiguous):
-		err = fmt.Errorf("%w; choose one with its id and --by id", err)
-	case errors.Is(err, keyadmin.ErrUnknown) && f.By != keyadmin.ByID:
-		err = fmt.Errorf("%w%s", err, spelling.Suggest(word, command.AgentNames(dir)))
-	}
-	return key, err
 }
 
 func checkIDs(ids ...string) error {

@@ -10,7 +10,6 @@ import (
 	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/agent"
-	"testudo/internal/node/remotectl"
 	"testudo/internal/platform/screen"
 )
 
@@ -27,17 +26,17 @@ func (c *agentKeyCmd) Validate() error { return c.check(c.Agent) }
 
 // Run prints the agent's key in the format that agents import.
 func (c *agentKeyCmd) Run(e *command.Env) error {
-	access, err := openAccess(e, &c.RemoteFlags, c.HomeFlag, c.byFlag)
+	admin, err := openAdmin(e, &c.RemoteFlags, c.HomeFlag)
 	if err != nil {
 		return err
 	}
-	key, err := access.find(c.Agent)
+	key, err := admin.Find(e.Ctx, c.Agent, c.By)
 	if err != nil {
 		return err
 	}
-	text, err := access.key(key)
+	text, err := admin.Key(e.Ctx, key)
 	if err != nil {
-		return access.advise(err)
+		return err
 	}
 	return e.Print(screen.Printable(text) + "\n")
 }
@@ -51,16 +50,11 @@ type agentExportCmd struct {
 
 // Run writes the keys of all agents to a new file or to standard output.
 func (c *agentExportCmd) Run(e *command.Env) error {
-	node, where, err := c.Reach(e, c.HomeFlag)
+	admin, err := openAdmin(e, &c.RemoteFlags, c.HomeFlag)
 	if err != nil {
 		return err
 	}
-	var keys remotectl.Keys
-	if node.IsRemote() {
-		err = command.WithRemedy(node.Ask(e.Ctx, remotectl.Export, nil, &keys), where)
-	} else {
-		keys, err = remotectl.ReadKeys(where)
-	}
+	keys, err := admin.Export(e.Ctx)
 	for _, problem := range keys.Problems {
 		fmt.Fprintf(e.Err, "testudo: etc/client.keys: %s\n", screen.Printable(problem))
 	}
@@ -107,7 +101,7 @@ type importFailed struct {
 
 // Run imports the agents. It continues with the rest if one can't be added.
 func (c *agentImportCmd) Run(e *command.Env) error {
-	access, err := openAccess(e, &c.RemoteFlags, c.HomeFlag, byFlag{})
+	admin, err := openAdmin(e, &c.RemoteFlags, c.HomeFlag)
 	if err != nil {
 		return err
 	}
@@ -115,7 +109,7 @@ func (c *agentImportCmd) Run(e *command.Env) error {
 	if err != nil {
 		return fmt.Errorf("import keys from %s: %w", c.File, err)
 	}
-	keys, err := access.openKeys()
+	keys, err := admin.OpenKeys(e.Ctx)
 	if err != nil {
 		return err
 	}

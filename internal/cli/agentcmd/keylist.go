@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"testudo/internal/cli/command"
+	"testudo/internal/ops/agentadmin"
 	"testudo/internal/platform/screen"
 )
 
@@ -33,7 +34,7 @@ func (c *agentListCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	agents, err := keyedAgents(e, dir, c.Removed)
+	agents, err := agentadmin.KeyedAgents(e.Ctx, e.LocalTarget(dir), c.Removed)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package agentcmd
 import (
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -10,9 +11,10 @@ import (
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/agent"
-	"testudo/internal/ops/apiclient"
+	"testudo/internal/ops/agentadmin"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/spelling"
 )
 
 // agentsListCmd implements "testudo agents list".
@@ -82,33 +84,46 @@ func fullVersion(version string) string {
 
 // Run prints the matching agents, or their counts.
 func (c *agentsListCmd) Run(e *command.Env) error {
-	if c.IsRemote() && (c.Keys || c.Removed) {
-		return command.UsageError{Text: "--keys and --removed read a local file, so they don't work with --url or $" + command.URLVariable}
+	if err := c.RefuseIf(c.Keys || c.Removed, "--keys and --removed read a local file, so they don't work with --url or $"+command.URLVariable); err != nil {
+		return err
 	}
-	if c.IsRemote() {
-		return c.WithCluster(e, c.HomeFlag, func(cluster apiclient.Cluster) error {
-			return c.show(e, c.URL, func(*command.Env) (*agentreader.Reader, error) {
-				agents, err := cluster.MasterAgents(e.Ctx)
-				return agentreader.FromList(agents), err
-			})
-		})
-	}
-	dir, err := c.Locate("")
+	node, err := c.Target(e, c.HomeFlag)
 	if err != nil {
 		return err
 	}
-	c.warnUnknownNames(e, dir)
-	return c.show(e, dir, func(e *command.Env) (*agentreader.Reader, error) { return c.open(e, dir) })
+	if c.Watch {
+		node.Notes = io.Discard // warnings would repeat and garble the display
+	}
+	admin, err := agentadmin.Open(e.Ctx, node)
+	if err != nil {
+		return err
+	}
+	if way, _ := node.Way(e.Ctx, ctl.ToRead); way == ctl.ByFiles { // a user of the API may not see all names
+		c.warnUnknownNames(e, admin, node.Client)
+	}
+	return c.show(e, node.Where, func() (*agentreader.Reader, error) { return admin.List(e.Ctx, c.source()) })
+}
+
+func (c *agentsListCmd) source() agentadmin.Source {
+	switch {
+	case c.Cluster:
+		return agentadmin.FromMaster
+	case c.Keys:
+		return agentadmin.FromKeys
+	case c.Removed:
+		return agentadmin.FromRemovedKeys
+	}
+	return agentadmin.FromDatabase
 }
 
 // show prints the agents from the reader that open returns. source is the node's home
 // directory or URL.
-func (c *agentsListCmd) show(e *command.Env, source string, open func(*command.Env) (*agentreader.Reader, error)) error {
+func (c *agentsListCmd) show(e *command.Env, source string, open func() (*agentreader.Reader, error)) error {
 	v := &agentView{filter: c.filter(), counts: c.Count, filtered: c.filtered(), home: source}
 	if c.Watch {
 		return c.watch(e, open, v)
 	}
-	reader, err := open(e)
+	reader, err := open()
 	if err != nil {
 		return err
 	}
@@ -134,14 +149,32 @@ func (c *agentsListCmd) show(e *command.Env, source string, open func(*command.E
 }
 
 // warnUnknownNames warns if --group names an unknown group or --node looks misspelt.
-func (c *agentsListCmd) warnUnknownNames(e *command.Env, dir string) {
-	if c.Group != "" && !slices.Contains(command.GroupNames(dir), c.Group) {
-		fmt.Fprintf(e.Err, "testudo: %s\n", screen.OneLine(unknownGroup(dir, c.Group).Error()))
+func (c *agentsListCmd) warnUnknownNames(e *command.Env, admin *agentadmin.Admin, node *ctl.Client) {
+	if err := admin.CheckGroups(e.Ctx, c.Group); err != nil && c.Group != "" {
+		fmt.Fprintf(e.Err, "testudo: %s\n", screen.OneLine(err.Error()))
 	}
 	if len(c.Node) == 0 {
 		return
 	}
-	if suggestion := command.SuggestAmong(command.NodeNames(e.Ctx, ctl.New(dir)), c.Node...); suggestion != "" {
+	if suggestion := spelling.SuggestAmong(command.NodeNames(e.Ctx, node), c.Node...); suggestion != "" {
 		fmt.Fprintf(e.Err, "testudo: --node names an unknown node%s\n", screen.Printable(suggestion))
+	}
+}
+
+// warnIfIncomplete warns if the local database may be stale or incomplete, because the
+// node is stopped or is a worker.
+func warnIfIncomplete(e *command.Env, dir string, reader *agentreader.Reader) {
+	switch origin := reader.Origin(); {
+	case origin == agentreader.File:
+		fmt.Fprintf(e.Err, "testudo: no node is running in %s; showing the last state in its database\n", dir)
+		keys := len(agentadmin.AgentNames(dir))
+		if counts, err := reader.Counts(e.Ctx); err == nil && counts.Total != keys {
+			fmt.Fprintf(e.Err, "testudo: etc/client.keys has %s; see 'testudo agents --keys'\n", screen.Plural(keys, "agent"))
+		}
+	case origin == agentreader.Memory || !ctl.IsWorker(e.Ctx, dir):
+	case ctl.IsJoinedWorker(dir):
+		fmt.Fprintln(e.Err, "testudo: a worker knows only the states of its own agents; for all, run this on the master, or log in with --url")
+	default:
+		fmt.Fprintln(e.Err, "testudo: a worker knows only the states of its own agents; 'testudo agents --cluster' asks the master")
 	}
 }

@@ -3,15 +3,16 @@ package agentcmd
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"testudo/internal/cli/command"
+	"testudo/internal/ops/agentadmin"
 	"testudo/internal/platform/screen"
 )
 
 // agentRestartCmd implements "testudo agents restart".
 type agentRestartCmd struct {
-	agentFlags
+	command.ClusterFlags
+	byFlag
 	Agents []string `arg:"" name:"agent" help:"IDs or names of the agents."`
 }
 
@@ -23,51 +24,16 @@ func (*agentRestartCmd) Help() string {
 // Validate checks that the arguments are valid agent IDs if --by=id is given.
 func (c *agentRestartCmd) Validate() error { return c.check(c.Agents...) }
 
-// restartOutcome is one agent in the JSON output of "testudo agents restart".
-type restartOutcome struct {
-	Argument string `json:"argument"`
-	ID       string `json:"id,omitempty"` // empty if the argument names no agent
-	Name     string `json:"name,omitempty"`
-	Sent     bool   `json:"sent"`
-	Error    string `json:"error,omitempty"`
-}
-
-// restartsPerRequest keeps the URL of a request short.
-const restartsPerRequest = 500
-
 // Run restarts the agents. It continues with the rest if one can't be restarted.
 func (c *agentRestartCmd) Run(e *command.Env) error {
-	return c.withAgents(e, func(access agentAccess) error {
-		var outcomes []*restartOutcome
-		var ids []string
-		byID := map[string]*restartOutcome{}
-		for _, word := range c.Agents {
-			switch key, err := access.find(word); {
-			case err != nil:
-				outcomes = append(outcomes, &restartOutcome{Argument: word, Error: err.Error()})
-			case byID[key.ID.String()] == nil:
-				o := &restartOutcome{Argument: word, ID: key.ID.String(), Name: key.Name}
-				outcomes, ids, byID[o.ID] = append(outcomes, o), append(ids, o.ID), o
-			}
-		}
-		for some := range slices.Chunk(ids, restartsPerRequest) {
-			answers, failure := access.restart(e.Ctx, some)
-			for _, id := range some {
-				err, answered := answers[id]
-				if !answered && failure == nil {
-					err = errors.New("no node has reported a result")
-				}
-				if err = errors.Join(failure, err); err != nil {
-					byID[id].Error = screen.OneLine(access.advise(err).Error())
-				}
-				byID[id].Sent = err == nil
-			}
-		}
-		return c.report(e, outcomes)
-	})
+	admin, err := openAdmin(e, &c.RemoteFlags, c.HomeFlag)
+	if err != nil {
+		return err
+	}
+	return c.report(e, admin.Restart(e.Ctx, c.Agents, c.By))
 }
 
-func (c *agentRestartCmd) report(e *command.Env, outcomes []*restartOutcome) (err error) {
+func (c *agentRestartCmd) report(e *command.Env, outcomes []*agentadmin.RestartOutcome) (err error) {
 	rows := make([][]string, 0, len(outcomes))
 	failed := 0
 	for _, o := range outcomes {

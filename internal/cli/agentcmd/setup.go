@@ -1,15 +1,12 @@
 package agentcmd
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"testudo/internal/agents/enrol/agentsetup"
 	"testudo/internal/cli/command"
-	"testudo/internal/installation/config"
-	"testudo/internal/node/remotectl"
 	"testudo/internal/platform/screen"
 )
 
@@ -42,15 +39,15 @@ func (c *agentSetupCmd) Validate() error {
 
 // Run prints the commands for the chosen system, or for all.
 func (c *agentSetupCmd) Run(e *command.Env) error {
-	access, err := openAccess(e, &c.RemoteFlags, c.HomeFlag, byFlag{})
+	admin, err := openAdmin(e, &c.RemoteFlags, c.HomeFlag)
 	if err != nil {
 		return err
 	}
-	setup, err := c.setup(e, access)
-	for i := 0; i < len(c.Group) && err == nil; i++ {
-		err = access.checkGroup(c.Group[i])
-	}
+	setup, err := admin.Setup(e.Ctx, c.options())
 	if err != nil {
+		return err
+	}
+	if err := admin.CheckGroups(e.Ctx, c.Group...); err != nil {
 		return err
 	}
 	for _, note := range setup.Notes {
@@ -67,16 +64,4 @@ func (c *agentSetupCmd) Run(e *command.Env) error {
 		}
 	}
 	return e.Print(strings.Join(texts, "\n"))
-}
-
-func (c *agentSetupCmd) setup(e *command.Env, access agentAccess) (*agentsetup.Setup, error) {
-	if access.node.IsRemote() {
-		setup := new(agentsetup.Setup)
-		return setup, access.advise(access.node.Ask(e.Ctx, remotectl.Setup, c.options(), setup))
-	}
-	cfg, problems := config.Load(config.LoadOptions{Home: access.where})
-	if config.HasErrors(problems) {
-		return nil, errors.New("the node's configuration is unreadable or has errors; 'testudo node -t' lists them")
-	}
-	return agentsetup.New(cfg, c.options())
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -30,11 +29,9 @@ type agentSnapshot struct {
 
 // watch refreshes the counts and the agent list until a signal arrives, then returns
 // nil. It keeps running while the node restarts.
-func (c *agentsListCmd) watch(e *command.Env, open func(*command.Env) (*agentreader.Reader, error), v *agentView) error {
+func (c *agentsListCmd) watch(e *command.Env, open func() (*agentreader.Reader, error), v *agentView) error {
 	v.filter.Limit = min(cmp.Or(v.filter.Limit, watchRows), watchRows) // --limit 0 ("all") is capped at watchRows too
-	quiet := *e
-	quiet.Err = io.Discard // warnings would repeat and garble the display
-	reader := &reopeningReader{open: func() (*agentreader.Reader, error) { return open(&quiet) }}
+	reader := &reopeningReader{open: open}
 	defer reader.close()
 	fetch := func() agentSnapshot { return v.snapshot(e.Ctx, reader) }
 	return command.RefreshLoop(e, c.Every, 0, fetch, func(out *screen.Screen, p agentSnapshot) error {

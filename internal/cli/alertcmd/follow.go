@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cli/command"
+	"testudo/internal/ops/alertsource"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -73,8 +74,8 @@ type alertFollower struct {
 func (f *alertFollower) next() (isBehind bool, err error) {
 	ctx, cancel := context.WithTimeout(f.Ctx, followTimeout)
 	defer cancel()
-	a, err := f.source(ctx, f.request)
-	switch status := refusalStatus(err); {
+	a, err := f.source.Ask(ctx, f.request)
+	switch status := alertsource.RefusalStatus(err); {
 	case err == nil:
 	case f.request.Cursor == "" || status > 0 && status < http.StatusInternalServerError:
 		return false, cmp.Or(f.Ctx.Err(), err)

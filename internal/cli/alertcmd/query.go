@@ -7,6 +7,7 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cli/command"
+	"testudo/internal/ops/alertsource"
 	"testudo/internal/platform/screen"
 )
 
@@ -48,5 +49,11 @@ func (f *searchFlags) withSearch(e *command.Env, r alertsearch.Request, args []s
 	} else if err != nil {
 		return command.UsageError{Text: err.Error()}
 	}
-	return f.withAlerts(e, func(source alertSource) error { return run(newAlertSearch(e, source, r)) })
+	node, err := f.Target(e, f.HomeFlag)
+	if err != nil {
+		return err
+	}
+	source := alertsource.Open(node)
+	defer source.Close()
+	return run(newAlertSearch(e, source, r))
 }

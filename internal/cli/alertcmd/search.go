@@ -8,6 +8,7 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cli/command"
+	"testudo/internal/ops/alertsource"
 	"testudo/internal/platform/screen"
 )
 
@@ -18,7 +19,7 @@ const exitIncomplete = 3
 // standard error: the progress, the summary, and what is missing.
 type alertSearch struct {
 	*command.Env
-	source  alertSource
+	source  *alertsource.Source
 	request alertsearch.Request
 	status  *screen.Screen
 
@@ -26,14 +27,14 @@ type alertSearch struct {
 	isIncomplete bool
 }
 
-func newAlertSearch(e *command.Env, source alertSource, r alertsearch.Request) *alertSearch {
+func newAlertSearch(e *command.Env, source *alertsource.Source, r alertsearch.Request) *alertSearch {
 	return &alertSearch{Env: e, source: source, request: r, status: screen.New(e.Err), said: map[string]bool{}}
 }
 
 // finish runs the search to its end, and shows its progress.
 func (s *alertSearch) finish() (*alertsearch.Answer, error) {
 	defer s.status.Live("")
-	return alertsearch.Finish(s.Ctx, s.source, &s.request, func(done float64) {
+	return alertsearch.Finish(s.Ctx, s.source.Ask, &s.request, func(done float64) {
 		s.status.Live(fmt.Sprintf("Searching: %.0f %%. Ctrl-C cancels.", 100*done))
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cli/command"
+	"testudo/internal/ops/alertsource"
 	"testudo/internal/platform/screen"
 )
 
@@ -28,7 +29,7 @@ func (c *alertsShowCmd) Run(e *command.Env) error {
 	return c.withSearch(e, alertsearch.Request{Operation: alertsearch.Get, Reference: c.Reference}, nil, func(s *alertSearch) error {
 		a, err := s.finish()
 		switch {
-		case refusalStatus(err) == http.StatusServiceUnavailable:
+		case alertsource.RefusalStatus(err) == http.StatusServiceUnavailable:
 			return command.WithExitCode(err, exitIncomplete)
 		case err != nil:
 		case a.Item == nil:

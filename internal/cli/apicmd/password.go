@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/cli/command"
+	"testudo/internal/ops/useradmin"
 	"testudo/internal/platform/screen"
 )
 
@@ -25,8 +26,8 @@ type usersPasswordCmd struct {
 // Run sets the password and revokes the user's tokens.
 func (c *usersPasswordCmd) Run(e *command.Env) error {
 	c.wazuhHash = c.WazuhHash
-	return c.with(e, func(d *userDirectory) error {
-		u, err := d.user(c.Name) // fail before asking for a password
+	return c.with(e, func(d *useradmin.Directory) error {
+		u, err := d.User(c.Name) // fail before asking for a password
 		if err != nil {
 			return err
 		}
@@ -34,7 +35,7 @@ func (c *usersPasswordCmd) Run(e *command.Env) error {
 		if err != nil {
 			return err
 		}
-		if _, err := d.call("update_user", map[string]any{"user_id": ids(u.ID), "password": text}); err != nil {
+		if err := d.SetPassword(e.Ctx, u, text); err != nil {
 			return fmt.Errorf("the master hasn't confirmed the password: %w", err)
 		}
 		switch {

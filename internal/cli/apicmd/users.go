@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"testudo/internal/api/contract"
 	"testudo/internal/cli/command"
+	"testudo/internal/ops/useradmin"
 	"testudo/internal/platform/screen"
 )
 
@@ -29,21 +29,36 @@ func (*Users) Help() string {
 	return "Without --url, run it on the master, which may be stopped, or on any running master-eligible node. That needs no login."
 }
 
-// userReport is a user in the JSON output of "testudo users".
-type userReport struct {
-	ID       int      `json:"id"`
-	User     string   `json:"user"`
-	Roles    []string `json:"roles"`
-	RunAs    bool     `json:"run_as"`
-	Password string   `json:"password,omitempty"` // only if "users add" has generated it
-	Policies []policy `json:"policies,omitempty"` // only from "users show"
+// usersFlags are the flags of all subcommands of "testudo users".
+type usersFlags struct {
+	command.ClusterFlags
+	wazuhHash bool // store passwords as Wazuh does
 }
 
-// policy is one of the policies of a user's roles.
-type policy struct {
-	Effect    string   `json:"effect"`
-	Actions   []string `json:"actions"`
-	Resources []string `json:"resources"`
+// with calls work with the users and roles of the node that the flags select.
+func (f *usersFlags) with(e *command.Env, work func(*useradmin.Directory) error) error {
+	if err := f.RefuseIf(f.wazuhHash, "--wazuh-hash and --url can't be used together"); err != nil {
+		return err
+	}
+	node, err := f.Target(e, f.HomeFlag)
+	if err != nil {
+		return err
+	}
+	return useradmin.With(e.Ctx, node, f.wazuhHash, work)
+}
+
+// userReport is a user in the JSON output of "testudo users".
+type userReport struct {
+	ID       int                `json:"id"`
+	User     string             `json:"user"`
+	Roles    []string           `json:"roles"`
+	RunAs    bool               `json:"run_as"`
+	Password string             `json:"password,omitempty"` // only if "users add" has generated it
+	Policies []useradmin.Policy `json:"policies,omitempty"` // only from "users show"
+}
+
+func reportOf(d *useradmin.Directory, u useradmin.Item) userReport {
+	return userReport{ID: u.ID, User: u.Username, Roles: useradmin.NamesOf(d.Roles, u.Roles), RunAs: u.RunAs}
 }
 
 func (r userReport) roles() string {
@@ -59,10 +74,10 @@ type usersListCmd struct{ usersFlags }
 
 // Run lists the users.
 func (c *usersListCmd) Run(e *command.Env) error {
-	return c.with(e, func(d *userDirectory) error {
-		users, rows := make([]userReport, len(d.users)), make([][]string, len(d.users))
-		for i, u := range d.users {
-			users[i] = d.report(u)
+	return c.with(e, func(d *useradmin.Directory) error {
+		users, rows := make([]userReport, len(d.Users)), make([][]string, len(d.Users))
+		for i, u := range d.Users {
+			users[i] = reportOf(d, u)
 			rows[i] = []string{strconv.Itoa(u.ID), screen.Printable(u.Username), users[i].roles()}
 		}
 		if c.JSON {
@@ -79,22 +94,18 @@ type usersShowCmd struct {
 
 // Run prints a user with the policies of the user's roles, in the order in which they apply.
 func (c *usersShowCmd) Run(e *command.Env) error {
-	return c.with(e, func(d *userDirectory) error {
-		u, err := d.user(c.Name)
+	return c.with(e, func(d *useradmin.Directory) error {
+		u, err := d.User(c.Name)
 		if err != nil {
 			return err
 		}
-		policies, err := d.list("get_policies")
-		if err != nil {
+		r := reportOf(d, u)
+		if r.Policies, err = d.Policies(e.Ctx, u); err != nil {
 			return err
 		}
-		r, rows := d.report(u), [][]string{}
-		for _, role := range u.Roles {
-			for _, id := range withID(d.roles, role).Policies {
-				p := withID(policies, id).Policy
-				r.Policies = append(r.Policies, p)
-				rows = append(rows, []string{cmp.Or(p.Effect, "(hidden)"), screen.Printable(strings.Join(p.Actions, " ")), screen.Printable(strings.Join(p.Resources, " "))})
-			}
+		rows := make([][]string, 0, len(r.Policies))
+		for _, p := range r.Policies {
+			rows = append(rows, []string{cmp.Or(p.Effect, "(hidden)"), screen.Printable(strings.Join(p.Actions, " ")), screen.Printable(strings.Join(p.Resources, " "))})
 		}
 		if c.JSON {
 			return command.WriteJSON(e.Out, r)
@@ -127,11 +138,11 @@ func (c *usersAddCmd) Validate() error {
 
 // Run adds the user. It checks the name and the roles before it asks for a password.
 func (c *usersAddCmd) Run(e *command.Env) error {
-	return c.with(e, func(d *userDirectory) error {
-		if _, err := d.user(c.Name); err == nil {
+	return c.with(e, func(d *useradmin.Directory) error {
+		if _, err := d.User(c.Name); err == nil {
 			return fmt.Errorf("the user %s exists already; see 'testudo users show %[1]s'", c.Name)
 		}
-		roles, err := d.roleIDs(c.Role)
+		roles, err := d.RoleIDs(c.Role)
 		if err != nil {
 			return err
 		}
@@ -139,14 +150,11 @@ func (c *usersAddCmd) Run(e *command.Env) error {
 		if err != nil {
 			return err
 		}
-		added, err := d.call("create_user", map[string]any{"username": c.Name, "password": text})
-		if err != nil || len(added) == 0 {
-			return cmp.Or(err, errors.New("the master's answer names no user"))
+		added, err := d.Add(e.Ctx, c.Name, text, roles)
+		if err != nil {
+			return err
 		}
-		if err := d.setRoles(&added[0], roles); err != nil {
-			return fmt.Errorf("%s was added, but lacks roles; see 'testudo users roles %[1]s': %w", c.Name, err)
-		}
-		r := d.report(added[0])
+		r := reportOf(d, added)
 		r.Password = c.shown(text)
 		if c.JSON {
 			return command.WriteJSON(e.Out, r)
@@ -164,15 +172,15 @@ type usersRemoveCmd struct {
 
 // Run removes the user.
 func (c *usersRemoveCmd) Run(e *command.Env) error {
-	return c.with(e, func(d *userDirectory) error {
-		u, err := d.user(c.Name)
+	return c.with(e, func(d *useradmin.Directory) error {
+		u, err := d.User(c.Name)
 		if err != nil {
 			return err
 		}
-		if _, err := d.call("remove_users", map[string]any{"user_ids": ids(u.ID)}); err != nil {
+		if err := d.Remove(e.Ctx, u); err != nil {
 			return fmt.Errorf("remove %s: %w", c.Name, err)
 		} else if c.JSON {
-			return command.WriteJSON(e.Out, d.report(u))
+			return command.WriteJSON(e.Out, reportOf(d, u))
 		}
 		return e.Print(fmt.Sprintf("Removed %s; the user's tokens have ended.\n", screen.Printable(c.Name)))
 	})
@@ -201,32 +209,25 @@ func (c *usersRolesCmd) Validate() error {
 
 // Run lists the roles, or applies the flags to a user and prints the user's roles.
 func (c *usersRolesCmd) Run(e *command.Env) error {
-	return c.with(e, func(d *userDirectory) error {
+	return c.with(e, func(d *useradmin.Directory) error {
 		if c.Name == "" {
 			return c.list(e, d)
 		}
-		u, err := d.user(c.Name)
-		added, addErr := d.roleIDs(slices.Concat(c.Set, c.Add))
-		removed, removeErr := d.roleIDs(c.Remove)
-		if err := cmp.Or(err, addErr, removeErr); err != nil {
+		u, err := d.ChangeRoles(e.Ctx, c.Name, c.Set, c.Add, c.Remove)
+		if err != nil {
 			return err
 		}
-		if len(c.Set) == 0 {
-			added = slices.Concat(u.Roles, added)
+		if c.JSON {
+			return command.WriteJSON(e.Out, reportOf(d, u))
 		}
-		if err := d.setRoles(&u, slices.DeleteFunc(added, func(id int) bool { return slices.Contains(removed, id) })); err != nil {
-			return fmt.Errorf("the change may be incomplete, see 'testudo users roles %s': %w", c.Name, err)
-		} else if c.JSON {
-			return command.WriteJSON(e.Out, d.report(u))
-		}
-		return e.Print(fmt.Sprintf("Roles of %s: %s\n", screen.Printable(c.Name), d.report(u).roles()))
+		return e.Print(fmt.Sprintf("Roles of %s: %s\n", screen.Printable(c.Name), reportOf(d, u).roles()))
 	})
 }
 
-func (c *usersRolesCmd) list(e *command.Env, d *userDirectory) error {
-	roles, rows := make([]map[string]any, len(d.roles)), make([][]string, len(d.roles))
-	for i, role := range d.roles {
-		users := namesOf(d.users, role.Users)
+func (c *usersRolesCmd) list(e *command.Env, d *useradmin.Directory) error {
+	roles, rows := make([]map[string]any, len(d.Roles)), make([][]string, len(d.Roles))
+	for i, role := range d.Roles {
+		users := useradmin.NamesOf(d.Users, role.Users)
 		roles[i] = map[string]any{"id": role.ID, "role": role.Name, "users": users}
 		rows[i] = []string{strconv.Itoa(role.ID), screen.Printable(role.Name), screen.Printable(strings.Join(users, ", "))}
 	}

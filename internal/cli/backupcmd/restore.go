@@ -25,6 +25,7 @@ import (
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/preflight"
+	"testudo/internal/ops/agentadmin"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/confine"
@@ -134,7 +135,7 @@ func (c *Restore) target(dir string, b *backup.Contents) (t backup.Target, err e
 	t = backup.Target{Dir: dir, Extra: map[string][]byte{}}
 	now, hasElection := localnode.Describe(dir), replica.HasState(filepath.Join(dir, home.MastersDir))
 	isSame := now.Node == b.Node && (now.Kind == "" || now.Cluster == b.Cluster && (now.Kind == backup.Witness) == (b.Kind == backup.Witness))
-	isUsed := now.Key != "" || hasElection || len(command.AgentNames(dir)) > 0 // more than a new installation
+	isUsed := now.Key != "" || hasElection || len(agentadmin.AgentNames(dir)) > 0 // more than a new installation
 	switch {
 	case home.IsAgent(dir):
 		err = fmt.Errorf("%s holds a Wazuh agent; give another --home, such as %s", dir, home.BesideAgent)

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/remotectl"
+	"testudo/internal/ops/ctl"
 )
 
 // Files implements "testudo files", which shows the synchronisation state of files.
@@ -42,7 +43,11 @@ func (c *Files) Validate() error {
 
 // Run prints the file states, or applies --accept.
 func (c *Files) Run(e *command.Env) error {
-	node, dir, err := c.Connect(e)
+	node, err := c.Target(e, c.HomeFlag)
+	if err != nil {
+		return err
+	}
+	way, err := node.Way(e.Ctx, ctl.ToAsk)
 	if err != nil {
 		return err
 	}
@@ -51,26 +56,26 @@ func (c *Files) Run(e *command.Env) error {
 		filter.Limit++ // to tell whether more files remain
 	}
 	states, err := node.Files(e.Ctx, remotectl.FileQuery{Filter: filter, Summary: c.Summary, AcceptShrink: c.AcceptShrink})
-	view, path := c.view(states), filepath.Join(dir, layout.ClusterDB)
+	view, path := c.view(states), filepath.Join(node.Where, layout.ClusterDB)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("no file states yet: %s does not exist; the node has never run", path)
-	case err != nil && node.IsRemote():
-		return command.WithRemedy(err, dir)
+	case err != nil && way == ctl.ByURL:
+		return node.Advise(err)
 	case err != nil:
 		return err
 	case c.AcceptShrink:
 		return c.printAccepted(e, states.AcceptedUntil, view)
 	case c.Node != "" && len(view.Nodes) == 0:
-		return command.WithNodeSuggestion(e.Ctx, fmt.Errorf("no node %s is known in %s", c.Node, dir), node, c.Node)
+		return command.WithNodeSuggestion(e.Ctx, fmt.Errorf("no node %s is known in %s", c.Node, node.Where), node.Client, c.Node)
 	}
-	if !node.IsRemote() {
+	if way != ctl.ByURL {
 		view.stream = func(ctx context.Context, each func(filestate.Row) error) error {
 			return filestate.Walk(ctx, path, filter, each)
 		}
-		if node.Running(e.Ctx) != nil {
+		if way == ctl.ByFiles {
 			view.markDisconnected()
-			fmt.Fprintf(e.Err, "testudo: no node is running in %s; showing the last recorded state\n", dir)
+			fmt.Fprintf(e.Err, "testudo: no node is running in %s; showing the last recorded state\n", node.Where)
 		}
 	}
 	if view.roles = node.Roles(e.Ctx); view.roles.IsVacant() {

@@ -5,36 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"testudo/internal/agents/enrol/keyadmin"
-	"testudo/internal/agents/groups"
-	"testudo/internal/installation/agent"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/confine"
 	"testudo/internal/platform/spelling"
 )
-
-// AgentNames, GroupNames and NodeNames supply completions and spelling suggestions.
-// They ignore errors and return the names that they could read.
-
-func AgentNames(dir string) (names []string) {
-	_, _ = keyadmin.Each(dir, func(k agent.Key) {
-		if !k.Removed {
-			names = append(names, k.Name)
-		}
-	})
-	return names
-}
-
-func GroupNames(dir string) []string {
-	root, err := confine.Open(dir)
-	if err != nil {
-		return nil
-	}
-	defer root.Close()
-	names, _ := groups.List(root)
-	return names
-}
 
 // NodeNames returns the names of the connected nodes and of all nodes recorded in a node's
 // file state database.
@@ -55,22 +29,11 @@ func NodeNames(ctx context.Context, node *ctl.Client) []string {
 	return slices.Compact(names)
 }
 
-// SuggestAmong returns a spelling suggestion for the first of words that isn't in
-// known, or "" if there is none.
-func SuggestAmong(known []string, words ...string) string {
-	for _, word := range words {
-		if !slices.Contains(known, word) {
-			return spelling.Suggest(word, known)
-		}
-	}
-	return ""
-}
-
 // WithNodeSuggestion appends a spelling suggestion to err if one of names resembles a
 // known node.
 func WithNodeSuggestion(ctx context.Context, err error, node *ctl.Client, names ...string) error {
 	if len(names) == 0 {
 		return err
 	}
-	return fmt.Errorf("%w%s", err, SuggestAmong(NodeNames(ctx, node), names...))
+	return fmt.Errorf("%w%s", err, spelling.SuggestAmong(NodeNames(ctx, node), names...))
 }

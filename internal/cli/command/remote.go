@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"time"
@@ -153,6 +154,28 @@ func (f *RemoteFlags) Reach(e *Env, h HomeFlag) (node *ctl.Client, where string,
 	}
 	cluster, err := f.LogIn(e, h)
 	return ctl.NewRemote(cluster), f.URL, err
+}
+
+// Target is like Reach, for a command that leaves the choice of the way to ctl.Target.Way.
+func (f *RemoteFlags) Target(e *Env, h HomeFlag) (ctl.Target, error) {
+	node, where, err := f.Reach(e, h)
+	return target(node, where, e.Err), err
+}
+
+// LocalTarget returns the node in the home dir.
+func (e *Env) LocalTarget(dir string) ctl.Target { return target(ctl.New(dir), dir, e.Err) }
+
+func target(node *ctl.Client, where string, notes io.Writer) ctl.Target {
+	return ctl.Target{Client: node, Where: where, Notes: notes, Advise: func(err error) error { return WithRemedy(err, where) }}
+}
+
+// RefuseIf returns a usage error with the given text if the command's other flags need a home, but
+// these select a URL. Call it before a login asks for a password.
+func (f *RemoteFlags) RefuseIf(needsHome bool, text string) error {
+	if needsHome && f.IsRemote() {
+		return UsageError{Text: text}
+	}
+	return nil
 }
 
 // Read calls query with the node that the flags select, and adds advice to any error. names holds

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cli/agentcmd"
 	"testudo/internal/cli/command"
 	"testudo/internal/lab/simulate"
+	"testudo/internal/ops/agentadmin"
 	"testudo/internal/platform/screen"
 )
 
@@ -99,7 +99,7 @@ func (c *simulateEnrolCmd) cleanup(e *command.Env, display *simulationScreen) er
 	if err != nil {
 		return err
 	}
-	keys, err := agentcmd.OpenKeys(e, dir)
+	keys, err := agentadmin.OpenHomeKeys(e.Ctx, e.LocalTarget(dir))
 	if err != nil {
 		return err
 	}

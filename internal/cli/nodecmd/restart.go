@@ -46,10 +46,12 @@ func (c *Restart) Validate() error {
 
 // Run restarts this node, or nodes of the cluster.
 func (c *Restart) Run(e *command.Env) error {
-	if c.Needed || c.All || len(c.Names) > 0 {
+	isRollout := c.Needed || c.All || len(c.Names) > 0
+	if err := c.RefuseIf(!isRollout, "with --url, name the nodes to restart, or give --needed or --all"); err != nil {
+		return err
+	}
+	if isRollout {
 		return c.Rollout.Run(e)
-	} else if c.IsRemote() {
-		return command.UsageError{Text: "with --url, name the nodes to restart, or give --needed or --all"}
 	}
 	dir, err := c.LocateRunning(e.Ctx)
 	if err != nil {

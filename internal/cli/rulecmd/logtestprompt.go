@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/term"
 
-	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/platform/screen"
 )
 
@@ -47,6 +46,7 @@ func (s *logtestSession) prompt(in *os.File) error {
 	defer fmt.Fprint(screen, "\r\n")
 
 	s.Out, s.Err = editor, editor // the editor adds the carriage returns that a raw terminal needs
+	s.client.SetNotes(editor)
 	return s.promptLoop(func() (string, error) {
 		if width, height, err := term.GetSize(fd); err == nil && width > 0 {
 			_ = editor.SetSize(width, height) // ignore the error: ReadLine reports a broken terminal
@@ -74,7 +74,7 @@ func newLineEditor(keys io.Reader, screen io.Writer) *term.Terminal {
 // promptLoop handles log lines and prompt commands until the input ends. It continues
 // after an error, so that the user can fix a broken rule and try again.
 func (s *logtestSession) promptLoop(readLine func() (string, error)) error {
-	loaded := s.stamp()
+	loaded := s.client.Stamp()
 	for {
 		line, err := readLine()
 		switch {
@@ -90,7 +90,7 @@ func (s *logtestSession) promptLoop(readLine func() (string, error)) error {
 		if line = s.gather(line); line == "" {
 			continue
 		}
-		if now := s.stamp(); !now.Equal(loaded) {
+		if now := s.client.Stamp(); !now.Equal(loaded) {
 			loaded = now
 			s.reset()
 			s.Note("The ruleset's files have changed. Loading them; frequency rules count from zero.")
@@ -99,15 +99,6 @@ func (s *logtestSession) promptLoop(readLine func() (string, error)) error {
 			s.Note("%s", screen.OneLine(err.Error()))
 		}
 	}
-}
-
-// stamp returns a value that changes when the ruleset's files change.
-func (s *logtestSession) stamp() (stamp ruleset.Stamp) {
-	if s.IsRemote() { // the user has to enter :reset
-		return stamp
-	}
-	settings, _ := s.settings() // ignore the error: the next session reports it
-	return ruleset.NewStamp(s.dir, settings.Ruleset)
 }
 
 // command runs line if it is a prompt command such as ":help". It returns false if line

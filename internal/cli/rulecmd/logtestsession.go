@@ -1,28 +1,17 @@
 package rulecmd
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
-	"testudo/internal/analysis/alerts/alert"
-	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/author/logtest"
 	"testudo/internal/analysis/author/replay"
-	"testudo/internal/analysis/rules/engine"
-	"testudo/internal/analysis/service"
 	"testudo/internal/cli/command"
-	"testudo/internal/installation/layout"
-	"testudo/internal/node/remotectl"
-	"testudo/internal/ops/localnode"
+	"testudo/internal/ops/linetest"
 	"testudo/internal/platform/screen"
 )
 
@@ -34,88 +23,24 @@ var errLineRefused = errors.New("the line wasn't analysed")
 type logtestSession struct {
 	command.Env
 	Logtest
-	dir     string
-	client  *logtest.Client
+	client  *linetest.Session
 	partial string      // the first lines of a Windows event; see gather
 	span    replay.Span // of the lines since the last finish
 }
 
-// open starts a session with the running node or with the ruleset files, and prints
-// which of the two it uses.
-func (c *Logtest) open(e *command.Env) (s *logtestSession, err error) {
-	s = &logtestSession{Env: *e, Logtest: *c}
-	if c.IsRemote() {
-		return s, s.useAPI()
-	}
-	if s.dir, err = c.Locate(""); err != nil {
+// open starts a session with the ruleset that the flags select.
+func (c *Logtest) open(e *command.Env) (*logtestSession, error) {
+	source := linetest.Source(c.Source)
+	if err := c.RefuseIf(source == linetest.OnlyFiles, "--source files reads a home, so it doesn't work with --url or $"+command.URLVariable); err != nil {
 		return nil, err
 	}
-	if c.Source == "files" {
-		return s, s.useFiles("as requested")
-	}
-	path := filepath.Join(s.dir, layout.LogtestSocket)
-	s.client, err = logtest.Dial(e.Ctx, path)
-	absent := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED)
-	switch {
-	case err == nil:
-		s.Note("Asking the running node at %s.", path)
-		return s, nil
-	case c.Source == "node" && absent:
-		return nil, fmt.Errorf("no logtest service answers at %s; start the node and check that <rule_test> is enabled", path)
-	case c.Source == "node":
+	node, err := c.Target(e, c.HomeFlag)
+	if err != nil {
 		return nil, err
-	case absent:
-		return s, s.useFiles("no node answers")
 	}
-	return s, s.useFiles(err.Error())
-}
-
-// useAPI lets the master of a remote cluster run the session.
-func (s *logtestSession) useAPI() error {
-	if s.Source == "files" {
-		return command.UsageError{Text: "--source files reads a home, so it doesn't work with --url or $" + command.URLVariable}
-	}
-	node, where, err := s.Reach(&s.Env, s.HomeFlag)
-	if err != nil {
-		return err
-	}
-	s.Note("Asking the master through %s.", where)
-	s.client = logtest.NewClient(func(ctx context.Context, request []byte) ([]byte, error) {
-		var reply remotectl.Test
-		err := node.Ask(ctx, remotectl.Logtest, remotectl.Test{Message: request}, &reply)
-		return reply.Message, command.WithRemedy(err, where)
-	})
-	return nil
-}
-
-// useFiles switches the session to an in-process logtest server that loads the ruleset
-// files.
-func (s *logtestSession) useFiles(why string) error {
-	s.Note("Loading the ruleset from the files of %s (%s).", s.dir, why)
-	host, err := os.Hostname()
-	if err != nil {
-		return fmt.Errorf("get the name of this machine: %w", err)
-	}
-	short, _, _ := strings.Cut(host, ".")
-	cfg, confErr := localnode.LoadWithAnalysis(s.dir)
-	a := &cfg.Analysis
-	path := mitre.Find(s.dir)
-	techniques, err := mitre.Load(s.Ctx, path)
-	if err != nil {
-		s.Note("Using the built-in names of techniques (%s: %v).", path, err)
-	}
-	s.client = logtest.New(logtest.Config{
-		Home: s.dir, Host: short, MaxSessions: 1, Settings: s.settings, Position: func() int64 { return 0 },
-		Alert:  alert.Options{Manager: host, MailLevel: a.EmailAlertLevel, Techniques: techniques},
-		Engine: engine.Options{FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize, DropFirewall: a.Options.LogFirewall},
-	}).Client()
-	return confErr
-}
-
-// settings reads the logtest settings from ossec.conf.
-func (s *logtestSession) settings() (logtest.Settings, error) {
-	cfg, err := localnode.LoadWithAnalysis(s.dir)
-	return service.TestSettings(&cfg.Analysis), err
+	s := &logtestSession{Env: *e, Logtest: *c}
+	s.client, err = linetest.Open(e.Ctx, node, source)
+	return s, err
 }
 
 // reset ends the server's session, so that the next line starts a new one.
@@ -164,26 +89,13 @@ func (s *logtestSession) try(line string, number int) error {
 	return s.Print(s.text(a, line, number))
 }
 
-// ask sends a line to the logtest server. It falls back to the ruleset files if an
-// explanation is requested and the server can't provide one.
+// ask sends a line to the logtest server, with the question of the flags.
 func (s *logtestSession) ask(line string) (*logtest.Answer, error) {
 	q := explain.Question{Steps: s.Explain || s.All, Sigma: s.Rule}
 	if id, err := strconv.Atoi(s.Rule); err == nil {
 		q.Rule, q.Sigma = &id, ""
 	}
-	a, err := s.client.Try(s.Ctx, s.Location, line, q)
-	if err != nil || a.Error != 0 || a.Data.Explanation != nil || q == (explain.Question{}) {
-		return a, err
-	}
-	const why = "the program at the socket, probably wazuh-analysisd, can't explain"
-	if s.Source == "node" || s.IsRemote() {
-		return nil, errors.New(why + "; use --source files")
-	}
-	s.reset()
-	if err := s.useFiles(why); err != nil {
-		return nil, err
-	}
-	return s.client.Try(s.Ctx, s.Location, line, q)
+	return s.client.Ask(s.Ctx, s.Location, line, q)
 }
 
 // answerError returns an error that explains why the answer has no result, or nil if it

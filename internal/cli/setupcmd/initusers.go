@@ -6,12 +6,12 @@ import (
 	"path/filepath"
 
 	"testudo/internal/api/access/userdb"
-	"testudo/internal/cli/apicmd"
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/ops/useradmin"
 )
 
 // needsUsers reports whether init should create the API's users. A node that has joined an
@@ -26,7 +26,7 @@ func createUsers(ctx context.Context, cfg *config.Config, report *home.Report) (
 	if !needsUsers(cfg) {
 		return nil, nil
 	}
-	credentials, err := userdb.Create(ctx, apicmd.UsersConfig(cfg, node.NewHasher(cfg)))
+	credentials, err := userdb.Create(ctx, useradmin.UsersConfig(cfg, node.NewHasher(cfg)))
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("create the API's users: %w; 'testudo init --force' tries again", err)
@@ -44,7 +44,7 @@ func createUsersUnattended(e *command.Env, cfg *config.Config) error {
 	if !needsUsers(cfg) {
 		return nil
 	}
-	created, err := userdb.CreateWithFile(e.Ctx, apicmd.UsersConfig(cfg, node.NewHasher(cfg)))
+	created, err := userdb.CreateWithFile(e.Ctx, useradmin.UsersConfig(cfg, node.NewHasher(cfg)))
 	if err != nil {
 		return fmt.Errorf("create the API's users: %w", err)
 	}

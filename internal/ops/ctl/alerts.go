@@ -10,6 +10,9 @@ import (
 // Alerts has the node search the alerts of its cluster. The error is an *alertsearch.Refusal
 // if the request has no answer, and ErrTooOld if the node lacks the command.
 func (c *Client) Alerts(ctx context.Context, request alertsearch.Request) (*alertsearch.Answer, error) {
+	if c.IsRemote() {
+		return c.remote.Alerts(ctx, request)
+	}
 	reply, err := Send(ctx, c, alertsearch.Command, request)
 	switch {
 	case err != nil:

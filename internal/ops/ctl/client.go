@@ -29,6 +29,7 @@ const socket = "queue/cluster/c-internal.sock"
 type Client struct {
 	home, path string
 	remote     Remote // nil for a local node
+	caller     Caller // nil if API functions go through the local socket
 	options    localsock.ClientOptions
 	// Trace, if set, is called before each request.
 	Trace func(command string, argument []byte)
@@ -195,7 +196,7 @@ type Agent struct {
 // of the given states. A nil list matches everything.
 func (c *Client) Agents(ctx context.Context, nodes, states []string) ([]Agent, error) {
 	if c.IsRemote() {
-		return c.remote.Agents(ctx, nodes, states)
+		return c.filterAgents(ctx, nodes, states)
 	}
 	request, err := overviewRequest(nodes, states)
 	if err != nil {

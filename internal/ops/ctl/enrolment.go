@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"testudo/internal/api/contract"
 )
 
 // EnrolmentSettings holds a node's active <auth> section and its enrolment password. The
@@ -18,8 +20,8 @@ func (EnrolmentSettings) Format(f fmt.State, _ rune) { fmt.Fprint(f, "(enrolment
 
 // EnrolmentSettings returns the settings with which a connected node enrols agents.
 func (c *Client) EnrolmentSettings(ctx context.Context, node string) (EnrolmentSettings, error) {
-	args := arguments{"node_id": node, "component": "auth", "config": "auth"}
-	affected, err := c.call(ctx, "wazuh.manager", "get_config", "distributed_master", args)
+	args := Args{"node_id": node, "component": "auth", "config": "auth"}
+	affected, err := c.callOverSocket(ctx, contract.Call{Module: "wazuh.manager", Function: "get_config", RequestType: "distributed_master"}, args)
 	if err != nil {
 		return EnrolmentSettings{}, err
 	}

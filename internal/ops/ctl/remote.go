@@ -11,7 +11,8 @@ import (
 	"time"
 
 	"testudo/api/client"
-	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/api/contract"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
@@ -29,13 +30,16 @@ type Remote interface {
 	// These use operations that Wazuh has too, and that return what the user may read.
 	Nodes(ctx context.Context, names []string) ([]nodeinfo.Node, error)
 	Health(ctx context.Context, names []string) (nodeinfo.Health, error)
-	Agents(ctx context.Context, nodes, states []string) ([]Agent, error)
-	MasterAgents(ctx context.Context) ([]agentreader.Agent, error)
+
+	// Call is a Caller.
+	Call(ctx context.Context, op *contract.Operation, args Args) (Outcome, error)
+	// Alerts is like [Client.Alerts], but a refusal is a *client.Error.
+	Alerts(ctx context.Context, r alertsearch.Request) (*alertsearch.Answer, error)
 }
 
-// NewRemote returns a client for the node that r reaches. It lacks the methods that call other
-// API functions than those of Remote, and Config and Running.
-func NewRemote(r Remote) *Client { return &Client{remote: r} }
+// NewRemote returns a client for the node that r reaches. It lacks the methods Config,
+// EnrolmentSettings and Running.
+func NewRemote(r Remote) *Client { return &Client{remote: r, caller: r.Call} }
 
 // IsRemote reports whether the client uses the HTTP API.
 func (c *Client) IsRemote() bool { return c.remote != nil }

@@ -5,13 +5,16 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/screen"
 )
 
 // ErrStoppedMember is returned by FindRole for a master-eligible node that isn't running.
@@ -75,4 +78,41 @@ func ConfiguredRole(cfg *config.Config) string {
 		return "master-eligible node"
 	}
 	return string(cfg.Cluster.Role)
+}
+
+// roleTime limits a request whose answer only improves a message.
+const roleTime = 3 * time.Second
+
+// IsWorker reports whether the node in dir is known to be a worker at the moment.
+func IsWorker(ctx context.Context, dir string) bool {
+	ctx, cancel := context.WithTimeout(ctx, roleTime)
+	defer cancel()
+	cfg, _ := config.Load(config.LoadOptions{Home: dir})
+	role, _, _ := FindRole(ctx, cfg) // ignore the error: the role is then empty
+	return role == config.Worker
+}
+
+// RunOnMaster tells the operator of the worker in dir where to run a command that changes the
+// master's data.
+func RunOnMaster(ctx context.Context, dir string) string {
+	if !identity.Exists(dir) {
+		return "run this on the master, which sends the change to the workers"
+	}
+	ctx, cancel := context.WithTimeout(ctx, roleTime)
+	defer cancel()
+	master := "which 'testudo ctl nodes' names"
+	nodes, _ := New(dir).Nodes(ctx, nil) // ignore the error: the node may be stopped
+	for _, n := range nodes {
+		if n.Type == string(config.Master) {
+			master = screen.Printable(n.Name)
+		}
+	}
+	return "run this on the master, " + master + ", " + fault.OrLogIn
+}
+
+// IsJoinedWorker reports whether the node in dir has joined as a plain worker.
+func IsJoinedWorker(dir string) bool {
+	own, _ := identity.Open(dir) // ignore the error: a nil Holder has no identity
+	self, joined := own.Self()
+	return joined && !self.Role.Votes()
 }

@@ -61,3 +61,14 @@ func Distance(a, b string, limit int) int {
 	}
 	return 1 + rest
 }
+
+// SuggestAmong returns a spelling suggestion for the first of words that isn't in
+// known, or "" if there is none.
+func SuggestAmong(known []string, words ...string) string {
+	for _, word := range words {
+		if !slices.Contains(known, word) {
+			return Suggest(word, known)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,129 @@
+// Package alertsource searches alerts for "testudo alerts": through the HTTP API, through a node's
+// local socket, or in a home's files.
+package alertsource
+
+import (
+	"context"
+	"errors"
+
+	"testudo/api/client"
+	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
+	"testudo/internal/ops/agentadmin"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/ops/localnode"
+)
+
+// Source answers requests about alerts. Its errors have their remedies already.
+type Source struct {
+	node  ctl.Target
+	cfg   *config.Config  // nil until the files are first searched
+	store *alertapi.Store // likewise
+}
+
+// Open returns a Source for the node's cluster. It isn't safe for concurrent use. The caller must close it.
+func Open(node ctl.Target) *Source { return &Source{node: node} }
+
+// Close closes the files that searches have opened.
+func (s *Source) Close() {
+	if s.store != nil {
+		_ = s.store.Close() // it has only read
+	}
+}
+
+// Ask answers a request. It chooses the way each time, because the node may stop or start meanwhile.
+func (s *Source) Ask(ctx context.Context, r alertsearch.Request) (*alertsearch.Answer, error) {
+	const stopped = "This node isn't running, so only its files were searched. "
+	const startIt = stopped + "Start it, or ask another node with --url."
+	switch way, err := s.node.Way(ctx, ctl.ToAsk); {
+	case err != nil:
+		return nil, err
+	case way == ctl.ByFiles && ctl.IsJoinedWorker(s.node.Where):
+		return s.fromFiles(ctx, r, stopped+"Ask another node with --url, or run this on the master.")
+	case way == ctl.ByFiles:
+		return s.fromFiles(ctx, r, startIt)
+	case way == ctl.ByNode && ctl.IsJoinedWorker(s.node.Where): // its master would refuse the request
+		return s.fromFiles(ctx, r, "A joined worker gets them only for a user: log in with --url, or run this on the master.")
+	}
+	answer, err := s.node.Alerts(ctx, r)
+	switch {
+	case fault.Has(err, fault.NotRunning): // it has just stopped
+		return s.fromFiles(ctx, r, startIt)
+	case errors.Is(err, ctl.ErrTooOld):
+		return s.fromFiles(ctx, r, "This node runs Wazuh or an older Testudo, so only its files were searched. Ask another node with --url.")
+	}
+	return answer, s.node.Advise(err)
+}
+
+// fromFiles searches the home. whyAlone says why the other nodes of a cluster are missing.
+func (s *Source) fromFiles(ctx context.Context, r alertsearch.Request, whyAlone string) (*alertsearch.Answer, error) {
+	if s.store == nil {
+		s.cfg, _ = localnode.LoadWithAnalysis(s.node.Where) // ignore the error: it doesn't change where the alerts are
+		s.store = homeStore(s.node.Where, s.cfg)
+	}
+	cluster := &s.cfg.Cluster
+	if !cluster.Present || cluster.Disabled {
+		whyAlone = ""
+	}
+	return alertsearch.OfStore(s.store, cluster.NodeName, whyAlone).Run(ctx, alertsearch.Operator(), r)
+}
+
+// RefusalStatus returns the HTTP status with which a source has refused a request, or else 0.
+func RefusalStatus(err error) int {
+	if refusal, ok := errors.AsType[*alertsearch.Refusal](err); ok {
+		return refusal.Status
+	}
+	if refusal, ok := errors.AsType[*client.Error](err); ok {
+		return refusal.Status
+	}
+	return 0
+}
+
+// homeStore returns a store that reads the files of a home. It writes nothing.
+func homeStore(dir string, cfg *config.Config) *alertapi.Store {
+	return alertapi.NewStore(alertapi.StoreConfig{
+		Home: dir, Node: cfg.Cluster.NodeName, Agents: homeAgents(dir),
+		IsOff: func(archives bool) bool {
+			return archives && !cfg.Analysis.JSONArchives || !archives && !cfg.Analysis.JSONAlerts
+		},
+		RetentionDays: func(archives bool) int {
+			if archives {
+				return cfg.Testudo.Retention.ArchiveDays
+			}
+			return cfg.Testudo.Retention.AlertDays
+		},
+	})
+}
+
+// homeAgents implements alertapi.Agents with the database of a home, for a user who may read
+// all agents.
+type homeAgents string
+
+// Visible implements alertapi.Agents.
+func (dir homeAgents) Visible(ctx context.Context, _ rbac.Permissions, group string) (func(agent.ID) bool, error) {
+	if group == "" {
+		return nil, nil
+	}
+	reader, err := agentadmin.OpenDatabase(ctx, string(dir))
+	if err != nil {
+		return nil, err
+	}
+	defer reader.Close()
+	members := map[agent.ID]bool{}
+	_, err = reader.List(ctx, agentreader.Filter{Group: group}, func(a agentreader.Agent) error {
+		id, err := agent.ParseID(a.ID)
+		members[id] = true
+		return err
+	})
+	return func(id agent.ID) bool { return members[id] }, err
+}
+
+// GroupsOf implements alertapi.Agents. It looks nothing up, because no command shows groups.
+func (homeAgents) GroupsOf(context.Context, []agent.ID) (map[agent.ID][]string, error) {
+	return nil, nil
+}

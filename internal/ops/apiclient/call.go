@@ -1,0 +1,140 @@
+package apiclient
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"testudo/api/client"
+	"testudo/internal/api/contract"
+	"testudo/internal/ops/ctl"
+)
+
+// utcOffset matches a date as the API writes it. Package ctl ends dates with "Z".
+var utcOffset = regexp.MustCompile(`("\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)\+00:00"`)
+
+// Call implements ctl.Remote. It sends the request that makes the node call the operation's
+// function with args.
+func (c Cluster) Call(ctx context.Context, op *contract.Operation, args ctl.Args) (ctl.Outcome, error) {
+	r := request{path: op.Path, query: url.Values{}, members: ctl.Args{}}
+	if err := r.bind(op.Calls[0].Arguments, args); err != nil {
+		return ctl.Outcome{}, err
+	}
+	text, err := r.send(ctx, c.API, op)
+	if err != nil {
+		return ctl.Outcome{}, err
+	}
+	var answer struct {
+		Data struct {
+			Items  []json.RawMessage   `json:"affected_items"`
+			Total  int                 `json:"total_affected_items"`
+			Failed []client.FailedItem `json:"failed_items"`
+		}
+	}
+	if err := json.Unmarshal(text, &answer); err != nil {
+		return ctl.Outcome{}, fmt.Errorf("decode the answer to %s: %w", op, err)
+	}
+	o := ctl.Outcome{IsList: answer.Data.Items != nil, Total: answer.Data.Total, Failed: map[string]error{}}
+	for _, item := range answer.Data.Items {
+		o.Items = append(o.Items, utcOffset.ReplaceAll(item, []byte(`${1}Z"`)))
+	}
+	for _, f := range answer.Data.Failed {
+		for _, id := range f.ID {
+			o.Failed[fmt.Sprint(id)] = client.Failure([]client.FailedItem{{Error: f.Error}})
+		}
+	}
+	return o, client.Failure(answer.Data.Failed)
+}
+
+// request holds the parts of an HTTP request.
+type request struct {
+	path    string
+	query   url.Values
+	members ctl.Args // of the body
+}
+
+// bind puts each argument where the contract says that the node takes it from. An argument that the
+// contract lacks goes into the query, where the node refuses it.
+func (r *request) bind(sources []contract.Argument, args ctl.Args) (err error) {
+	for name, value := range args {
+		source := contract.Argument{From: name}
+		if i := slices.IndexFunc(sources, func(a contract.Argument) bool { return a.Name == name }); i >= 0 {
+			source = sources[i]
+		}
+		switch value := value.(type) {
+		case ctl.Implied:
+		case ctl.Args:
+			err = r.bind(source.Members, value)
+		default:
+			err = r.set(source, value)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// set adds one value. It refuses values that would widen the request: an empty list often means
+// "all", and a path that lacks a segment selects another operation.
+func (r *request) set(source contract.Argument, value any) error {
+	if source.FromBody != "" {
+		r.members[source.FromBody] = value
+		return nil
+	}
+	if list, isList := value.([]string); isList && (len(list) == 0 || slices.Contains(list, "")) {
+		return fmt.Errorf("%s is empty or has an empty item", source.From)
+	}
+	text := paramText(value)
+	segment := "{" + source.From + "}"
+	switch {
+	case !strings.Contains(r.path, segment):
+		r.query.Set(source.From, text)
+	case text == "" || text == "." || text == ".." || strings.Contains(text, "/"):
+		return fmt.Errorf("%q isn't a valid %s", text, source.From)
+	default:
+		r.path = strings.Replace(r.path, segment, url.PathEscape(text), 1)
+	}
+	return nil
+}
+
+// paramText returns the parameter from which the node makes an argument.
+func paramText(value any) string {
+	switch v := value.(type) {
+	case []string:
+		return strings.Join(v, ",")
+	case ctl.Sort:
+		if v.Order == "desc" {
+			return "-" + paramText(v.Fields)
+		}
+		return paramText(v.Fields)
+	case ctl.Search:
+		if v.Negation {
+			return "-" + v.Value
+		}
+		if strings.HasPrefix(v.Value, "-") { // the API would take it for a negation
+			return "%" + v.Value
+		}
+		return v.Value
+	}
+	return fmt.Sprint(value)
+}
+
+func (r *request) send(ctx context.Context, api *client.Client, op *contract.Operation) ([]byte, error) {
+	target := r.path
+	if len(r.query) > 0 {
+		target += "?" + r.query.Encode()
+	}
+	if op.Body == nil {
+		return api.Do(ctx, op.Method, target, "", nil)
+	}
+	body, err := json.Marshal(r.members)
+	if err != nil {
+		return nil, fmt.Errorf("encode the body: %w", err)
+	}
+	return api.Do(ctx, op.Method, target, op.Body.ContentType, body)
+}

@@ -1,0 +1,198 @@
+package useradmin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"testudo/internal/ops/ctl"
+)
+
+// Item is a user, a role or a policy, as the API's functions return them.
+type Item struct {
+	ID                     int
+	Name, Username         string
+	RunAs                  bool `json:"allow_run_as"`
+	Roles, Users, Policies []int
+	Policy                 Policy
+}
+
+// Policy is one of the policies of a user's roles.
+type Policy struct {
+	Effect    string   `json:"effect"`
+	Actions   []string `json:"actions"`
+	Resources []string `json:"resources"`
+}
+
+// Directory holds the users and roles that the caller may read, and changes them.
+type Directory struct {
+	Users, Roles []Item
+	node         *ctl.Client
+}
+
+func withDirectory(ctx context.Context, node *ctl.Client, work func(*Directory) error) (err error) {
+	d := &Directory{node: node}
+	if d.Users, err = d.list(ctx, "get_users"); err != nil {
+		return err
+	}
+	if d.Roles, err = d.list(ctx, "get_roles"); err != nil {
+		return err
+	}
+	return work(d)
+}
+
+func (d *Directory) call(ctx context.Context, function string, args ctl.Args) ([]Item, error) {
+	return ctl.Items[Item](d.node.CallSecurity(ctx, function, args))
+}
+
+func (d *Directory) list(ctx context.Context, function string) ([]Item, error) {
+	return d.call(ctx, function, ctl.Args{"limit": ctl.MaxPage}) // which exceeds the limit of objects
+}
+
+func ids(id int) []string { return []string{strconv.Itoa(id)} }
+
+// withID returns the item with an ID. If the caller may not read it, the result has the ID as its name.
+func withID(items []Item, id int) Item {
+	if i := slices.IndexFunc(items, func(item Item) bool { return item.ID == id }); i >= 0 {
+		return items[i]
+	}
+	return Item{ID: id, Name: strconv.Itoa(id)}
+}
+
+// NamesOf returns the names of the items with the given IDs.
+func NamesOf(items []Item, ids []int) []string {
+	names := make([]string, len(ids))
+	for i, id := range ids {
+		item := withID(items, id)
+		names[i] = cmp.Or(item.Username, item.Name)
+	}
+	return names
+}
+
+// User returns the named user.
+func (d *Directory) User(name string) (Item, error) {
+	if i := slices.IndexFunc(d.Users, func(u Item) bool { return u.Username == name }); i >= 0 {
+		return d.Users[i], nil
+	}
+	if len(d.Users) == 0 { // the reserved users always exist
+		return Item{}, errors.New("the user who has logged in may not read users; that needs the role administrator or users_admin")
+	}
+	return Item{}, fmt.Errorf("the API has no user %q; its users are %.200s", name, allNames(d.Users))
+}
+
+// RoleIDs returns the IDs of the named roles.
+func (d *Directory) RoleIDs(names []string) ([]int, error) {
+	roles := make([]int, len(names))
+	for n, name := range names {
+		i := slices.IndexFunc(d.Roles, func(role Item) bool { return role.Name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("the API has no role %q; its roles are %.200s", name, allNames(d.Roles))
+		}
+		roles[n] = d.Roles[i].ID
+	}
+	return roles, nil
+}
+
+func allNames(items []Item) string {
+	names := make([]string, len(items))
+	for i, item := range items {
+		names[i] = cmp.Or(item.Username, item.Name)
+	}
+	return cmp.Or(strings.Join(names, ", "), "hidden from this user")
+}
+
+// Policies returns the policies of a user's roles, in the order in which they apply. A policy that
+// the caller may not read is empty.
+func (d *Directory) Policies(ctx context.Context, u Item) (policies []Policy, err error) {
+	all, err := d.list(ctx, "get_policies")
+	if err != nil {
+		return nil, err
+	}
+	for _, role := range u.Roles {
+		for _, id := range withID(d.Roles, role).Policies {
+			policies = append(policies, withID(all, id).Policy)
+		}
+	}
+	return policies, nil
+}
+
+// Add adds a user with the given roles.
+func (d *Directory) Add(ctx context.Context, name, password string, roles []int) (Item, error) {
+	added, err := d.call(ctx, "create_user", ctl.Args{"username": name, "password": password})
+	if err != nil || len(added) == 0 {
+		return Item{}, cmp.Or(err, errors.New("the master's answer names no user"))
+	}
+	if err := d.setRoles(ctx, &added[0], roles); err != nil {
+		return Item{}, fmt.Errorf("%s was added, but lacks roles; see 'testudo users roles %[1]s': %w", name, err)
+	}
+	return added[0], nil
+}
+
+// Remove removes a user, which ends the user's tokens.
+func (d *Directory) Remove(ctx context.Context, u Item) error {
+	_, err := d.call(ctx, "remove_users", ctl.Args{"user_ids": ids(u.ID)})
+	return err
+}
+
+// SetPassword sets a user's password, which ends the user's tokens.
+func (d *Directory) SetPassword(ctx context.Context, u Item, password string) error {
+	_, err := d.call(ctx, "update_user", ctl.Args{"user_id": ids(u.ID), "password": password})
+	return err
+}
+
+// ChangeRoles replaces a user's roles with set, unless that is empty, and then adds and removes
+// roles. It returns the changed user.
+func (d *Directory) ChangeRoles(ctx context.Context, name string, set, add, remove []string) (Item, error) {
+	u, userErr := d.User(name)
+	wanted, addErr := d.RoleIDs(slices.Concat(set, add))
+	removed, removeErr := d.RoleIDs(remove)
+	if err := cmp.Or(userErr, addErr, removeErr); err != nil {
+		return u, err
+	}
+	if len(set) == 0 {
+		wanted = slices.Concat(u.Roles, wanted)
+	}
+	wanted = slices.DeleteFunc(wanted, func(id int) bool { return slices.Contains(removed, id) })
+	if err := d.setRoles(ctx, &u, wanted); err != nil {
+		return u, fmt.Errorf("the change may be incomplete, see 'testudo users roles %s': %w", name, err)
+	}
+	return u, nil
+}
+
+// setRoles gives a user exactly these roles, in this order. It takes roles away last, so that
+// callers who change their own roles can finish.
+func (d *Directory) setRoles(ctx context.Context, u *Item, wanted []int) (err error) {
+	change := func(function string, role int) {
+		if err == nil {
+			_, err = d.call(ctx, function, ctl.Args{"user_id": ids(u.ID), "role_ids": ids(role)})
+		}
+	}
+	var placed []int
+	rest := u.Roles // the old roles that can still stay where they are
+	for _, role := range wanted {
+		if slices.Contains(placed, role) {
+			continue
+		}
+		placed = append(placed, role)
+		if i := slices.Index(rest, role); i >= 0 {
+			rest = rest[i+1:]
+			continue
+		}
+		rest = nil
+		if slices.Contains(u.Roles, role) {
+			change("remove_user_role", role)
+		}
+		change("set_user_role", role)
+	}
+	for _, role := range u.Roles {
+		if !slices.Contains(placed, role) {
+			change("remove_user_role", role)
+		}
+	}
+	u.Roles = placed
+	return err
+}
