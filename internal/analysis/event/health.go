@@ -10,6 +10,12 @@ import (
 // HealthSource is the location of health events, and the name and the type of their decoder.
 const HealthSource = "testudo-health"
 
+// healthMember is the member of the JSON, and so of an alert's data, that holds a Health.
+const healthMember = "cluster_health"
+
+// HealthDecoder is the built-in decoder of health events.
+var HealthDecoder = &Decoder{Name: HealthSource, Type: HealthSource}
+
 // HealthState says whether a condition has begun or ended.
 type HealthState string
 
@@ -51,8 +57,57 @@ func (h Health) Message() []byte {
 	if _, err := h.Since.MarshalText(); err != nil { // the year doesn't have four digits
 		h.Since = time.Time{}
 	}
-	text, _ := json.Marshal(map[string]Health{"cluster_health": h}) // can't fail with a valid time
+	text, _ := json.Marshal(map[string]Health{healthMember: h}) // can't fail with a valid time
 	return append([]byte("1:"+HealthSource+":"), text...)
+}
+
+// DecodeHealth decodes e if it is a health event, and reports whether it is. It replaces the JSON
+// with sentences, because mail and chat show the log.
+//
+// No sender can choose this location: that of an agent's event begins with the agent's name, and
+// that of a syslog message is an address.
+func (e *Event) DecodeHealth() bool { return e.Location == HealthSource && e.decodeHealth() }
+
+func (e *Event) decodeHealth() bool {
+	var members map[string]Health
+	if e.AgentID != NodeID || json.Unmarshal([]byte(e.Full), &members) != nil {
+		return false
+	}
+	h, ok := members[healthMember]
+	if !ok {
+		return false
+	}
+	e.Decoder = HealthDecoder
+	e.Full = h.text()
+	e.Log = e.Full
+	for _, f := range []DynamicField{
+		{"state", string(h.State)}, {"severity", h.Severity}, {"condition", h.Condition}, {"node", h.Node},
+		{"summary", h.Summary}, {"detail", h.Detail}, {"remedy", h.Remedy}, {"since", h.since()},
+	} {
+		if f.Value != "" {
+			e.Dynamic = append(e.Dynamic, DynamicField{healthMember + "." + f.Name, f.Value})
+		}
+	}
+	return true
+}
+
+// text returns the alert's log. It is one line, because syslog outputs send only the first.
+func (h Health) text() string {
+	text := strings.TrimSuffix(h.Summary, ".") + "."
+	if h.Detail != "" {
+		text += " " + h.Detail
+	}
+	if h.Remedy != "" {
+		text += " What to do: " + h.Remedy
+	}
+	return text
+}
+
+func (h Health) since() string {
+	if h.Since.IsZero() {
+		return ""
+	}
+	return h.Since.Format(time.RFC3339)
 }
 
 // plainLine returns text as one line of valid UTF-8. It replaces the bytes beyond limit with "...".

@@ -115,6 +115,7 @@ func (f *finder) warn(source, format string, args ...any) {
 // never trigger it.
 func Responses(cfg *config.Config, tree *rule.Tree) (problems []config.Problem) {
 	gates := append(slices.Clone(fires), gate{func(r *rule.Rule) bool { return !r.NoAR }, `has the option no_ar or accuracy="0"; overwrite it without`})
+	byLevel := slices.DeleteFunc(slices.Clone(tree.Rules), func(r *rule.Rule) bool { return r.IsHealth })
 	for i := range cfg.Analysis.Responses {
 		r := &cfg.Analysis.Responses[i]
 		var reasons []string
@@ -125,7 +126,7 @@ func Responses(cfg *config.Config, tree *rule.Tree) (problems []config.Problem) 
 			reasons = append(reasons, group.blocked(tree.Rules, append(slices.Clone(gates), atLeast(r.Level))))
 		}
 		if r.Level > 0 && r.RulesGroup == "" {
-			reasons = append(reasons, withLevel(r.Level).blocked(tree.Rules, gates))
+			reasons = append(reasons, withLevel(r.Level).blocked(byLevel, gates))
 		}
 		if reasons == nil {
 			reasons = []string{"it selects no rule, so only the API can run it; add <rules_id>, <rules_group> or <level>"}

@@ -82,7 +82,7 @@ func xmlRelatives(tree *rule.Tree, of *rule.Rule) []relatives {
 		}
 	}
 	visit(nil, tree.Roots)
-	for _, r := range tree.Rules {
+	for _, r := range tree.All {
 		for _, by := range r.CountedBy {
 			if r == of {
 				add(&counters, by.Counts.Rule)

@@ -51,12 +51,8 @@ func (h *Handler) ruleSource(r *request, id int) *ruleSource {
 	if file == "" || !r.mayReadRules(file) {
 		return nil
 	}
-	target := "/rules/files/" + url.PathEscape(path.Base(file)) + "?raw=true"
-	if !path.IsAbs(file) {
-		target += "&relative_dirname=" + url.QueryEscape(path.Dir(file))
-	}
-	var text string
-	if h.get(r, target, &text) != nil {
+	text, ok := h.ruleFileText(r, file)
+	if !ok {
 		return nil
 	}
 	lines, find := strings.Split(strings.TrimRight(text, "\r\n"), "\n"), xmlSpans
@@ -75,6 +71,19 @@ func (h *Handler) ruleSource(r *request, id int) *ruleSource {
 		return nil
 	}
 	return s
+}
+
+// ruleFileText returns the master's copy of a rule file, or the text of the built-in rules.
+func (h *Handler) ruleFileText(r *request, file string) (text string, ok bool) {
+	if file == rule.HealthFile {
+		return rule.HealthText, true
+	}
+	target := "/rules/files/" + url.PathEscape(path.Base(file)) + "?raw=true"
+	if !path.IsAbs(file) {
+		target += "&relative_dirname=" + url.QueryEscape(path.Dir(file))
+	}
+	err := h.get(r, target, &text)
+	return text, err == nil
 }
 
 // locateRule returns the file that defines a rule, or "". The line is 0 if it is unknown.
@@ -101,8 +110,8 @@ func (h *Handler) locateRule(r *request, id int) (file string, line int) {
 
 // findRule returns the XML rule with an id, or nil.
 func findRule(set *ruleset.Ruleset, id int) *rule.Rule {
-	if i := slices.IndexFunc(set.Rules.Rules, func(r *rule.Rule) bool { return r.ID == id }); i >= 0 {
-		return set.Rules.Rules[i]
+	if i := slices.IndexFunc(set.Rules.All, func(r *rule.Rule) bool { return r.ID == id }); i >= 0 {
+		return set.Rules.All[i]
 	}
 	return nil
 }

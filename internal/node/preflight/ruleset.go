@@ -103,7 +103,7 @@ func Techniques(rules *ruleset.Ruleset, home string) (names mitre.Names, problem
 
 // Unused returns warnings about settings that have no effect with the given ruleset.
 func Unused(rules *ruleset.Ruleset, cfg *config.Config) []config.Problem {
-	all := &rule.Tree{Rules: slices.Clip(rules.Rules.Rules)}
+	all := &rule.Tree{Rules: slices.Clip(rules.Rules.All)}
 	for _, r := range rules.Sigma.Rules {
 		all.Rules = append(all.Rules, &rule.Rule{Rule: r.Rule})
 	}

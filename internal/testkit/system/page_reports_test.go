@@ -238,6 +238,7 @@ func testRules(t *testing.T, admin, author, reader *siteUser) {
 	safe := admin.get(search + "q=safe&language=sigma")
 	id := safe.text()[strings.Index(safe.text(), "File ")+len("File "):][:9]
 	expectView(t, admin.get(safe.link(id)), 200, "6# doors that stay shut", "13 condition: selection From etc/rules/office.yml", "!cellar", "!sources")
+	expectView(t, admin.get("/page/rules/181"), 200, `<rule id="181" level="12">`, "built-in/health.xml", "Parents")
 	expectView(t, admin.get("/page/rules/99"), 404, "has loaded no rule 99")
 
 	expectView(t, author.get(search), 200, "2 rules,", "which you may not read", "!sshd")

@@ -249,3 +249,18 @@ func TestRefusals(t *testing.T) {
 		t.Error("an alert was silenced twice")
 	}
 }
+
+func TestException_HealthAlert(t *testing.T) {
+	down := func(node string) string {
+		return string(event.Health{State: event.HealthBegan, Severity: "critical", Node: node, Summary: node + ": The node is down"}.Message())
+	}
+	set := load(t)
+	x := prepare(t, set, alerts(t, set, down("lab"))[0])
+	if c := x.cause; !c.Matches || c.Instead != nil || len(c.Chain) != 2 {
+		t.Errorf("the alert is explained as %+v", c)
+	}
+	set = silence(t, x)
+	if lab, other := alerts(t, set, down("lab")), alerts(t, set, down("second")); len(lab) != 0 || len(other) != 1 {
+		t.Errorf("silenced node: %q; other node: %q", lab, other)
+	}
+}

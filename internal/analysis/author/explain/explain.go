@@ -118,8 +118,8 @@ func (x *Explainer) Process(e *event.Event, q Question) (v event.Verdict, report
 
 // find returns the rule with the given id, or nil if there is none.
 func (x *Explainer) find(id int) *rule.Rule {
-	if at := slices.IndexFunc(x.Tree.Rules, func(r *rule.Rule) bool { return r.ID == id }); at >= 0 {
-		return x.Tree.Rules[at]
+	if at := slices.IndexFunc(x.Tree.All, func(r *rule.Rule) bool { return r.ID == id }); at >= 0 {
+		return x.Tree.All[at]
 	}
 	return nil
 }

@@ -178,9 +178,12 @@ func (a *Recorded) event(w *engine.Worker) (*event.Event, error) {
 
 // restoreHeader gives e the alert's decoder and syslog header.
 func (a *Recorded) restoreHeader(e *event.Event) {
-	if name := a.Decoder.Name; decoder.IsBuiltIn(name) {
+	switch name := a.Decoder.Name; {
+	case name == event.HealthSource:
+		e.Decoder = event.HealthDecoder
+	case decoder.IsBuiltIn(name):
 		e.Decoder = &event.Decoder{Name: name, Type: module.Type}
-	} else if name != "" {
+	case name != "":
 		e.Decoder = &event.Decoder{Name: name} // the alert doesn't record its type
 	}
 	if p := a.Predecoder.Program; p != nil {

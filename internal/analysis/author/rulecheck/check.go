@@ -53,6 +53,9 @@ func Check(source *ruleset.Source, o Options) []*Finding {
 		t := newTree(c, loaded.Rules)
 		t.checkReach()
 		for _, e := range t.entries {
+			if e.source == nil {
+				continue
+			}
 			t.checkParents(e)
 			t.checkCost(e)
 			t.checkDescription(e)

@@ -115,3 +115,17 @@ func FuzzCheck(f *testing.F) {
 		}
 	})
 }
+
+func TestCheck_HealthRules(t *testing.T) {
+	for _, rules := range []string{
+		`<rule id="20" level="5"><if_sid>180</if_sid></rule>`,
+		`<rule id="20" level="0"><if_sid>183,184</if_sid><field name="cluster_health.node">^lab$</field></rule>`,
+		`<rule id="20" level="5"><if_group>cluster_health</if_group></rule>`,
+		`<rule id="20" level="14" frequency="3" timeframe="60"><if_matched_sid>181</if_matched_sid></rule>`,
+		`<rule id="181" level="5" overwrite="yes"><if_sid>180</if_sid></rule>`,
+	} {
+		if found := Check(sourceOf("", rules), Options{}); found != nil {
+			t.Errorf("%s: %s", rules, show(found))
+		}
+	}
+}

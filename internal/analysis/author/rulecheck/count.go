@@ -133,6 +133,7 @@ func (t *tree) checkCountedGroup(e *entry) {
 		i := slices.IndexFunc(member.CountedBy, func(by rule.Counter) bool { return by.Counts == e.Counts })
 		switch {
 		case member == e || i < 0 && !e.Counts.Group.Match(member.Groups):
+		case member.source == nil && i < 0: // only the whole name of their group selects built-in rules
 		case member.Level == 0 || member.NoAlert:
 			silent = append(silent, member)
 		case !member.wins:

@@ -33,7 +33,7 @@ func (t *tree) checkReach() {
 		t.visit([]*rule.Node{root}, path{category: root.Rule.Category})
 	}
 	for _, e := range t.entries {
-		if !e.reached && e.obstacle != nil {
+		if !e.reached && e.obstacle != nil && e.source != nil {
 			e.obstacle()
 		}
 	}

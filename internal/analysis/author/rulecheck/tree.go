@@ -18,7 +18,7 @@ type tree struct {
 // entry is a loaded rule with the results of its analysis.
 type entry struct {
 	*rule.Rule
-	source  *definition
+	source  *definition // nil for a built-in rule
 	claims  []claim
 	parents []*entry
 	counted []*entry // for a frequency rule, the rules whose events it counts
@@ -50,7 +50,7 @@ func newTree(c *checker, loaded *rule.Tree) *tree {
 	for _, d := range c.rules {
 		sources[key{d.place(), d.id}] = d
 	}
-	for _, r := range loaded.Rules {
+	for _, r := range loaded.All {
 		e := &entry{Rule: r, source: sources[key{Place{r.File, r.Line}, r.ID}]}
 		for i := range r.Conditions {
 			k := claim{Condition: &r.Conditions[i], of: e}

@@ -176,7 +176,7 @@ func (c *Case) failures(rules *ruleset.Ruleset, last *outcome) (failures []Failu
 			got += " (a firewall event without action, protocol, addresses and ports is dropped)"
 		}
 		isExpected := func(r *rule.Rule) bool { return strconv.Itoa(r.ID) == x.value }
-		if !met && x.key == "rule" && x.value != none && !slices.ContainsFunc(rules.Rules.Rules, isExpected) {
+		if !met && x.key == "rule" && x.value != none && !slices.ContainsFunc(rules.Rules.All, isExpected) {
 			got += "; rule " + x.value + " isn't loaded, see 'testudo ruleset check'"
 		}
 		all[i] = got

@@ -36,6 +36,9 @@ func (d *definition) selects(rule *event.Rule) bool {
 	if slices.Contains(d.RuleIDs(), rule.ID) {
 		return true
 	}
+	if rule.IsHealth && d.RulesGroup == "" {
+		return false // a response to every high level is meant for attacks
+	}
 	inGroup := d.RulesGroup == "" || d.groups != nil && d.groups.Match(rule.Groups)
 	return (d.Level > 0 || d.RulesGroup != "") && rule.Level >= d.Level && inGroup
 }

@@ -43,6 +43,9 @@ func (w *Worker) Explain(e *event.Event, decode func()) []Step {
 	w.recorder = r
 	decode()
 	w.recorder = nil
+	if e.Decoder == event.HealthDecoder {
+		return nil // no decoder of the files was tried
+	}
 
 	// Decode skips most top-level decoders by means of an index, so it records nothing
 	// about them. Run their patterns here to find out which element of each one fails.

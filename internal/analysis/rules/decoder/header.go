@@ -19,7 +19,11 @@ const maxNames = 1024
 // adds any RFC 5424 structured data as fields. It scans the log itself, and stores the
 // literals that it finds in found.
 func (w *Worker) DecodeLine(e *event.Event, scanner *match.Scanner, found *match.Set) {
+	isHealth := e.DecodeHealth()
 	scanner.Scan(e.Log, found)
+	if isHealth {
+		return
+	}
 	var h event.Header
 	if !e.ParseHeader(&h) || !w.prefers(&h, e, scanner, found) {
 		w.Decode(e, found)

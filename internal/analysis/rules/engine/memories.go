@@ -108,8 +108,8 @@ type frequencyRule struct {
 type frequencies []*frequencyRule
 
 func (m *memories) frequencies(t *rule.Tree) frequencies {
-	all := make(frequencies, len(t.Rules))
-	for i, r := range t.Rules {
+	all := make(frequencies, len(t.All))
+	for i, r := range t.All {
 		if c := r.Counts; c != nil {
 			groups := strings.Fields(strings.ReplaceAll(r.Groups, ",", " "))
 			all[i] = &frequencyRule{

@@ -64,16 +64,20 @@ func compile(from *ruleset.Ruleset) *rules {
 		decoders: from.Decoders,
 		tree:     from.Rules,
 		roots:    newNodes(from.Rules.Roots),
-		byID:     make(map[int]*rule.Rule, len(from.Rules.Rules)),
+		byID:     make(map[int]*rule.Rule, len(from.Rules.All)),
 		scanners: from.Scanners,
-		tallies:  make([]*tally, len(from.Rules.Rules)),
+		tallies:  make([]*tally, len(from.Rules.All)),
 		sigma:    newSigmaRules(from.Sigma),
 	}
-	for i, rule := range from.Rules.Rules {
+	for i, rule := range slices.Backward(from.Rules.All) { // a file's rule may have the id of a built-in one
 		r.byID[rule.ID], r.tallies[i] = rule, new(tally)
 	}
 	return r
 }
+
+// isForwardable reports whether a forwarded alert may name a rule. Any sender can write such an
+// alert, so it must not pass for one about the cluster's health.
+func (r *rules) isForwardable(id int) bool { return r.byID[id] != nil && !r.byID[id].IsHealth }
 
 // inherit takes over each rule's hit counter and "ignore" period from the previous
 // ruleset. It shares this state instead of copying it, because workers may still be
@@ -91,7 +95,10 @@ func (r *rules) inherit(before *rules) {
 			r.removed = append(r.removed, old)
 		}
 	}
-	for i, old := range before.tree.Rules {
+	for i, old := range before.tree.All {
+		if before.byID[old.ID] != old {
+			continue // a built-in rule whose id a file has taken
+		}
 		if t := before.tallies[i]; !take(&old.Rule, t) {
 			r.removed = append(r.removed, removed{old.Rule, t})
 		}

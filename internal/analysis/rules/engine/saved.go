@@ -161,7 +161,7 @@ func (m *Memory) Snapshot() []byte {
 	e.memories.globalMu.Lock() // Engine.Use may run
 	defer e.memories.globalMu.Unlock()
 	rules := e.rules.Load()
-	for i, r := range rules.tree.Rules {
+	for i, r := range rules.tree.All {
 		if r.Ignore > 0 {
 			c.ignoring(r.ID, rules.tallies[i])
 		}

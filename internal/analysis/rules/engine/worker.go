@@ -68,7 +68,7 @@ func (w *Worker) Update() {
 		return
 	}
 	w.rules, w.decoders, w.texts = newest, newest.decoders.Worker(), texts{}
-	w.decoders.HasRule = func(id int) bool { return newest.byID[id] != nil }
+	w.decoders.HasRule = newest.isForwardable
 	newest.frequencies.update(w.memory)
 	w.matcher, w.findings = nil, nil
 	if newest.sigma.Rules != nil {

@@ -14,7 +14,7 @@ import (
 
 // Config returns the rules in the format of Wazuh's getconfig reply, ready for
 // encoding/json. The parameter "numbers" maps decoder names to their ids.
-func (t *Tree) Config(numbers map[string]int) []any { return configs(t.Roots, numbers) }
+func (t *Tree) Config(numbers map[string]int) []any { return configs(t.configuredRoots(), numbers) }
 
 // object is the JSON object of one rule.
 type object struct{ jsontext.Object }

@@ -42,6 +42,9 @@ type draft struct {
 	countedInGroup []groupCount
 
 	places []*place
+
+	isBuiltIn     bool        // one of the rules of Loader.AddHealth, even if a file has overwritten it
+	ownConditions []Condition // those of a built-in rule before it was overwritten
 }
 
 // patternText is the concatenated text of all elements with the same name.

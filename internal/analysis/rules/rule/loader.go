@@ -36,7 +36,8 @@ type Loader struct {
 
 	roots    []*place
 	places   int
-	drafts   []*draft // every rule in the tree, in the order of loading
+	drafts   []*draft // the files' rules in the tree, in the order of loading
+	builtIn  []*draft // see AddHealth
 	byID     map[int]*draft
 	inGroups map[string]*groupRules // cache for inGroup, keyed by the text of <if_group>
 }
@@ -69,13 +70,19 @@ func (l *Loader) Problems() rulexml.Problems { return l.problems }
 type file struct {
 	*Loader
 	rulexml.Reporter
-	current *rulexml.Element // the <rule> being read
+	current   *rulexml.Element // the <rule> being read
+	isBuiltIn bool
 }
 
 // Read adds the rules in a file. It returns false if the file is rejected, after which
 // the tree must not be used.
-func (l *Loader) Read(name string, text []byte) bool {
-	f := &file{Loader: l, Reporter: rulexml.NewReporter(name, &l.problems)}
+func (l *Loader) Read(name string, text []byte) bool { return l.newFile(name).read(text) }
+
+func (l *Loader) newFile(name string) *file {
+	return &file{Loader: l, Reporter: rulexml.NewReporter(name, &l.problems)}
+}
+
+func (f *file) read(text []byte) bool {
 	roots, ok := f.Parse(text)
 	if !ok {
 		return false
@@ -133,6 +140,10 @@ func (f *file) rule(group string, position int, element *rulexml.Element) error 
 	}
 	known := f.byID[d.id]
 	switch {
+	case known != nil && known.isBuiltIn && !d.overwrite:
+		f.Advise(`Give this rule another id, or add overwrite="yes" to change the built-in rule.`).
+			Warn("Rule %d has the id of a built-in rule for the cluster's health. Both rules work, and their alerts have the same id.", d.id)
+		known = nil
 	case known != nil && !d.overwrite:
 		f.Advise(`It is at %s:%d. Give this rule another id, or add overwrite="yes" to replace the first.`, known.file, known.line).
 			Warn("(7612): Rule ID '%d' is duplicated. Only the first occurrence will be considered.", d.id)
@@ -155,6 +166,10 @@ func (f *file) rule(group string, position int, element *rulexml.Element) error 
 	}
 	if known != nil {
 		f.overwrite(known, d)
+		return nil
+	}
+	if f.isBuiltIn {
+		f.insertBuiltIn(d)
 		return nil
 	}
 	inserted := f.insert(d)

@@ -28,6 +28,9 @@ func (f *file) overwrite(old, d *draft) {
 	d.search, d.counted = old.search, old.counted
 	d.countedBySID, d.countedInGroup = old.countedBySID, old.countedInGroup
 	d.places = old.places
+	if old.isBuiltIn {
+		d.inheritBuiltIn(old)
+	}
 	*old = *d
 	clear(f.inGroups) // invalidate the cache: the rule's groups may have changed
 }
@@ -60,7 +63,11 @@ func (f *file) watch(d *draft) {
 // if a rule occurs n times in the tree, each of its events counts n times.
 func (f *file) watchGroup(places []*place, d *draft) {
 	for _, p := range places {
-		if d.group.Match(p.groups) {
+		isCounted := d.group.Match(p.groups)
+		if p.isBuiltIn {
+			isCounted = namesHealth(*d.matchedGroup)
+		}
+		if isCounted {
 			p.countIn(d)
 		}
 		f.watchGroup(p.children, d)

@@ -189,6 +189,9 @@ func (l *Loader) inGroup(pattern string) []*draft {
 	g := l.inGroups[pattern]
 	if g == nil {
 		g = new(groupRules)
+		if namesHealth(pattern) {
+			g.rules = slices.Clone(l.builtIn)
+		}
 		l.inGroups[pattern] = g
 	}
 	words := match.CompileWords(pattern)

@@ -14,7 +14,7 @@ import (
 type Rule struct {
 	event.Rule
 
-	Index    int    // position in Tree.Rules
+	Index    int    // position in Tree.All
 	File     string // file that defined the rule or last overwrote it
 	Line     int    // line of the <rule> element in File
 	Category string // for a root rule, the decoder type of the events that it applies to
@@ -44,8 +44,9 @@ type Node struct {
 // Tree is a set of rules. It is safe for concurrent use.
 type Tree struct {
 	Roots    []*Node
-	Rules    []*Rule  // every rule once, in the order of loading
-	Nodes    int      // total number of nodes
+	Rules    []*Rule  // every rule of the files once, in the order of loading
+	All      []*Rule  // Rules, followed by the built-in rules
+	Nodes    int      // number of the nodes of Rules
 	Subjects []string // names of the dynamic fields that rules refer to, in lower case
 	Lists    []string // the text of each <list> in the files, including those of skipped rules
 }

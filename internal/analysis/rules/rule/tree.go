@@ -4,23 +4,26 @@ import "slices"
 
 // Tree returns the tree of all rules that have been read.
 func (l *Loader) Tree() *Tree {
-	t := &Tree{Rules: make([]*Rule, len(l.drafts))}
-	finished := make(map[*draft]*Rule, len(l.drafts))
+	drafts := slices.Concat(l.drafts, l.builtIn)
+	t := &Tree{All: make([]*Rule, len(drafts))}
+	finished := make(map[*draft]*Rule, len(drafts))
 	counts := counters{rules: make(map[*draft][]Counter), groups: make(map[*draft]*Counts)}
-	for i, d := range l.drafts {
+	for i, d := range drafts {
 		r := l.finish(d)
 		r.Index = i
-		t.Rules[i], finished[d] = r, r
+		t.All[i], finished[d] = r, r
 		if r.Counts = d.counts(); r.Counts != nil {
 			r.Counts.Rule = r
 			counts.add(d, r.Counts)
 		}
 	}
-	for i, d := range l.drafts {
-		t.Rules[i].CountedBy = counts.of(d)
+	for i, d := range drafts {
+		t.All[i].CountedBy = counts.of(d)
 	}
-	l.chooseLiterals(t.Rules)
+	l.chooseLiterals(t.All)
 	t.Roots = t.nodes(l.roots, finished)
+	t.Rules = slices.Clip(t.All[:len(l.drafts)])
+	t.Nodes -= len(l.builtIn)
 	t.Subjects, t.Lists = l.subjects.names, l.lists
 	return t
 }
@@ -33,6 +36,10 @@ func (l *Loader) finish(d *draft) *Rule {
 		Parts: l.subjects.parts(*d.description),
 	}
 	r.ID, r.Level, r.Groups = d.id, d.level, d.groups
+	if d.isHealth() {
+		r.IsHealth = true
+		r.Groups = withHealthGroup(r.Groups)
+	}
 	if d.rank == 99 {
 		// Reproduce a Wazuh quirk. Wazuh temporarily changes level 0 to 99 in order to
 		// sort such rules first. If the rule has accuracy="0", Wazuh never changes the

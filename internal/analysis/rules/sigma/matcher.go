@@ -52,6 +52,9 @@ func (s *Set) Matcher() *Matcher {
 // is valid until the next call, and only as long as the event's texts.
 func (m *Matcher) Match(e *event.Event) []Match {
 	m.event, m.matches = e, m.matches[:0]
+	if e.Decoder == event.HealthDecoder {
+		return nil // its text may quote anything, and is no sign of an attack
+	}
 	m.read()
 	slices.SortFunc(m.matches, func(a, b Match) int { return a.Rule.Index - b.Rule.Index })
 	return m.matches
