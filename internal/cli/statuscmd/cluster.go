@@ -51,7 +51,9 @@ func (r *statusReport) addGlance(ctx context.Context) {
 	} else {
 		asking, cancel := context.WithTimeout(ctx, command.StatusTimeout)
 		defer cancel()
-		if err := r.client().Ask(asking, remotectl.Doctor, remotectl.DoctorQuery{Glance: true}, &report); fault.Has(err, fault.PermissionDenied) {
+		var err error
+		report, err = ctl.Send(asking, r.client(), doctor.Command, remotectl.DoctorQuery{Glance: true})
+		if fault.Has(err, fault.PermissionDenied) {
 			r.Notes = append(r.Notes, "The node's files of settings and its free space are checked only for administrators.")
 		} else if err != nil {
 			r.Notes = append(r.Notes, "The node's files of settings and its free space weren't checked: "+screen.OneLine(err.Error()))

@@ -9,6 +9,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/remotectl"
+	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/doctor"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/screen"
@@ -67,7 +68,8 @@ func (c *Doctor) examine(e *command.Env) (report doctor.Report, err error) {
 	if c.IsRemote() {
 		client, where, err := c.Connect(e)
 		if err == nil {
-			err = command.WithRemedy(client.Ask(e.Ctx, remotectl.Doctor, nil, &report), where)
+			report, err = ctl.Send(e.Ctx, client, doctor.Command, remotectl.DoctorQuery{})
+			err = command.WithRemedy(err, where)
 		}
 		return report, err
 	}

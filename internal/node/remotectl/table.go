@@ -104,8 +104,8 @@ func fixed(r rule) row {
 	return row{parse: func(request []byte) (rule, any, error) { return r, request, nil }}
 }
 
-// typed returns a row whose rule depends on the request. Only the decoded request is run, so the node can't
-// read anything in it that decide hasn't seen.
+// typed returns a row whose rule depends on the request. Only the decoded request is run, so the
+// node can't read anything in it that decide hasn't seen.
 func typed[R, A any](_ operator.Command[R, A], secret string, decide func(R) rule) row {
 	return row{secret, func(request []byte) (rule, any, error) {
 		var r R

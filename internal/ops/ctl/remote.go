@@ -3,7 +3,6 @@ package ctl
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
@@ -14,7 +13,6 @@ import (
 	"testudo/internal/api/contract"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/remotectl"
@@ -48,16 +46,6 @@ func (c *Client) IsRemote() bool { return c.remote != nil }
 // API can replace.
 func (c *Client) needsOperation(err error) bool {
 	return c.IsRemote() && (errors.Is(err, ErrTooOld) || fault.Has(err, fault.PermissionDenied))
-}
-
-// Ask sends one of the commands that package remotectl declares to a remote node, and decodes the
-// answer into report.
-func (c *Client) Ask(ctx context.Context, cmd interface{ Spec() operator.Spec }, request, report any) error {
-	answer, err := Send(ctx, c, operator.Command[any, json.RawMessage](cmd.Spec()), request)
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(answer, report)
 }
 
 // Files returns the state of the synchronised files: the master's view if the node is remote, and
