@@ -62,12 +62,12 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 	s.onClose(always(sender.Close))
 	modules := builtin.New(builtin.Options{
 		Env:      module.Env{Database: db.queries, Sender: sender, Log: log},
-		Settings: &cfg.Analysis, Home: cfg.Home, UID: b.uid, GID: b.gid,
+		Settings: &cfg.Analysis, Home: cfg.Home,
 	})
 	reloads := &analysisReloads{base: b, settings: files.settings}
 	c := analyser.Config{
 		Home: cfg.Home, Settings: b.analysisSettings(cfg), NodeName: cfg.Cluster.NodeName,
-		UID: b.uid, GID: b.gid, Health: b.health, Metrics: b.metrics, Log: b.log, Descriptors: b.budget,
+		Health: b.health, Metrics: b.metrics, Log: b.log, Descriptors: b.budget,
 		Database: db.queries, Labels: newLabels(b, cfg, db), Techniques: reloads, Extra: mitre.Paths(cfg.Home),
 		Modules: modules.Worker, Responses: s.addResponses(b, db, sender, roles, log),
 		Watch: rules.Watch, Replacing: func() bool { return files.tree.IsApplying() || files.settings.IsReplacing() }, Held: files.settings.CheckLoss, ConfFile: cfg.ConfFile,

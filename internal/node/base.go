@@ -27,7 +27,6 @@ type base struct {
 	home     confine.Dir
 	keys     *keytable.Table
 	identity *identity.Holder
-	uid, gid int // the owner of new files
 	log      *slog.Logger
 	metrics  *status.Registry
 	health   *status.Board
@@ -43,7 +42,7 @@ type base struct {
 
 func newBase(o Options) *base {
 	cluster := &o.Config.Cluster
-	b := &base{options: o, plan: services.NewPlan(o.Config), cfg: o.Config, uid: o.UID, gid: o.GID, metrics: o.Metrics, health: status.NewBoard()}
+	b := &base{options: o, plan: services.NewPlan(o.Config), cfg: o.Config, metrics: o.Metrics, health: status.NewBoard()}
 	if b.metrics == nil {
 		b.metrics = NewRegistry(cluster.NodeName, string(cluster.Role))
 	}

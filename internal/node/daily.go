@@ -39,7 +39,7 @@ func newDaily(b *base, deliveries daily.Deliveries) *service {
 func (s *service) addDailyWork(b *base, cfg *config.Config, health *status.Board, deliveries daily.Deliveries) {
 	warnOfUnusable(health, reportsUnusable, "A daily report isn't sent", cfg.Reports.Unusable)
 	options := daily.Options{
-		Home: cfg.Home, Settings: cfg.Daily, Retention: cfg.Testudo.Retention, UID: b.uid, GID: b.gid,
+		Home: cfg.Home, Settings: cfg.Daily, Retention: cfg.Testudo.Retention,
 		Log: b.log.With(logging.Task("Old logs")), Health: health, Metrics: b.metrics,
 		Deliveries: deliveries, Reports: cfg.Reports.List,
 		Mail: func(ctx context.Context, to, subject, body string) error {

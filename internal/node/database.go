@@ -205,7 +205,7 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 func (db *database) serve(b *base) error {
 	set := b.cfg.Testudo.AgentDB
 	server := wdb.NewServer(db.store, db.inventory, wdb.Options{
-		Path: b.path(layout.DatabaseSocket), UID: b.uid, GID: b.gid,
+		Path:        b.path(layout.DatabaseSocket),
 		Connections: set.Connections, MessageBytes: int(set.MessageBytes), MessageTime: set.MessageTime, QueryTime: set.QueryTime,
 		SQLWrites: set.SQLWrites, Mitre: func() string { return mitre.Find(b.cfg.Home) }, Tasks: b.path(layout.TaskDB),
 		Release: b.releases.stored, Backup: b.cfg.Backup, Internal: b.cfg.Database, Log: b.taskLog("Database"), Metrics: b.metrics, Descriptors: b.budget,
@@ -219,7 +219,7 @@ func (db *database) serve(b *base) error {
 	db.keep(config.AgentDBService, socket)
 	db.run("agent database socket", func(ctx context.Context) error { return server.Serve(ctx, socket) })
 	web := wdbhttp.NewServer(db.store, wdbhttp.Options{
-		Path: b.path(wdbhttp.Socket), UID: b.uid, GID: b.gid, Release: b.releases.stored, Log: b.taskLog("Database"), Health: b.health, Descriptors: b.budget,
+		Path: b.path(wdbhttp.Socket), Release: b.releases.stored, Log: b.taskLog("Database"), Health: b.health, Descriptors: b.budget,
 	})
 	db.keepChanging(config.AgentDBService, web.Sockets)
 	db.run("agent database HTTP socket", web.Run)

@@ -17,7 +17,6 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/report"
-	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/unixsock"
 )
@@ -86,7 +85,7 @@ func (s *enrolmentService) use(ctx context.Context, cfg *config.Config) (err err
 func (s *enrolmentService) openSocket() error {
 	b := s.b
 	socket, err := registrar.Listen(registrar.SocketConfig{
-		Path: b.path(layout.EnrolSocket), UID: b.uid, GID: b.gid,
+		Path:   b.path(layout.EnrolSocket),
 		Answer: s.roles.answerEnrolment, ReadTime: b.cfg.Auth.ReadTime(), Log: b.taskLog("Enrolment"), Descriptors: b.budget, Metrics: b.metrics,
 	})
 	if err != nil {
@@ -111,7 +110,7 @@ func (s *enrolmentService) usePort(ctx context.Context, cfg *config.Config) (err
 	if c.Line.WantPassword && old != nil && b.current().Auth.UsePassword { // a random password would lock the agents out
 		c.Line.Password, err = enrolport.ReadPassword(b.home)
 	} else if c.Line.WantPassword {
-		c.Line.Password, err = enrolport.Password(b.home, enrolport.Owner{UID: atomicfile.Keep, GID: b.gid}, c.Log)
+		c.Line.Password, err = enrolport.Password(b.home, c.Log)
 	}
 	if err != nil {
 		return err

@@ -40,7 +40,7 @@ func enrolmentHome(t *testing.T, name string, role config.Role, port int) *confi
 		t.Fatal(err)
 	}
 	defer root.Close()
-	if _, err := certificate.Make(root, certificate.Place{UID: -1, GID: -1}, "127.0.0.1"); err != nil {
+	if _, err := certificate.Make(root, certificate.Place{}, "127.0.0.1"); err != nil {
 		t.Fatal(err)
 	}
 	c.Auth.Present, c.Auth.Port, c.Auth.Purge = true, 0, true
@@ -209,7 +209,7 @@ func TestEnrolment_CannotStart(t *testing.T) {
 			}
 		}, "must be a password"},
 		{"somebody answers at the socket", func(t *testing.T, c *config.Config) {
-			ln, err := unixsock.Listen(filepath.Join(c.Home, layout.EnrolSocket), 0o660, -1, -1)
+			ln, err := unixsock.Listen(filepath.Join(c.Home, layout.EnrolSocket), 0o660)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -266,7 +266,7 @@ func TestEnrolment_NotEmbedded(t *testing.T) {
 // test ends.
 func daemon(t *testing.T, path, answer string) {
 	t.Helper()
-	ln, err := unixsock.Listen(path, 0o660, -1, -1)
+	ln, err := unixsock.Listen(path, 0o660)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -35,7 +35,7 @@ func serveDatabase(t *testing.T, c *config.Config) *agentdb.Store {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := wdb.NewServer(store, files, wdb.Options{Path: filepath.Join(c.Home, layout.DatabaseSocket), UID: -1, GID: -1})
+	server := wdb.NewServer(store, files, wdb.Options{Path: filepath.Join(c.Home, layout.DatabaseSocket)})
 	listener, err := server.Listen()
 	if err != nil {
 		t.Fatal(err)

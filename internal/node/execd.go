@@ -83,7 +83,7 @@ func newExecd(b *base, isReady func() bool, held func() error) (*execdService, e
 	if !b.plan.Embeds(config.ExecService) {
 		return s, nil
 	}
-	socket, err := unixsock.ListenDatagrams(b.path(layout.ExecSocket), 0o660, b.uid, b.gid)
+	socket, err := unixsock.ListenDatagrams(b.path(layout.ExecSocket), 0o660)
 	if err != nil {
 		b.adopt(b.plan.WithoutExecd(err))
 		return s, nil
@@ -119,8 +119,8 @@ func RunExecd(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
 		return err
 	}
 	var socket *unixsock.Datagrams
-	err = home.AsAccount(func() (err error) {
-		socket, err = unixsock.ListenDatagrams(filepath.Join(cfg.Home, layout.ExecSocket), 0o660, -1, -1)
+	err = home.AsOwner(cfg.Home, func() (err error) {
+		socket, err = unixsock.ListenDatagrams(filepath.Join(cfg.Home, layout.ExecSocket), 0o660)
 		return err
 	})
 	if errors.Is(err, unixsock.ErrInUse) {

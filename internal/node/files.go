@@ -10,11 +10,11 @@ import (
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/files/filetree"
+	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/roster"
-	"testudo/internal/platform/confine"
 )
 
 // files holds the home's synchronised files, and the database of their states on each node.
@@ -30,20 +30,20 @@ type files struct {
 // synchronised files.
 func newFiles(ctx context.Context, b *base) (s *files, err error) {
 	s = &files{service: service{stage: stageFiles}}
-	if b.home, err = confine.Open(b.cfg.Home); err != nil {
+	if b.home, err = home.Open(b.cfg.Home); err != nil {
 		return s, fmt.Errorf("open home: %w", err)
 	}
 	s.onClose(quietly(b.home))
 	if b.identity, err = identity.Open(b.cfg.Home); err != nil {
 		return s, err
 	}
-	b.keys = keytable.Open(keytable.File{Home: b.home, UID: b.uid, GID: b.gid, NoSync: true})
+	b.keys = keytable.Open(keytable.File{Home: b.home, NoSync: true})
 	s.run("table of keys", b.keys.Run)
 	s.settings = newKeeper(b)
 	b.key = sharedkey.NewHolder(b.cfg, b.home, s.settings.Locker())
 	s.tree, err = filetree.Open(b.cfg.Home, filetree.Options{
 		Items: b.cfg.Items, CacheFile: layout.Digests, Workers: b.cfg.Intervals.Master.ProcessPoolSize,
-		UID: b.uid, GID: b.gid, Log: b.log,
+		Log: b.log,
 	})
 	if err != nil {
 		return s, fmt.Errorf("open file tree: %w", err)

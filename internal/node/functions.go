@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -23,7 +22,6 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/node/filecheck"
 	"testudo/internal/node/remotectl"
-	"testudo/internal/platform/atomicfile"
 )
 
 // apiFunctions holds the functions of the distributed API that are the same in both roles.
@@ -56,7 +54,7 @@ func newFunctions(b *base, files *files, db *database, tokens *auth.Service, sta
 	s, cfg := &apiFunctions{manager: managerFunctions(b, state, calls)}, b.cfg
 	analyses := b.plan.Embeds(config.AnalysisService)
 	agents, changes := agentFunctions(b, db)
-	ruleset := rulesetapi.New(rulesetapi.Config{Home: b.home, Identity: home.Identity, ExternalAnalysis: !analyses, Loads: uploadCheck(cfg)})
+	ruleset := rulesetapi.New(rulesetapi.Config{Home: b.home, ExternalAnalysis: !analyses, Loads: uploadCheck(cfg)})
 	s.parts = []functions.Part{
 		agents, changes, s.manager, ruleset, tokens,
 		moduleapi.New(moduleapi.Config{Home: b.home, Database: db.queries, Agents: changes, Release: b.releases.presented}),
@@ -91,17 +89,7 @@ func agentFunctions(b *base, db *database) (*agentapi.API, *agentapi.Changes) {
 	read.Home, read.Release = b.home, b.releases.presented
 	change.Home, change.Dir, change.Log, change.Reader = b.home, b.cfg.Home, b.log, agentapi.New(read)
 	change.Keys = b.keys
-	change.Owner.UID, change.Owner.GID = apiFileOwner()
 	return change.Reader, agentapi.NewChanges(change)
-}
-
-// apiFileOwner returns the owner of the files that API functions create: the wazuh account
-// if the node runs as root, and otherwise the process's user.
-func apiFileOwner() (uid, gid int) {
-	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
-		return uid, gid
-	}
-	return atomicfile.Keep, atomicfile.Keep
 }
 
 // uploadCheck returns the function that keeps broken rules and decoders from being

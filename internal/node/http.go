@@ -35,7 +35,7 @@ func newAuditLog(b *base) *auditLog {
 		}
 		return s
 	}
-	trail, err := audit.Open(audit.Config{Home: b.cfg.Home, UID: b.uid, GID: b.gid, Log: b.taskLog("API")})
+	trail, err := audit.Open(audit.Config{Home: b.cfg.Home, Log: b.taskLog("API")})
 	if err != nil {
 		reportAPILogs(b, err)
 		return s
@@ -87,7 +87,7 @@ func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Serv
 		Alerts: alerts,
 	})
 	server, err := httpapi.New(ctx, httpapi.Config{
-		Dir: cfg.Home, Home: b.home, Node: name, UID: b.uid, GID: b.gid, Settings: cfg.API, Limits: httpapi.DefaultLimits(),
+		Dir: cfg.Home, Home: b.home, Node: name, Settings: cfg.API, Limits: httpapi.DefaultLimits(),
 		Auth: tokens, Operations: operations, Page: pages, Audit: audit.trail,
 		Health: b.health, Metrics: b.metrics, Log: b.taskLog("API"), Descriptors: b.budget, Proxy: b.proxyGate("API", "API"),
 	})

@@ -38,7 +38,7 @@ func newAgentless(b *base, events events) *service {
 			}
 			options := agentless.Options{
 				Home: b.home, Checks: set.Checks, TimeLimit: cfg.Testudo.Agentless.TimeLimit, Submit: events.Submit,
-				UID: b.uid, GID: b.gid, Log: b.taskLog("Agentless"), Health: health, Metrics: b.metrics,
+				Log: b.taskLog("Agentless"), Health: health, Metrics: b.metrics,
 			}
 			s.provide(config.AgentlessService, func(ctx context.Context) error { return agentless.Run(ctx, options) })
 			sections := forward.Sections(func(name string) *jsontext.Object { return agentless.ConfigSection(set.Checks, name) })
@@ -64,7 +64,7 @@ func newLocalLogs(b *base, to *analysis) *service {
 		build: func(s *service, cfg *config.Config, health *status.Board) {
 			options := localfile.Options{
 				Home: b.home, Files: &cfg.LocalFiles, Submit: to.events.Submit, Previous: collector,
-				UID: b.uid, GID: b.gid, Log: b.taskLog("Local logs"), Health: health, Metrics: b.metrics,
+				Log: b.taskLog("Local logs"), Health: health, Metrics: b.metrics,
 			}
 			if to.analyser != nil {
 				options.Spool = to.analyser.Spool()

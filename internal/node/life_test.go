@@ -70,7 +70,7 @@ func (s site) background(work func(context.Context)) (stop func()) {
 func (s site) start(c *config.Config) (n *Node, stop func()) {
 	name := c.Cluster.NodeName
 	n, err := New(s.Context(), Options{
-		Config: c, Log: s.log.Logger().With("at", name), Metrics: NewRegistry(name, string(c.Cluster.Role)), UID: -1, GID: -1,
+		Config: c, Log: s.log.Logger().With("at", name), Metrics: NewRegistry(name, string(c.Cluster.Role)),
 	})
 	s.must(err)
 	stop = s.background(func(ctx context.Context) {

@@ -95,7 +95,7 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 	s.files.Attach(s.listener)
 	handler.Attach(s.listener)
 	s.server, err = localcmd.Listen(localcmd.Config{
-		Home: cfg.Home, UID: b.uid, GID: b.gid, Sender: s.listener, Agents: requests, Counts: &s.counts, Orphaned: handler.Orphaned,
+		Home: cfg.Home, Sender: s.listener, Agents: requests, Counts: &s.counts, Orphaned: handler.Orphaned,
 		Queue: handler.Queue, Release: b.releases.presented, Groups: firstGroups{roles: roles, own: groups},
 		Syslog:   func() *config.Remote { return &b.current().Remote },
 		Settings: cfg.Remote, Silence: cfg.Agents, Shared: cfg.Shared, Log: b.taskLog("Agents"), Descriptors: b.budget, Metrics: b.metrics,

@@ -28,7 +28,7 @@ func newLocalSocket(b *base, functions *apiFunctions, roles *roleSwitch, handler
 		return c
 	}
 	server := localsock.NewServer(localsock.Options{
-		Path: b.path(home.LocalSocket), UID: b.uid, GID: b.gid,
+		Path:        b.path(home.LocalSocket),
 		Connections: set.Connections, Requests: set.Requests, MessageBytes: int64(set.MessageBytes),
 		MessageTime: set.MessageTime, Idle: set.IdleTime, ReplyTime: b.cfg.Intervals.Communication.TimeoutRequest,
 		Log: b.options.Log, Metrics: b.metrics, Descriptors: b.budget,
@@ -49,7 +49,7 @@ func newLocalSocket(b *base, functions *apiFunctions, roles *roleSwitch, handler
 // serveAsExecd serves wazuh-execd's socket, which Wazuh's API queries. It does so only if
 // that API is installed and the node stands in for the daemon.
 func (s *localSocket) serveAsExecd(b *base, manager *managerapi.API) {
-	socket, err := manager.ListenAsExecutor(b.uid, b.gid)
+	socket, err := manager.ListenAsExecutor()
 	if err != nil && !errors.Is(err, unixsock.ErrInUse) {
 		b.log.Warn("Can't serve the socket of wazuh-execd; the installed API can't show logs or check configurations", "error", err)
 	}

@@ -20,7 +20,6 @@ func managerFunctions(b *base, state nodeState, calls dapi.Caller) (manager *man
 		Check:   func(ctx context.Context, text []byte) []config.Problem { return preflight.CheckConf(ctx, b.cfg, text) },
 		Section: func(component, name string) (any, bool) { return activeSection(b, manager, component, name) },
 	}
-	cfg.UID, cfg.GID = apiFileOwner()
 	return managerapi.New(cfg)
 }
 

@@ -154,7 +154,7 @@ func (s *roleRunner) masterFiles(ctx context.Context, r *role, spec roleSpec) (e
 			Home: s.home, Source: storeadapter.Table{Store: s.db.store}, Reload: cfg.Shared.Reload,
 			Watch: s.db.watcher.Watch, Changes: s.db.groupChanges, SourceVersion: s.db.store.MultigroupsVersion,
 			CheckConf: s.agentConfCheck(), Released: func(path string) ([]byte, bool) { return m.files.Released(path) },
-			Owner: groups.Owner{UID: s.uid, GID: s.gid}, Log: s.taskLog("Shared files"), Metrics: s.metrics, Health: r.health,
+			Log: s.taskLog("Shared files"), Metrics: s.metrics, Health: r.health,
 		}
 		if spec.lease != nil {
 			merge.Excluded = cfg.Items.Excluded
@@ -222,7 +222,7 @@ func (s *roleRunner) masterKeys(r *role, lease ledger.Lease) (err error) {
 	}
 	o := keystore.Options{
 		Table: s.keys, Ledger: lease, Committed: s.election.keys,
-		PurgeNow: func() bool { return s.current().Auth.Purge }, UID: s.uid, GID: s.gid, Log: s.taskLog("Enrolment"),
+		PurgeNow: func() bool { return s.current().Auth.Purge }, Log: s.taskLog("Enrolment"),
 	}
 	if r.master.keys, err = keystore.Open(s.home, o); err != nil {
 		return fmt.Errorf("open agents' keys: %w", err)
@@ -239,7 +239,7 @@ func (s *roleRunner) masterKeys(r *role, lease ledger.Lease) (err error) {
 func (s *roleRunner) masterUsers(ctx context.Context, r *role, lease ledger.Lease) error {
 	m := r.master
 	m.hasher = newHasher(s.cfg, s.options.PasswordCost)
-	c := UsersConfig(s.cfg, m.hasher, s.uid, s.gid)
+	c := UsersConfig(s.cfg, m.hasher)
 	c.Ledger, c.Log, c.Health = lease, s.taskLog("API"), r.health
 	c.Release, c.Presented = s.homeRelease(), s.releases.presented
 	m.users = userdb.New(c)

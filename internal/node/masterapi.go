@@ -90,7 +90,7 @@ func (s *roleRunner) masterHistory(r *role, lease ledger.Lease) {
 		Home: s.home, Lease: lease, Health: r.health, Log: s.taskLog("History"),
 		Sources: map[string]history.Source{
 			history.SettingsSource: &history.Settings{Master: m.settings},
-			history.FilesSource:    &history.Files{Master: m.files, Home: s.home, Config: s.cfg, UID: s.uid, GID: s.gid},
+			history.FilesSource:    &history.Files{Master: m.files, Home: s.home, Config: s.cfg},
 		},
 		Limits: func() (int, int64) { return s.cfg.Testudo.History.Entries, int64(s.cfg.Testudo.History.Bytes) },
 	})

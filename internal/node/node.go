@@ -42,10 +42,8 @@ type Options struct {
 	Config  *config.Config
 	Log     *slog.Logger
 	Metrics *status.Registry // from NewRegistry, not shared with other nodes; may be nil
-	UID     int              // the owner of new files; -1 keeps the process's user
-	GID     int
-	Host    string        // the machine's name in the rows of connected agents; empty for os.Hostname
-	Lock    *home.DirLock // the caller's lock file, which the node restores if deleted; may be nil
+	Host    string           // the machine's name in the rows of connected agents; empty for os.Hostname
+	Lock    *home.DirLock    // the caller's lock file, which the node restores if deleted; may be nil
 	// SteppedAside lists the services that the node must treat as external, because
 	// another process has taken over their socket since this process started.
 	SteppedAside []*upkeep.TakenError

@@ -55,7 +55,7 @@ func homeOf(t *testing.T, name string, role config.Role, port int) *config.Confi
 func build(t *testing.T, c *config.Config) (*Node, error) {
 	t.Helper()
 	return New(t.Context(), Options{
-		Config: c, Log: slog.New(slog.DiscardHandler), Metrics: NewRegistry(c.Cluster.NodeName, string(c.Cluster.Role)), UID: -1, GID: -1,
+		Config: c, Log: slog.New(slog.DiscardHandler), Metrics: NewRegistry(c.Cluster.NodeName, string(c.Cluster.Role)),
 	})
 }
 

@@ -113,7 +113,7 @@ func (s *notifications) use(cfg *config.Config) error {
 	warnOfUnusable(b.health, notificationsUnusable, "A destination of alerts isn't in use", unusable)
 	isFallback := cfg == b.cfg && b.options.StartFailure != nil // the last good settings may lack newer destinations
 	options := forward.Options{
-		Home: b.home, UID: b.uid, GID: b.gid, MaxAge: cfg.Testudo.Notifications.MaxAge, Log: log, Health: b.health,
+		Home: b.home, MaxAge: cfg.Testudo.Notifications.MaxAge, Log: log, Health: b.health,
 		HasUnusable: len(unusable) > 0 || isFallback,
 	}
 	if err := s.pool.Use(options, all); err != nil {
@@ -144,7 +144,7 @@ func Destinations(cfg *config.Config, home confine.Dir) ([]forward.Destination, 
 	if err != nil {
 		return nil, err
 	}
-	b := newBase(Options{Config: cfg, Log: slog.New(slog.DiscardHandler), UID: -1, GID: -1})
+	b := newBase(Options{Config: cfg, Log: slog.New(slog.DiscardHandler)})
 	b.home, b.releases = home, releases{presented: release.NewCurrent(choice.Presented), stored: release.NewCurrent(choice.Stored())}
 	all, _, err := allDestinations(b, cfg)
 	return all, err
@@ -179,7 +179,7 @@ func mailDestinations(_ *base, cfg *config.Config) ([]forward.Destination, error
 
 func integrationDestinations(b *base, cfg *config.Config) (all []forward.Destination, err error) {
 	options := integration.Options{
-		Home: b.home, UID: b.uid, GID: b.gid, Release: b.homeRelease(), Node: cfg.Cluster.NodeName, PageURL: cfg.PageURL(),
+		Home: b.home, Release: b.homeRelease(), Node: cfg.Cluster.NodeName, PageURL: cfg.PageURL(),
 		Debug: func() bool { return b.log.Enabled(context.Background(), slog.LevelDebug) },
 	}
 	for i := range cfg.Notifications.Integrations {

@@ -19,7 +19,7 @@ type releases struct {
 // chooseReleases sets b.releases from the setting "version" and the state of the home.
 func (b *base) chooseReleases() error {
 	c, err := release.NewChooser(release.ChooserConfig{
-		Home: b.cfg.Home, Setting: b.cfg.Testudo.Version, Worker: b.cfg.WorkerName(), UID: b.uid, GID: b.gid, Log: b.log,
+		Home: b.cfg.Home, Setting: b.cfg.Testudo.Version, Worker: b.cfg.WorkerName(), Log: b.log,
 	})
 	if err == nil {
 		b.releases = releases{c.Presented, c.Stored, c}

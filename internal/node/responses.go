@@ -32,7 +32,7 @@ func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, ro
 	r := response.New(response.Config{
 		Node: b.cfg.Cluster.NodeName, Database: db.queries, Sender: sender, Log: log, Relay: roles.relayResponse,
 		Publish: func(lines string) {
-			if err := groups.WriteCommands(b.home, groups.Owner{UID: b.uid, GID: b.gid}, lines); err != nil {
+			if err := groups.WriteCommands(b.home, lines); err != nil {
 				log.Warn("Can't write etc/shared/ar.conf, which agents need to accept active responses and restart requests.", "err", err)
 			}
 		},

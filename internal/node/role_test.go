@@ -46,7 +46,7 @@ func (s site) startChanging(name string, first config.Role, out *check.Log) *cha
 
 // runChanging runs a node until the test ends. Its log goes to out.
 func (s site) runChanging(c *config.Config, out *check.Log) *changingNode {
-	n, err := New(s.Context(), Options{Config: c, Log: slog.New(logging.NewHandler(out, slog.LevelInfo, false)), UID: -1, GID: -1})
+	n, err := New(s.Context(), Options{Config: c, Log: slog.New(logging.NewHandler(out, slog.LevelInfo, false))})
 	s.must(err)
 	changing := &changingNode{Node: n, site: s}
 	n.runner.runRoles = func(ctx context.Context, _ *role) error {

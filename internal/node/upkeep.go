@@ -65,7 +65,7 @@ func (s *service) keepMinor(daemon string, socket unixsock.Named) {
 // that answers one request on each connection. maxReply is in bytes; 0 selects the default.
 // The caller passes the result to keep or keepMinor.
 func (s *service) serveRequests(b *base, path string, maxReply int, answer func(context.Context, []byte) []byte) (unixsock.Named, error) {
-	socket, err := unixsock.Listen(b.path(path), 0o660, b.uid, b.gid)
+	socket, err := unixsock.Listen(b.path(path), 0o660)
 	if err != nil {
 		return nil, err
 	}

@@ -35,11 +35,10 @@ func newHasher(cfg *config.Config, cost password.Cost) *password.Hasher {
 	}})
 }
 
-// UsersConfig returns the configuration of the user database in a master's home. uid and
-// gid are the owner of new files; -1 keeps the process's user.
-func UsersConfig(cfg *config.Config, hasher *password.Hasher, uid, gid int) userdb.Config {
+// UsersConfig returns the configuration of the user database in a master's home.
+func UsersConfig(cfg *config.Config, hasher *password.Hasher) userdb.Config {
 	return userdb.Config{
-		Home: cfg.Home, UID: uid, GID: gid, Release: cfg.HomeRelease(),
+		Home: cfg.Home, Release: cfg.HomeRelease(),
 		NewPassword: func(ctx context.Context, user string) (first, hash string, err error) {
 			first = password.Random()
 			if cfg.Testudo.Users.DefaultPasswords {

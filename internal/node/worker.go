@@ -178,7 +178,7 @@ func (s *roleRunner) workerKeys(r *role) {
 	w.keys = keystore.OpenLocal(s.home, s.keys)
 	w.keys.Log = s.taskLog("Enrolment")
 	if s.election.controller.Replica() != nil {
-		r.group.Add("edited keys", keystore.KeepEdits(s.home, keystore.Options{Table: s.keys, UID: s.uid, GID: s.gid, Log: s.taskLog("Enrolment")}, r.hasFiles))
+		r.group.Add("edited keys", keystore.KeepEdits(s.home, keystore.Options{Table: s.keys, Log: s.taskLog("Enrolment")}, r.hasFiles))
 	}
 	forwarder := registrar.NewWorker(registrar.WorkerConfig{
 		Ask: w.enrolments.Ask, NextMaster: w.daemons.NextMaster, Learn: w.learnKey,

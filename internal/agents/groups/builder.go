@@ -58,7 +58,6 @@ type Config struct {
 	// SourceVersion must return another number whenever Source's combinations change. If it is nil,
 	// each scan asks Source.
 	SourceVersion func() uint64
-	Owner         Owner
 	Log           *slog.Logger
 	Metrics       *status.Registry
 	Health        *status.Board

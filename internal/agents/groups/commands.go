@@ -26,7 +26,7 @@ restart-wazuh0 - restart-wazuh.exe - 0
 // WriteCommands puts the restart commands and the given lines at the top of
 // etc/shared/ar.conf. It removes the lines of the previous call and keeps all others.
 // Every agent gets this file, and refuses any command that isn't listed in it.
-func WriteCommands(home confine.Dir, owner Owner, lines string) error {
+func WriteCommands(home confine.Dir, lines string) error {
 	name := path.Join(layout.SharedDir, arConf)
 	old, err := readIfExists(home, name)
 	if err != nil {
@@ -43,7 +43,7 @@ func WriteCommands(home confine.Dir, owner Owner, lines string) error {
 			text = append(text, line+"\n"...)
 		}
 	}
-	o := atomicfile.Options{Mode: 0o640, UID: owner.UID, GID: owner.GID}
+	o := atomicfile.Options{Mode: 0o640}
 	if string(text) != old {
 		if err := atomicfile.Write(home, name, text, o); err != nil {
 			return fmt.Errorf("write the agents' commands: %w", err)

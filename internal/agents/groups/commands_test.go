@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/atomicfile"
 )
 
 func TestWriteCommands(t *testing.T) {
@@ -41,7 +40,7 @@ func TestWriteCommands(t *testing.T) {
 				}
 			}
 			for _, lines := range test.calls {
-				if err := WriteCommands(home, Owner{UID: atomicfile.Keep, GID: atomicfile.Keep}, lines); err != nil {
+				if err := WriteCommands(home, lines); err != nil {
 					t.Fatal(err)
 				}
 			}

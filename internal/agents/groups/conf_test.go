@@ -101,7 +101,7 @@ func TestBuilder_DirectoriesNamedLikeSharedFiles(t *testing.T) {
 	for _, name := range []string{arConf, template, downloadsFile} {
 		w.put(layout.SharedDir+"/"+name+"/agent.conf", "")
 	}
-	if err := Create(w.root, "web", keepOwner); err != nil {
+	if err := Create(w.root, "web"); err != nil {
 		t.Fatal(err)
 	}
 	w.scan()

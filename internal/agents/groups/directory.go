@@ -44,10 +44,6 @@ var (
 	ErrDefault = errors.New("the group \"default\" cannot be removed")
 )
 
-// Owner is the user and group that own new files and directories. An id of
-// atomicfile.Keep (-1) means that of the current process.
-type Owner struct{ UID, GID int }
-
 // CheckName returns ErrName or ErrReserved if a new group can't have this name.
 func CheckName(name string) error { return agent.CheckNewGroupName(name) }
 
@@ -55,7 +51,7 @@ func CheckName(name string) error { return agent.CheckNewGroupName(name) }
 // etc/shared/agent-template.conf, or empty if there is no template. The group's
 // database row and merged.mg are derived from the directory later. Create fails with
 // ErrName, ErrReserved or ErrExists.
-func Create(home confine.Dir, name string, owner Owner) (err error) {
+func Create(home confine.Dir, name string) (err error) {
 	if err := CheckName(name); err != nil {
 		return fmt.Errorf("create group %.64q: %w", name, err)
 	}
@@ -79,14 +75,14 @@ func Create(home confine.Dir, name string, owner Owner) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := makeDir(shared, name, owner); err != nil {
+	if err := makeDir(shared, name); err != nil {
 		if errors.Is(err, fs.ErrExist) {
 			return ErrExists
 		}
 		return err
 	}
 	err = atomicfile.Write(shared, path.Join(name, agentConf), content,
-		atomicfile.Options{Mode: fileMode, UID: owner.UID, GID: owner.GID, Sync: true})
+		atomicfile.Options{Mode: fileMode, Sync: true})
 	if err != nil {
 		return errors.Join(err, shared.RemoveAll(name))
 	}
@@ -108,20 +104,12 @@ func newConf(shared confine.Dir) ([]byte, error) {
 	return shared.ReadFile(template)
 }
 
-// makeDir creates a directory with dirMode and the given owner. It fails if the name
-// exists.
-func makeDir(root confine.Dir, name string, owner Owner) error {
+// makeDir creates a directory with dirMode. It fails if the name exists.
+func makeDir(root confine.Dir, name string) error {
 	if err := root.Mkdir(name, 0o700); err != nil {
 		return err
 	}
-	var err error
-	if owner.UID >= 0 || owner.GID >= 0 {
-		err = root.Chown(name, owner.UID, owner.GID)
-	}
-	if err == nil {
-		err = root.Chmod(name, dirMode) // Mkdir's mode would be reduced by the umask
-	}
-	if err != nil {
+	if err := root.Chmod(name, dirMode); err != nil { // Mkdir's mode would be reduced by the umask
 		return errors.Join(err, root.Remove(name))
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 
 func TestCreate(t *testing.T) {
 	w := newFixture(t)
-	if err := Create(w.root, "web-servers_1.x", keepOwner); err != nil {
+	if err := Create(w.root, "web-servers_1.x"); err != nil {
 		t.Fatal(err)
 	}
 	if got := w.read("etc/shared/web-servers_1.x/agent.conf"); got != emptyConf {
@@ -22,7 +22,7 @@ func TestCreate(t *testing.T) {
 		t.Errorf("directory: %v, %v", info.Mode(), err)
 	}
 	w.put("etc/shared/agent-template.conf", "<agent_config os=\"x\"/>\n")
-	if err := Create(w.root, "db", keepOwner); err != nil {
+	if err := Create(w.root, "db"); err != nil {
 		t.Fatal(err)
 	}
 	if got := w.read("etc/shared/db/agent.conf"); got != "<agent_config os=\"x\"/>\n" {
@@ -45,11 +45,11 @@ func TestCreate_Refused(t *testing.T) {
 		strings.Repeat("a", 256): ErrName, "a\x00": ErrName, "default": ErrExists, "all": ErrReserved, ".git": ErrReserved,
 		"ar.conf": ErrReserved, "link": ErrReserved,
 	} {
-		if err := Create(w.root, name, keepOwner); !errors.Is(err, want) {
+		if err := Create(w.root, name); !errors.Is(err, want) {
 			t.Errorf("%q: got %v, want %v", name, err, want)
 		}
 	}
-	if err := Create(w.root, strings.Repeat("a", 255), keepOwner); err != nil {
+	if err := Create(w.root, strings.Repeat("a", 255)); err != nil {
 		t.Error(err)
 	}
 }

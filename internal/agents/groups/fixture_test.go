@@ -17,7 +17,6 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/long"
@@ -27,8 +26,6 @@ func TestMain(m *testing.M) {
 	long.UseMemory()
 	goleak.VerifyTestMain(m)
 }
-
-var keepOwner = Owner{atomicfile.Keep, atomicfile.Keep}
 
 // fixture is a temporary installation directory with a Builder.
 type fixture struct {
@@ -54,7 +51,7 @@ func newFixture(t testing.TB) *fixture {
 	}
 	t.Cleanup(func() { root.Close() })
 	w.root = root
-	w.Builder = NewBuilder(Config{Home: root, Source: w.source, Owner: keepOwner, Log: slog.New(slog.DiscardHandler), Health: w.health})
+	w.Builder = NewBuilder(Config{Home: root, Source: w.source, Log: slog.New(slog.DiscardHandler), Health: w.health})
 	w.shrinkWait = 0
 	return w
 }

@@ -151,7 +151,7 @@ func (s *scan) makeMultiDir() error {
 	if _, err := s.cfg.Home.Stat(layout.MultigroupsDir); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return makeDir(s.cfg.Home, layout.MultigroupsDir, s.cfg.Owner)
+	return makeDir(s.cfg.Home, layout.MultigroupsDir)
 }
 
 // multigroup updates the merged.mg of one combination of groups. It leaves an existing
@@ -175,7 +175,7 @@ func (s *scan) multigroup(m multigroup) error {
 	info, err := s.cfg.Home.Lstat(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		if err := makeDir(s.cfg.Home, dir, s.cfg.Owner); err != nil {
+		if err := makeDir(s.cfg.Home, dir); err != nil {
 			return err
 		}
 	case err != nil:

@@ -117,7 +117,7 @@ func (s *scan) write(name string, p *plan, o *output) error {
 	defer content.Close()
 	h := newSum()
 	_, err := atomicfile.WriteFrom(s.cfg.Home, name, io.TeeReader(content, h),
-		atomicfile.Options{Mode: fileMode, UID: s.cfg.Owner.UID, GID: s.cfg.Owner.GID})
+		atomicfile.Options{Mode: fileMode})
 	if err != nil {
 		return err
 	}

@@ -75,7 +75,7 @@ func TestRemove_Interrupted(t *testing.T) {
 			if len(left) != 1 || !another && synchronised(left[0]) {
 				t.Fatalf("left behind: %q", left)
 			}
-			if err := Create(w.root, "web", keepOwner); err != nil {
+			if err := Create(w.root, "web"); err != nil {
 				t.Errorf("make it anew: %v", err)
 			}
 			if err := CleanRemoved(w.root); err != nil {

@@ -11,7 +11,6 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/groups"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/atomicfile"
 )
 
 // combinations adapts an agentdb.Store to groups.Source.
@@ -78,7 +77,7 @@ func TestBuilder_OverARealDatabase(t *testing.T) {
 	}
 	defer root.Close()
 	b := groups.NewBuilder(groups.Config{
-		Home: root, Source: combinations{store}, Owner: groups.Owner{UID: atomicfile.Keep, GID: atomicfile.Keep},
+		Home: root, Source: combinations{store},
 	})
 	result, err := b.Scan(ctx)
 	want := groups.Result{Groups: many + 2, Multigroups: many, Written: 2*many + 2}

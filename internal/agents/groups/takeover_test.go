@@ -18,7 +18,7 @@ func TestBuilder_TheNextMasterWritesNothing(t *testing.T) {
 		if err := w.root.MkdirAll("queue/alerts", 0o750); err != nil {
 			t.Fatal(err)
 		}
-		if err := WriteCommands(w.root, keepOwner, ""); err != nil {
+		if err := WriteCommands(w.root, ""); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -61,7 +61,7 @@ func TestBuilder_Watch(t *testing.T) {
 	for n := 0; ; n++ {
 		select {
 		case <-again.C:
-			if err := Create(w.root, "web", keepOwner); err == nil {
+			if err := Create(w.root, "web"); err == nil {
 				continue
 			}
 			w.put("etc/shared/web/agent.conf", confText+string(rune('a'+n%26)))

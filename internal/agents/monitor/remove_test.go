@@ -26,7 +26,7 @@ func TestRemoveThrough(t *testing.T) {
 			if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 				t.Fatal(err)
 			}
-			ln, err := unixsock.Listen(path, 0o600, -1, -1)
+			ln, err := unixsock.Listen(path, 0o600)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -126,7 +126,7 @@ func (u *Upgrader) fetch(ctx context.Context, dir, name, version string) (string
 	hash := sha1.New() //nolint:gosec // see the import
 	err = u.download(ctx, dir+"/"+name, downloadTime, func(body io.Reader) error {
 		content := io.TeeReader(io.LimitReader(body, maxPackageBytes), hash)
-		_, err := atomicfile.WriteFrom(u.c.Home, local+".part", content, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep})
+		_, err := atomicfile.WriteFrom(u.c.Home, local+".part", content, atomicfile.Options{Mode: 0o640})
 		return err
 	})
 	switch {

@@ -39,10 +39,9 @@ type Options struct {
 	Reports []config.Report
 	Mail    func(ctx context.Context, to, subject, body string) error // sends a report
 
-	UID, GID int // owner of new files and directories; -1 leaves it unchanged
-	Log      *slog.Logger
-	Health   *status.Board    // may be nil
-	Metrics  *status.Registry // may be nil
+	Log     *slog.Logger
+	Health  *status.Board    // may be nil
+	Metrics *status.Registry // may be nil
 }
 
 const (

@@ -19,7 +19,7 @@ import (
 func openJournal(t *testing.T, w *worker) *journal.Journal {
 	t.Helper()
 	w.Unused = nil
-	j, err := journal.Open(journal.Options{Dir: w.path("logs"), Use: journal.AlertsJSON, UID: -1, GID: -1}, time.Now())
+	j, err := journal.Open(journal.Options{Dir: w.path("logs"), Use: journal.AlertsJSON}, time.Now())
 	check.Must(t, err)
 	t.Cleanup(func() { check.Must(t, j.Close()) })
 	return j
@@ -113,7 +113,7 @@ func TestRun_DestinationContinuesInCompressedFile(t *testing.T) {
 		var got []int
 		forwardDuring := func(f func()) {
 			all := new(forward.Pool)
-			err := all.Use(forward.Options{Home: home, UID: -1, GID: -1, MaxAge: 24 * time.Hour, Log: w.Log}, []forward.Destination{{
+			err := all.Use(forward.Options{Home: home, MaxAge: 24 * time.Hour, Log: w.Log}, []forward.Destination{{
 				Name: "test", Source: forward.JSON,
 				WantsRule: func(int, int, bool) bool { return true }, Wants: func(*forward.Alert) bool { return true },
 				Send: func(_ context.Context, alerts []*forward.Alert) error {

@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/owned"
 )
 
 const (
@@ -32,7 +33,7 @@ func (w *worker) write(name string, content io.Reader) error {
 		return err
 	}
 	defer dir.Close()
-	_, err = atomicfile.WriteFrom(dir, path.Base(name), content, atomicfile.Options{Mode: fileMode, UID: w.UID, GID: w.GID, Sync: true})
+	_, err = atomicfile.WriteFrom(dir, path.Base(name), content, atomicfile.Options{Mode: fileMode, Sync: true})
 	return err
 }
 
@@ -42,9 +43,9 @@ func (w *worker) makeMonth(month string) error {
 	year := path.Dir(month)
 	for _, name := range []string{path.Dir(year), year, month} {
 		dir := w.path(name)
-		err := os.Mkdir(dir, directoryMode)
+		err := owned.Mkdir(dir, directoryMode)
 		if err == nil {
-			err = errors.Join(os.Chmod(dir, directoryMode), os.Lchown(dir, w.UID, w.GID)) // override the umask
+			err = os.Chmod(dir, directoryMode) // override the umask
 		}
 		if err != nil && !errors.Is(err, fs.ErrExist) {
 			return err

@@ -35,7 +35,7 @@ func newWorker(t *testing.T, content files) *worker {
 	t.Helper()
 	w := &worker{Options: Options{
 		Home: t.TempDir(), Settings: config.Default("").Daily, Unused: []string{"alerts.json"},
-		UID: -1, GID: -1, Log: slog.New(slog.DiscardHandler), Health: status.NewBoard(),
+		Log: slog.New(slog.DiscardHandler), Health: status.NewBoard(),
 	}}
 	put(t, w, content)
 	return w

@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 )
 
 const (
@@ -139,11 +140,11 @@ func (w *worker) makeRoom(s series, date time.Time) (name string, err error) {
 
 // createLog creates an empty log, because the API reports a missing one as an error.
 func (w *worker) createLog(name string) error {
-	file, err := os.OpenFile(w.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, logMode)
+	file, err := owned.OpenFile(w.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, logMode)
 	if errors.Is(err, fs.ErrExist) {
 		return nil // another daemon has already created it
 	} else if err != nil {
 		return err
 	}
-	return errors.Join(file.Chown(w.UID, w.GID), file.Chmod(logMode), file.Close())
+	return errors.Join(file.Chmod(logMode), file.Close())
 }

@@ -185,7 +185,7 @@ func (l *loader) save() {
 	if l.unsaved == nil {
 		return
 	}
-	if err := l.unsaved.Save(l.c.Home, l.c.UID, l.c.GID); err != nil {
+	if err := l.unsaved.Save(l.c.Home); err != nil {
 		l.saveFailures.Fail(l.log, slog.LevelWarn, "Can't save the last good ruleset, the fallback for a start with broken rule files; retrying", slog.Any("error", err))
 		return
 	}

@@ -55,7 +55,7 @@ func (s *Service) pause() (resume func()) {
 func (s *Service) engineOptions() engine.Options {
 	a := s.settings.Load()
 	return engine.Options{
-		Home: s.c.Home, UID: s.c.UID, GID: s.c.GID, FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize,
+		Home: s.c.Home, FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize,
 		DropFirewall: a.Options.LogFirewall, Log: s.log,
 	}
 }
@@ -74,12 +74,12 @@ func (s *Service) outputOptions(a *config.Analysis, labels output.Labels) output
 		Alert: s.alertOptions(a),
 		Journal: journal.Options{
 			Dir: filepath.Join(s.c.Home, "logs"), RotateInterval: a.RotateInterval, MaxSize: int64(a.MaxOutputSize),
-			MinRotateInterval: a.Options.MinRotate, UID: s.c.UID, GID: s.c.GID, Log: s.log, Report: s.reportFolder, Metrics: s.c.Metrics, Blocked: &s.behind,
+			MinRotateInterval: a.Options.MinRotate, Log: s.log, Report: s.reportFolder, Metrics: s.c.Metrics, Blocked: &s.behind,
 			Commit: s.spool.Commit,
 		},
 		Statistics: statistics.Options{
 			Dir: filepath.Join(s.c.Home, "stats"), MaxDiff: a.Options.StatsMaxDiff, MinDiff: a.Options.StatsMinDiff,
-			PercentDiff: a.Options.StatsPercentDiff, UID: s.c.UID, GID: s.c.GID, Log: s.log,
+			PercentDiff: a.Options.StatsPercentDiff, Log: s.log,
 		},
 		AlertsLog: a.TextAlerts, AlertsJSON: a.JSONAlerts, ArchivesLog: a.TextArchives, ArchivesJSON: a.JSONArchives,
 		Firewall: a.Options.LogFirewall, StatsLevel: a.StatsLevel, Labels: labels,

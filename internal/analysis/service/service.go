@@ -43,7 +43,6 @@ type Config struct {
 	Settings *config.Analysis
 	Cluster  *alert.Cluster // shown in alerts; nil if there is no cluster or it is hidden
 	NodeName string         // used to ask the database for this node's agents
-	UID, GID int            // owner of new sockets and files; -1 means the process's own user or group
 
 	Database   Database         // for looking up connected agents; may be nil
 	Labels     output.Labels    // source of agent labels; if nil, no agent has any
@@ -177,7 +176,7 @@ func New(c Config) (*Service, error) {
 		n = runtime.GOMAXPROCS(0)
 	}
 	s.spool, err = spool.Open(spool.Options{
-		Home: c.Home, MaxBytes: c.SpoolBytes, UID: c.UID, GID: c.GID, Blocked: &s.behind, Health: c.Health, Log: s.log,
+		Home: c.Home, MaxBytes: c.SpoolBytes, Blocked: &s.behind, Health: c.Health, Log: s.log,
 		Workers: n, Sender: senderOf, Worker: func(sender []byte) int { return engine.WorkerOf(sender, n) },
 	})
 	if err != nil {
@@ -362,14 +361,14 @@ func (s *Service) listen() (err error) {
 		}
 		s.listening.Store(err == nil)
 	}()
-	if s.queue, err = unixsock.ListenDatagrams(at("queue"), 0o660, s.c.UID, s.c.GID); err != nil {
+	if s.queue, err = unixsock.ListenDatagrams(at("queue"), 0o660); err != nil {
 		return err
 	}
-	if s.control, err = unixsock.Listen(at("analysis"), 0o660, s.c.UID, s.c.GID); err != nil {
+	if s.control, err = unixsock.Listen(at("analysis"), 0o660); err != nil {
 		return err
 	}
 	if s.c.Settings.RuleTest.Enabled {
-		s.tests, err = unixsock.Listen(at("logtest"), 0o660, s.c.UID, s.c.GID)
+		s.tests, err = unixsock.Listen(at("logtest"), 0o660)
 	}
 	return err
 }

@@ -53,7 +53,7 @@ func newHome(t testing.TB) string {
 func newConfig(home string) Config {
 	settings := config.Default(home).Analysis
 	settings.TextArchives, settings.JSONArchives = true, true
-	return Config{Home: home, Settings: &settings, NodeName: "node01", SpoolBytes: 64 << 20, UID: -1, GID: -1}
+	return Config{Home: home, Settings: &settings, NodeName: "node01", SpoolBytes: 64 << 20}
 }
 
 // start runs a service. The returned function stops it and fails the test if Run

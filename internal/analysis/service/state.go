@@ -26,7 +26,7 @@ func (s *Service) writeStates(ctx context.Context) error {
 	}
 	defer root.Close()
 	for {
-		o := atomicfile.Options{Mode: 0o640, UID: s.c.UID, GID: s.c.GID}
+		o := atomicfile.Options{Mode: 0o640}
 		if err := atomicfile.Write(root, daemonName+".state", s.state(), o); err != nil {
 			s.stateFailures.Fail(s.log, slog.LevelError, "Can't write the state file", slog.Any("error", err))
 		}

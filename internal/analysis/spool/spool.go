@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/owned"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
@@ -33,7 +34,6 @@ var (
 type Options struct {
 	Home     string
 	MaxBytes int64 // limit on the total size of the segments
-	UID, GID int   // owner of new files; -1 means the process's own user or group
 
 	Workers int
 	// Sender returns the name of a message's sender, and Worker the index of the worker
@@ -185,18 +185,16 @@ func (s *Spool) reportDamage() {
 // create writes a new file in the spool's directory, and returns it open. The file gets its
 // name only once it is complete.
 func (s *Spool) create(name string, fill func(*os.File) error) (*os.File, error) {
-	if err := os.MkdirAll(s.dir, 0o750); err != nil {
+	if err := owned.MkdirAll(s.dir, 0o750); err != nil {
 		return nil, err
 	}
-	file, err := os.CreateTemp(s.dir, "*"+temporarySuffix)
+	file, err := owned.CreateTemp(s.dir, "*"+temporarySuffix)
 	if err != nil {
 		return nil, err
 	}
-	if s.o.UID >= 0 || s.o.GID >= 0 {
-		err = errors.Join(os.Lchown(s.dir, s.o.UID, s.o.GID), file.Chown(s.o.UID, s.o.GID))
-	}
+	err = file.Chmod(0o640)
 	if err == nil {
-		err = errors.Join(file.Chmod(0o640), fill(file))
+		err = fill(file)
 	}
 	if err == nil {
 		err = os.Rename(file.Name(), filepath.Join(s.dir, name))

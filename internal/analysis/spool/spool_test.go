@@ -35,7 +35,7 @@ type rig struct {
 func newRig(t testing.TB, limit int64) *rig {
 	r := &rig{t: t, log: check.NewLog()}
 	r.o = Options{
-		Home: t.TempDir(), MaxBytes: limit, UID: -1, GID: -1, Workers: 1, Worker: func([]byte) int { return 0 },
+		Home: t.TempDir(), MaxBytes: limit, Workers: 1, Worker: func([]byte) int { return 0 },
 		Sender:  func(m []byte) []byte { return m[:max(0, bytes.IndexByte(m, ' '))] },
 		Blocked: new(status.Stopwatch), Health: status.NewBoard(), Log: r.log.Logger(),
 	}

@@ -119,7 +119,7 @@ func database(t *testing.T, store *agentdb.Store, external bool) agentapi.Databa
 		return agentapi.Embedded{Store: store}
 	}
 	socket := filepath.Join(shortdir.New(t), "wdb")
-	server := wdb.NewServer(store, nil, wdb.Options{Path: socket, UID: -1, GID: -1})
+	server := wdb.NewServer(store, nil, wdb.Options{Path: socket})
 	listener, err := server.Listen()
 	if err != nil {
 		t.Fatal(err)

@@ -195,7 +195,5 @@ func writeKeyFile(path string, key agent.Key) error {
 		return err
 	}
 	defer root.Close()
-	return atomicfile.Write(root, filepath.Base(path), []byte(key.Line()+"\n"), atomicfile.Options{
-		Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true,
-	})
+	return atomicfile.Write(root, filepath.Base(path), []byte(key.Line()+"\n"), atomicfile.Options{Mode: 0o640, Sync: true})
 }

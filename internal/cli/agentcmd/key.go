@@ -10,6 +10,7 @@ import (
 	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/home"
 	"testudo/internal/platform/screen"
 )
 
@@ -66,7 +67,8 @@ func (c *agentExportCmd) Run(e *command.Env) error {
 	} else if c.File == "-" {
 		return nil
 	}
-	file, err := os.OpenFile(c.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	dir, _ := home.Locate(c.Home)
+	file, err := home.CreateExport(dir, c.File)
 	if err != nil {
 		return fmt.Errorf("export the keys: %w", err)
 	}

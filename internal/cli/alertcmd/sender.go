@@ -10,6 +10,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/node/preflight"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/owned"
 )
 
 // senderFlags are the flags of the commands that send alerts in the node's place.
@@ -46,7 +47,7 @@ func (f *senderFlags) open(e *command.Env) (s sender, err error) {
 	if err := s.becomeNodeUser(dir, f.Root); err != nil {
 		return s, err
 	}
-	if s.home, err = confine.Open(dir); err != nil {
+	if s.home, err = home.Open(dir); err != nil {
 		return s, fmt.Errorf("open the home as user %s: %w", s.user, err)
 	}
 	return s, nil
@@ -56,8 +57,8 @@ func (f *senderFlags) open(e *command.Env) (s sender, err error) {
 // permissions. Unlike the node, it changes no file's owner.
 func (s *sender) becomeNodeUser(dir string, stayRoot bool) error {
 	uid, gid, hasAccount := home.NodeIdentity(dir)
-	if os.Geteuid() == 0 && hasAccount && uid != 0 && !stayRoot {
-		if err := command.SwitchUser(uid, gid); err != nil {
+	if !stayRoot {
+		if err := home.Become(owned.Owner{UID: uid, GID: gid}); err != nil {
 			return err
 		}
 	}

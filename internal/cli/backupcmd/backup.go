@@ -127,7 +127,7 @@ func (r *archiveReport) save(ctx context.Context, s backup.Source) (err error) {
 		return exists
 	}
 	s.TempDir = filepath.Dir(r.File)
-	f, err := os.CreateTemp(s.TempDir, backup.TempPrefix)
+	f, err := home.CreateExport(s.Dir, filepath.Join(s.TempDir, backup.TempPrefix+rand.Text()))
 	if err != nil {
 		return fmt.Errorf("can't write in %s: %w", s.TempDir, errors.Unwrap(err))
 	}

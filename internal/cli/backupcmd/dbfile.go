@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/cli/command"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
@@ -23,8 +22,7 @@ import (
 
 // withFile opens the agent database of a stopped node, calls work and closes the
 // database.
-func withFile(ctx context.Context, dir string, work func(*agentdb.Store) error) (err error) {
-	defer func() { err = errors.Join(err, handOverIfRoot(dir)) }()
+func withFile(ctx context.Context, dir string, work func(*agentdb.Store) error) error {
 	path := filepath.Join(dir, layout.GlobalDB)
 	if err := sqlitedb.MakeDir(filepath.Dir(path)); err != nil {
 		return err
@@ -47,15 +45,6 @@ func withFile(ctx context.Context, dir string, work func(*agentdb.Store) error) 
 	return errors.Join(err, ended, store.Close())
 }
 
-// handOverIfRoot changes the owner of the node's root-owned files to the node's
-// account. It does nothing unless the process runs as root.
-func handOverIfRoot(dir string) error {
-	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
-		return command.HandOver(dir, command.Owner{UID: uid, GID: gid})
-	}
-	return nil
-}
-
 // backupFile backs up the database file of a stopped node.
 func backupFile(ctx context.Context, dir string) (path string, err error) {
 	file := filepath.Join(dir, layout.GlobalDB)
@@ -64,8 +53,7 @@ func backupFile(ctx context.Context, dir string) (path string, err error) {
 		return "", fmt.Errorf("%s does not exist; the node has never run", layout.GlobalDB)
 	}
 	if errors.Is(err, agentdb.ErrNewSchema) || err == nil && version >= 0 && version < agentdb.BaseSchema {
-		path, err = agentdb.BackupFile(ctx, file) // don't upgrade the schema: another release may still use the file
-		return path, errors.Join(err, handOverIfRoot(dir))
+		return agentdb.BackupFile(ctx, file) // don't upgrade the schema: another release may still use the file
 	}
 	err = withFile(ctx, dir, func(s *agentdb.Store) error {
 		path, err = s.Backup(ctx)
@@ -78,7 +66,7 @@ func backupFile(ctx context.Context, dir string) (path string, err error) {
 // current database is unusable, restoreFile renames it first and returns its new path
 // as aside.
 func restoreFile(ctx context.Context, dir, name string, save bool) (aside string, err error) {
-	root, err := confine.Open(dir)
+	root, err := home.Open(dir)
 	if err != nil {
 		return "", err
 	}
@@ -109,11 +97,7 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 	}
 	err = nil
 	if at.IsLink { // create the link's target, because a dangling link can't be opened
-		o := atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep}
-		if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
-			o.UID, o.GID = uid, gid
-		}
-		err = atomicfile.Write(at.Dir, at.Name, nil, o)
+		err = atomicfile.Write(root, layout.GlobalDB, nil, atomicfile.Options{Mode: 0o640})
 	}
 	if err == nil {
 		err = withFile(ctx, dir, restore)

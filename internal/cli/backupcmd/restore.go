@@ -28,7 +28,6 @@ import (
 	"testudo/internal/ops/agentadmin"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/confine"
 	"testudo/internal/platform/screen"
 )
 
@@ -236,7 +235,7 @@ func (c *Restore) explain(t backup.Target, archive *archiveReport, isRunning boo
 // writeHome creates the home if necessary, and restores its files.
 func writeHome(e *command.Env, archive *backup.Contents, content io.Reader, t backup.Target) (result backup.Result, err error) {
 	isNew := !localnode.HasConf(t.Dir) && !identity.Exists(t.Dir)
-	if t.UID, t.GID, err = home.MakeFor(t.Dir, isNew, archive.Kind == backup.Witness); err != nil {
+	if err := home.MakeFor(t.Dir, isNew, archive.Kind == backup.Witness); err != nil {
 		return result, err
 	}
 	release, err := localnode.Reserve(t.Dir)
@@ -244,13 +243,6 @@ func writeHome(e *command.Env, archive *backup.Contents, content io.Reader, t ba
 		return result, err
 	}
 	defer release()
-	root, err := confine.Open(t.Dir)
-	if err != nil {
-		return result, err
-	}
-	if err := errors.Join(root.Lchown(home.LockPath, t.UID, t.GID), root.Close()); err != nil {
-		return result, err
-	}
 	return archive.Restore(e.Ctx, content, t)
 }
 

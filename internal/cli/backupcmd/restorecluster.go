@@ -19,7 +19,6 @@ import (
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/screen"
 )
@@ -77,7 +76,7 @@ func (c *Restore) restoreLedger(e *command.Env, cluster string, made time.Time, 
 
 // writeForNode writes a new file that only the node's account can read. name is relative to dir.
 func writeForNode(dir, name string, write func(io.Writer) error) error {
-	root, err := confine.Open(dir)
+	root, err := home.Open(dir)
 	if err != nil {
 		return err
 	}
@@ -86,10 +85,7 @@ func writeForNode(dir, name string, write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	if uid, gid, ok := home.NodeIdentity(dir); ok && os.Geteuid() == 0 {
-		err = f.Chown(uid, gid)
-	}
-	if err = errors.Join(err, write(f), f.Close()); err != nil {
+	if err = errors.Join(write(f), f.Close()); err != nil {
 		return errors.Join(err, root.Remove(name))
 	}
 	return nil

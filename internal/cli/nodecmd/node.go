@@ -5,7 +5,6 @@ package nodecmd
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -21,6 +20,7 @@ import (
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/owned"
 )
 
 // Node implements "testudo node".
@@ -32,7 +32,7 @@ type Node struct {
 	JSON    bool   `name:"json" help:"With -t: write JSON."`
 	Debug   int    `short:"d" type:"counter" help:"Log more; -dd even more. The option wazuh_clusterd.debug takes precedence."`
 	Daemon  bool   `help:"Run in the background. The command returns once the node accepts events, has logged why it can't, or has failed to start."`
-	Root    bool   `short:"r" help:"Stay root. By default a node started as root switches to the user wazuh, if it exists."`
+	Root    bool   `short:"r" help:"Stay root. By default a node started as root switches to the home's owner, or else to the user wazuh."`
 	Quiet   bool   `short:"q" help:"Don't copy the log to standard error."`
 	setupcmd.PeerFlags
 }
@@ -128,15 +128,15 @@ func (c *Node) runWitness(e *command.Env, dir string) error {
 	case c.Daemon && e.Daemon == nil:
 		return e.BecomeDaemon()
 	}
-	if uid, gid, ok := home.NodeIdentity(dir); ok && os.Geteuid() == 0 && !c.Root {
-		if err := command.SwitchUser(uid, gid); err != nil {
+	if !c.Root {
+		if err := home.Become(home.Owner(dir)); err != nil {
 			return err
 		}
 	}
-	if err := os.MkdirAll(filepath.Join(dir, layout.ClusterLogDir), 0o750); err != nil {
+	if err := owned.MkdirAll(filepath.Join(dir, layout.ClusterLogDir), 0o750); err != nil {
 		return err
 	}
 	return (*witnesscmd.Witness)(&w).Serve(e, logging.Options{
-		Path: filepath.Join(dir, layout.ClusterLog), Archive: filepath.Join(dir, layout.ClusterLogDir), UID: -1, GID: -1, Stderr: !c.Quiet && e.Daemon == nil,
+		Path: filepath.Join(dir, layout.ClusterLog), Archive: filepath.Join(dir, layout.ClusterLogDir), Stderr: !c.Quiet && e.Daemon == nil,
 	})
 }

@@ -95,10 +95,9 @@ func (p *Process) Start(e *command.Env) error {
 	}
 	cmd := exec.CommandContext(e.Ctx, program, "node", "--daemon", "--home", p.dir) //nolint:gosec // this very program
 	cmd.Args[0], cmd.Stderr = e.Args[0], e.Err
-	account, _, ok := home.Identity()
 	if p.UID == 0 {
 		cmd.Args = append(cmd.Args, "--root")
-	} else if os.Geteuid() == 0 && (!ok || account != p.UID) {
+	} else if os.Geteuid() == 0 && home.Owner(p.dir).UID != p.UID { // a node switches only to its home's owner by itself
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(p.UID), Gid: uint32(p.gid)}}
 		for _, group := range home.Groups(p.UID, p.gid) {
 			cmd.SysProcAttr.Credential.Groups = append(cmd.SysProcAttr.Credential.Groups, uint32(group))

@@ -44,7 +44,6 @@ type runner struct {
 	mounted  mounted.Dirs
 	standing []*identity.Standing
 
-	owner   command.Owner
 	log     *logging.Log
 	level   slog.LevelVar
 	metrics *status.Registry
@@ -160,7 +159,7 @@ func (r *runner) serve(lock *home.DirLock) error {
 	hangup := make(chan os.Signal, 1) // registered early, because an unhandled SIGHUP ends the process
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
-	o := node.Options{Log: r.log.Logger(), UID: r.owner.UID, GID: r.owner.GID, Lock: lock, SetLogLevel: r.setLogLevel, Mounted: r.mounted, Standing: r.standing}
+	o := node.Options{Log: r.log.Logger(), Lock: lock, SetLogLevel: r.setLogLevel, Mounted: r.mounted, Standing: r.standing}
 	dir := r.cfg.Home
 	o.Doctor = func(ctx context.Context, q remotectl.DoctorQuery) any {
 		if q.Glance {
@@ -325,7 +324,7 @@ func (r *runner) openLog() (err error) {
 	r.resetMetrics()
 	r.log, err = logging.Open(logging.Options{
 		Path: filepath.Join(r.cfg.Home, layout.ClusterLog), Archive: filepath.Join(r.cfg.Home, layout.ClusterLogDir),
-		Stderr: r.stderr, JSON: r.cfg.Testudo.Log.Format == "json", Level: &r.level, UID: r.owner.UID, GID: r.owner.GID,
+		Stderr: r.stderr, JSON: r.cfg.Testudo.Log.Format == "json", Level: &r.level,
 		Count: func(level string) { r.metrics.Inc(node.LogLines, level) }, Rewrite: r.Hints.Completer(r.cfg.Testudo.Log.Format == "json"),
 	})
 	return err
@@ -347,20 +346,13 @@ func (r *runner) logProblems() {
 	}
 }
 
-// becomeOwner drops root privileges and switches to the wazuh account, unless stayRoot
-// is set. It does nothing if the process isn't root or the account doesn't exist.
+// becomeOwner gives up root for the home's owner, unless stayRoot is set.
 func (r *runner) becomeOwner() error {
-	r.owner = command.Owner{UID: -1, GID: -1}
-	uid, gid, ok := home.Identity()
-	if !ok || os.Geteuid() != 0 {
-		return nil
-	}
-	r.owner = command.Owner{UID: uid, GID: gid}
 	if r.stayRoot {
 		return nil
 	}
-	if err := command.HandOverHome(r.cfg, r.owner); err != nil {
+	if err := home.HandOver(r.cfg); err != nil {
 		return err
 	}
-	return command.SwitchUser(uid, gid)
+	return home.Become(home.Owner(r.cfg.Home))
 }

@@ -44,7 +44,7 @@ func TestServe_KeepsExternalServicesAfterSteppingAside(t *testing.T) {
 		_, _, _ = systemd.ReadFrom(make([]byte, 64)) // wait until the second node reports that it is ready
 		stop()
 	}()
-	r := &runner{Env: &command.Env{Ctx: ctx}, cfg: cfg, owner: command.Owner{UID: -1, GID: -1}}
+	r := &runner{Env: &command.Env{Ctx: ctx}, cfg: cfg}
 	check.Must(t, r.openLog())
 	check.Must(t, r.serve(nil), r.log.Close())
 	log, err := os.ReadFile(in(layout.ClusterLog))
@@ -75,7 +75,7 @@ func TestServe_NotifiesSystemdOnceItAcceptsEvents(t *testing.T) {
 		socketErr <- err
 		stop()
 	}()
-	r := &runner{Env: &command.Env{Ctx: ctx}, cfg: cfg, owner: command.Owner{UID: -1, GID: -1}}
+	r := &runner{Env: &command.Env{Ctx: ctx}, cfg: cfg}
 	check.Must(t, r.openLog())
 	check.Must(t, r.serve(nil), r.log.Close(), <-socketErr)
 }

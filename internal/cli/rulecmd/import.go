@@ -62,7 +62,7 @@ func (c *rulesetImportCmd) Run(e *command.Env) error {
 			return err
 		}
 	}
-	root, err := confine.Open(dir)
+	root, err := home.Open(dir)
 	if err != nil {
 		return err
 	}
@@ -73,8 +73,7 @@ func (c *rulesetImportCmd) Run(e *command.Env) error {
 	}
 	report.DryRun = c.DryRun
 	if !c.DryRun {
-		uid, gid := ownerOfNewFiles(dir)
-		if err := report.Apply(e.Ctx, uid, gid, ctl.New(dir).Writing); errors.Is(err, os.ErrPermission) {
+		if err := report.Apply(e.Ctx, ctl.New(dir).Writing); errors.Is(err, os.ErrPermission) {
 			return fmt.Errorf("install the rules: %w; run this as root or as the node's user", err)
 		} else if err != nil {
 			return fmt.Errorf("install the rules: %w", err)
@@ -102,17 +101,4 @@ func (c *rulesetImportCmd) plan(root confine.Dir, cfg *config.Config) (*sigmaimp
 		report.Warnings = append(report.Warnings, "This node doesn't run Testudo's analysis. The rules are active only on nodes that do.")
 	}
 	return report, err
-}
-
-// ownerOfNewFiles returns the owner and group that let the node in dir read and replace a file.
-// An ID of -1 stands for that of this process.
-func ownerOfNewFiles(dir string) (uid, gid int) {
-	switch uid, gid, ok := home.NodeIdentity(dir); {
-	case !ok || uid == os.Geteuid():
-		return -1, -1
-	case os.Geteuid() == 0:
-		return uid, gid
-	default: // only root can give a file away
-		return -1, gid
-	}
 }

@@ -118,7 +118,7 @@ func TestLogtest_Input(t *testing.T) {
 // loads the ruleset files itself.
 func TestLogtest_WazuhSocket(t *testing.T) {
 	dir := logtestHome(t)
-	listener, err := unixsock.Listen(filepath.Join(dir, layout.LogtestSocket), 0o660, -1, -1)
+	listener, err := unixsock.Listen(filepath.Join(dir, layout.LogtestSocket), 0o660)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,9 +7,9 @@ import (
 
 	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/cli/command"
+	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/confine"
 )
 
 // rulesetMitreCmd makes the cluster's MITRE database (docs/alerts.md#show-mitre-attck).
@@ -37,12 +37,12 @@ func (c *rulesetMitreCmd) Run(e *command.Env) error {
 	if err := command.RequireMaster(e.Ctx, dir, "the database"); err != nil {
 		return err
 	}
-	root, err := confine.Open(dir)
+	root, err := home.Open(dir)
 	if err != nil {
 		return err
 	}
 	// The data is public, and the node must be able to read it whoever runs this command.
-	options := atomicfile.Options{Mode: 0o644, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
+	options := atomicfile.Options{Mode: 0o644, Sync: true}
 	if err := errors.Join(atomicfile.Write(root, layout.SharedMitreDB, content, options), root.Close()); err != nil {
 		return fmt.Errorf("write %s: %w", layout.SharedMitreDB, err)
 	}

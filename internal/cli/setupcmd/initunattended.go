@@ -27,8 +27,7 @@ func (c *Init) runUnattended(e *command.Env, dir string) error {
 	if err != nil {
 		return err
 	}
-	uid, gid, ok := home.Identity()
-	if !ok || os.Geteuid() != 0 {
+	if home.Owner(dir).IsRoot() || os.Geteuid() != 0 {
 		return nil
 	}
 	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // ignore problems here: the node reports them at start-up
@@ -39,7 +38,7 @@ func (c *Init) runUnattended(e *command.Env, dir string) error {
 	if cfg.ServesAPI() {
 		home.MakeAPIDirectories(dir)
 	}
-	return command.HandOverHome(cfg, command.Owner{UID: uid, GID: gid})
+	return home.HandOver(cfg)
 }
 
 // createUnattended creates the home directory. It fails if a node has used the

@@ -11,7 +11,6 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/node"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/ops/useradmin"
 )
 
 // needsUsers reports whether init should create the API's users. A node that has joined an
@@ -26,7 +25,7 @@ func createUsers(ctx context.Context, cfg *config.Config, report *home.Report) (
 	if !needsUsers(cfg) {
 		return nil, nil
 	}
-	credentials, err := userdb.Create(ctx, useradmin.UsersConfig(cfg, node.NewHasher(cfg)))
+	credentials, err := userdb.Create(ctx, node.UsersConfig(cfg, node.NewHasher(cfg)))
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("create the API's users: %w; 'testudo init --force' tries again", err)
@@ -44,7 +43,7 @@ func createUsersUnattended(e *command.Env, cfg *config.Config) error {
 	if !needsUsers(cfg) {
 		return nil
 	}
-	created, err := userdb.CreateWithFile(e.Ctx, useradmin.UsersConfig(cfg, node.NewHasher(cfg)))
+	created, err := userdb.CreateWithFile(e.Ctx, node.UsersConfig(cfg, node.NewHasher(cfg)))
 	if err != nil {
 		return fmt.Errorf("create the API's users: %w", err)
 	}

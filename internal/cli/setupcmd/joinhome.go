@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/localnode"
+	"testudo/internal/platform/owned"
 )
 
 // joinPlan holds the steps of "testudo join" for one directory. Making the plan runs all checks
@@ -162,7 +163,7 @@ func setAsideElection(dir string) error {
 	}
 	entries, err := os.ReadDir(dir)
 	aside := filepath.Join(dir, beforeJoin, time.Now().Format("20060102-150405"))
-	err = cmp.Or(err, os.MkdirAll(aside, 0o750))
+	err = cmp.Or(err, owned.MkdirAll(aside, 0o750))
 	for _, entry := range entries {
 		if name := entry.Name(); err == nil && !slices.Contains([]string{beforeJoin, "etc", "logs", "var", "lost+found"}, name) {
 			err = os.Rename(filepath.Join(dir, name), filepath.Join(aside, name))

@@ -117,7 +117,9 @@ func TestApply_Owner(t *testing.T) {
 	need.Root.Require(t)
 	p := newPair(t)
 	p.master.write("etc/rules/dir/a", "1")
-	p.to = p.worker.open(func(o *Options) { o.UID, o.GID = 12345, 54321 })
+	check.Must(t, filepath.WalkDir(p.worker.path("."), func(path string, _ fs.DirEntry, err error) error {
+		return errors.Join(err, os.Lchown(path, 12345, 54321))
+	}))
 	p.converge(t)
 	for _, path := range []string{"etc/rules/dir", "etc/rules/dir/a"} {
 		info, err := os.Stat(p.worker.path(path))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/platform/owned"
 )
 
 // Format of the cache file; all numbers are little-endian:
@@ -97,11 +98,11 @@ func (t *Tree) replaceCache() error {
 	}
 	defer dir.Close()
 	temporary := temporaryName(name)
-	f, err := dir.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, cacheMode)
+	f, err := owned.Inherit().OpenFile(dir, temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, cacheMode)
 	if err != nil {
 		return err
 	}
-	err = errors.Join(writeCache(f, t.settledFiles()), t.chown(f), f.Close())
+	err = errors.Join(writeCache(f, t.settledFiles()), f.Close())
 	if err == nil {
 		err = dir.Rename(temporary, name)
 	}

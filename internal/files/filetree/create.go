@@ -9,20 +9,21 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/owned"
 )
 
 // dirMode is the mode of every directory that is created.
 const dirMode = 0o770
 
-// makeDir creates a directory. It sets the mode to dirMode, regardless of the umask,
-// and the owner to the one in Options. If either fails, it removes the directory again.
+// makeDir creates a directory. It sets the mode to dirMode, regardless of the umask.
+// If that fails, it removes the directory again.
 func (t *Tree) makeDir(parent confine.Dir, name string) error {
-	if err := parent.Mkdir(name, dirMode); err != nil {
+	if err := owned.Inherit().Mkdir(parent, name, dirMode); err != nil {
 		return err
 	}
 	dir, err := parent.OpenFile(name, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err == nil {
-		err = errors.Join(dir.Chmod(dirMode), t.chown(dir), dir.Close())
+		err = errors.Join(dir.Chmod(dirMode), dir.Close())
 	}
 	if err != nil {
 		return errors.Join(err, parent.Remove(name))
@@ -30,11 +31,11 @@ func (t *Tree) makeDir(parent confine.Dir, name string) error {
 	return nil
 }
 
-// createFile creates a new file in dir, lets write fill it, and sets its mode and owner.
+// createFile creates a new file in dir, lets write fill it, and sets its mode.
 // It returns the file's stamp. After an error the caller must remove the file.
 func (t *Tree) createFile(dir *os.Root, name string, mode fs.FileMode, write func(*os.File) error) (_ stamp, err error) {
 	// O_NONBLOCK saves the four fcntl calls that package os makes otherwise.
-	f, err := dir.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL|syscall.O_NONBLOCK, 0o600)
+	f, err := owned.Inherit().OpenFile(dir, name, os.O_WRONLY|os.O_CREATE|os.O_EXCL|syscall.O_NONBLOCK, 0o600)
 	if err != nil {
 		return stamp{}, withoutPath(err)
 	}
@@ -42,34 +43,12 @@ func (t *Tree) createFile(dir *os.Root, name string, mode fs.FileMode, write fun
 	if err := write(f); err != nil {
 		return stamp{}, err
 	}
-	if err := errors.Join(withoutPath(f.Chmod(mode.Perm())), t.chown(f)); err != nil {
+	if err := withoutPath(f.Chmod(mode.Perm())); err != nil {
 		return stamp{}, err
 	}
 	var st unix.Stat_t
 	err = unix.Fstat(int(f.Fd()), &st)
 	return stampOf(&st), err
-}
-
-// chown sets the owner of an open file or directory to Options.UID and Options.GID.
-func (t *Tree) chown(f *os.File) error {
-	if t.opts.UID <= 0 && t.opts.GID <= 0 {
-		return nil
-	}
-	var st unix.Stat_t
-	if err := unix.Fstat(int(f.Fd()), &st); err != nil {
-		return err
-	}
-	uid, gid := t.opts.UID, t.opts.GID
-	if uid <= 0 || uid == int(st.Uid) {
-		uid = -1
-	}
-	if gid <= 0 || gid == int(st.Gid) {
-		gid = -1
-	}
-	if uid == -1 && gid == -1 {
-		return nil
-	}
-	return withoutPath(f.Chown(uid, gid))
 }
 
 // withoutPath strips the path from an *fs.PathError, and returns other errors

@@ -77,10 +77,7 @@ func (a *applier) writeElsewhere(p placement) bool {
 		a.log.Warn("Replacing a link with the master's file, because another synchronised file has the same target and other content.", "file", path)
 		return false
 	}
-	o := atomicfile.Options{Mode: p.item.Mode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
-	if a.opts.UID > 0 && a.opts.GID > 0 {
-		o.UID, o.GID = a.opts.UID, a.opts.GID
-	}
+	o := atomicfile.Options{Mode: p.item.Mode, Sync: true}
 	source, err := a.stage.dir.Open(p.member.name)
 	if err == nil {
 		_, err = atomicfile.WriteFrom(a.root, path, source, o)

@@ -89,7 +89,7 @@ func (h home) exists(rel string) bool {
 // again (see racyWindows), so that tests need not wait after writing.
 func (h home) open(change ...func(*Options)) *Tree {
 	h.t.Helper()
-	o := Options{Items: manifest.DefaultItems(), CacheFile: "queue/db/testudo-digests", UID: -1, GID: -1}
+	o := Options{Items: manifest.DefaultItems(), CacheFile: "queue/db/testudo-digests"}
 	for _, f := range change {
 		f(&o)
 	}

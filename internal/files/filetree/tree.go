@@ -66,9 +66,6 @@ type Options struct {
 	CacheFile string
 	// Workers is the number of files hashed in parallel. The default is GOMAXPROCS.
 	Workers int
-	// UID and GID set the owner of the files and directories that Apply creates. Values
-	// below 1 keep the system's default.
-	UID, GID int
 	// Log receives warnings about problems that aren't returned to the caller. It may
 	// be nil.
 	Log *slog.Logger

@@ -283,7 +283,7 @@ func TestWatch_QuietUntilChange(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(home, "etc/rules"), 0o770); err != nil {
 		t.Fatal(err)
 	}
-	tree, err := Open(home, Options{Items: manifest.DefaultItems(), UID: -1, GID: -1})
+	tree, err := Open(home, Options{Items: manifest.DefaultItems()})
 	if err != nil {
 		t.Fatal(err)
 	}

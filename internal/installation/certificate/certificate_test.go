@@ -20,7 +20,7 @@ import (
 	"testudo/internal/testkit/need"
 )
 
-var nobody = Place{UID: -1, GID: -1}
+var nobody = Place{}
 
 func home(t *testing.T) (*os.Root, string) {
 	dir := t.TempDir()
@@ -111,14 +111,14 @@ func TestMake_NeverReplaces(t *testing.T) {
 
 func TestMake_WholeOrNotAtAll(t *testing.T) {
 	root, _ := home(t)
-	_, err := Make(root, Place{Certificate: "absent/x.cert", Key: "etc/x.key", UID: -1, GID: -1})
+	_, err := Make(root, Place{Certificate: "absent/x.cert", Key: "etc/x.key"})
 	if !errors.Is(err, fs.ErrNotExist) {
 		t.Error(err)
 	}
 	if entries, err := fs.ReadDir(root.FS(), "etc"); err != nil || len(entries) > 0 {
 		t.Errorf("left: %v, %v", entries, err)
 	}
-	if _, err := Make(root, Place{Certificate: "etc/x.cert", Key: "absent/x.key", UID: -1, GID: -1}); err == nil {
+	if _, err := Make(root, Place{Certificate: "etc/x.cert", Key: "absent/x.key"}); err == nil {
 		t.Error("no error")
 	}
 	if entries, err := fs.ReadDir(root.FS(), "etc"); err != nil || len(entries) > 0 {
@@ -235,7 +235,7 @@ func TestRead_Pipe(t *testing.T) {
 		"certificate": func() error { _, err := ReadPair(dir, pipe, layout.EnrolPrivateKey); return err },
 		"key":         func() error { _, err := ReadPair(dir, layout.EnrolCertificate, pipe); return err },
 		"key alone": func() error {
-			_, err := Make(root, Place{Certificate: "etc/new", Key: pipe, UID: -1, GID: -1}, "manager.example")
+			_, err := Make(root, Place{Certificate: "etc/new", Key: pipe}, "manager.example")
 			return err
 		},
 	} {

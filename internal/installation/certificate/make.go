@@ -34,7 +34,6 @@ const (
 // Place holds the paths and the owner of a new certificate and key.
 type Place struct {
 	Certificate, Key string // file paths relative to Make's root; empty for the defaults
-	UID, GID         int    // owner of the files; atomicfile.Keep leaves it unchanged
 }
 
 // Path resolves a file name from the configuration against dir, unless it is absolute.
@@ -64,7 +63,7 @@ func Make(root confine.Dir, p Place, names ...string) (fingerprint string, err e
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("make certificate: %w", err)
 	}
-	options := atomicfile.Options{Mode: fileMode, UID: p.UID, GID: p.GID, Sync: true}
+	options := atomicfile.Options{Mode: fileMode, Sync: true}
 	key, made, err := keyFor(root, p.Key, options)
 	if err != nil {
 		return "", fmt.Errorf("make certificate: %w", err)

@@ -22,7 +22,7 @@ func apiLayout() []directory { return []directory{{config.APITLSDir, 0o770, fals
 // MakeAPIDirectories creates the missing directories of the HTTP API, as far as
 // permissions allow. It ignores errors, like MakeWorkDirectories.
 func MakeAPIDirectories(dir string) {
-	root, err := confine.Open(dir)
+	root, err := Open(dir)
 	if err != nil {
 		return
 	}
@@ -67,8 +67,7 @@ func (r *Report) api(dir string, root confine.Dir, s Spec) error {
 	if !settings.HTTPS.Enabled {
 		return nil
 	}
-	uid, gid := currentOwner().ids(false)
-	created, err := MakeAPICertificate(root, &settings, s.Name, uid, gid)
+	created, err := MakeAPICertificate(ForRoot(root), &settings, s.Name)
 	r.Created = append(r.Created, created...)
 	return err
 }
@@ -77,10 +76,10 @@ func (r *Report) api(dir string, root confine.Dir, s Spec) error {
 // certificate already exists. It returns the paths of the new files. The certificate is
 // valid for this machine's name, the node's name, the API's host and the loopback
 // addresses.
-func MakeAPICertificate(root confine.Dir, settings *config.APIConf, node string, uid, gid int) (created []string, err error) {
+func MakeAPICertificate(root confine.Dir, settings *config.APIConf, node string) (created []string, err error) {
 	place := certificate.Place{
 		Certificate: path.Join(config.APITLSDir, filepath.Base(settings.HTTPS.Certificate)),
-		Key:         path.Join(config.APITLSDir, filepath.Base(settings.HTTPS.Key)), UID: uid, GID: gid,
+		Key:         path.Join(config.APITLSDir, filepath.Base(settings.HTTPS.Key)),
 	}
 	if _, err := os.Lstat(settings.HTTPS.Certificate); err == nil {
 		return nil, nil

@@ -38,9 +38,8 @@ func (r *Report) certificate(dir string, root confine.Dir, s Spec) error {
 			return fmt.Errorf("make home: %w", err)
 		}
 	}
-	uid, gid := currentOwner().ids(false)
-	fingerprint, err := certificate.Make(root, certificate.Place{
-		Certificate: auth.Certificate, Key: auth.CertificateKey, UID: uid, GID: gid,
+	fingerprint, err := certificate.Make(ForRoot(root), certificate.Place{
+		Certificate: auth.Certificate, Key: auth.CertificateKey,
 	}, s.certificateNames()...)
 	if err != nil && !errors.Is(err, certificate.ErrExists) {
 		return fmt.Errorf("make home: %w", err)

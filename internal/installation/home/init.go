@@ -71,7 +71,7 @@ func Init(dir string, s Spec, force bool) (Report, error) {
 	if err != nil {
 		return Report{}, fmt.Errorf("make home: %w", err)
 	}
-	root, err := confine.Open(dir)
+	root, err := Open(dir)
 	if err != nil {
 		return Report{}, fmt.Errorf("make home: %w", err)
 	}
@@ -129,13 +129,12 @@ func openOrMake(dir string) (existed bool, err error) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return false, err
 	}
-	d := skeleton()[0]
-	if uid, gid := currentOwner().ids(d.own); gid >= 0 {
-		if err := os.Chown(dir, uid, gid); err != nil {
-			return false, err
-		}
+	root, err := Open(dir)
+	if err != nil {
+		return false, err
 	}
-	return false, os.Chmod(dir, d.mode)
+	defer root.Close()
+	return false, errors.Join(claimTop(ForRoot(root)), root.Chmod(".", topMode))
 }
 
 func fill(root confine.Dir, files []starterFile) (Report, error) {
@@ -153,7 +152,6 @@ func fill(root confine.Dir, files []starterFile) (Report, error) {
 // fill creates the missing files. It writes them concurrently, so that the file system
 // can combine their fsync calls into one journal commit.
 func (r *Report) fill(root confine.Dir, files []starterFile) error {
-	own := currentOwner()
 	var created []string
 	var writers errgroup.Group
 	writers.SetLimit(64)
@@ -168,8 +166,7 @@ func (r *Report) fill(root confine.Dir, files []starterFile) error {
 			if !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
-			uid, gid := own.ids(f.own)
-			return atomicfile.Write(root, f.path, f.content, atomicfile.Options{Mode: f.mode, UID: uid, GID: gid, Sync: true})
+			return atomicfile.Write(viewFor(root, f.own), f.path, f.content, atomicfile.Options{Mode: f.mode, Sync: true})
 		})
 	}
 	if err := writers.Wait(); err != nil {

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/owned"
 )
 
 const goodKey = "0123456789abcdefghijklmnopqrstuv"
@@ -94,15 +95,17 @@ func TestInit_CompleteHome(t *testing.T) {
 	if len(report.Created) != len(want) || report.Kept != nil {
 		t.Errorf("report: %+v", report)
 	}
-	own := currentOwner()
 	for name, mine := range map[string]bool{".": false, "queue": false, "queue/db": true, config.ConfPath: false, layout.Keys: true} {
 		info, err := os.Stat(filepath.Join(dir, name))
 		if err != nil {
 			t.Fatal(err)
 		}
-		uid, gid := own.ids(mine)
-		if s := info.Sys().(*syscall.Stat_t); gid >= 0 && (int(s.Uid) != uid || int(s.Gid) != gid) {
-			t.Errorf("%s belongs to %d:%d, want %d:%d", name, s.Uid, s.Gid, uid, gid)
+		want := account()
+		if !mine {
+			want.UID = 0
+		}
+		if got := owned.Of(info); os.Geteuid() == 0 && got != want {
+			t.Errorf("%s belongs to %v, want %v", name, got, want)
 		}
 	}
 	if keys, err := os.ReadFile(filepath.Join(dir, layout.Keys)); err != nil || len(keys) != 0 {

@@ -40,7 +40,7 @@ func InstallRuleset(dir string) (RulesetReport, error) {
 			return report, err
 		}
 	}
-	root, err := confine.Open(dir)
+	root, err := Open(dir)
 	if err != nil {
 		return report, err
 	}
@@ -91,7 +91,6 @@ func (r *RulesetReport) write(root confine.Dir, files []starterFile) error {
 			_ = root.Remove(name + stagedSuffix) // best-effort clean-up; the original error is returned
 		}
 	}()
-	uid, gid := currentOwner().ids(false)
 	for _, f := range files {
 		if old, err := root.ReadFile(f.path); err == nil && bytes.Equal(old, f.content) {
 			continue
@@ -99,8 +98,8 @@ func (r *RulesetReport) write(root confine.Dir, files []starterFile) error {
 		if _, err := makeDirectories(root, leadingTo(f.path)); err != nil {
 			return err
 		}
-		options := atomicfile.Options{Mode: f.mode, UID: uid, GID: gid, Sync: true}
-		if err := atomicfile.Write(root, f.path+stagedSuffix, f.content, options); err != nil {
+		options := atomicfile.Options{Mode: f.mode, Sync: true}
+		if err := atomicfile.Write(ForRoot(root), f.path+stagedSuffix, f.content, options); err != nil {
 			return err
 		}
 		staged = append(staged, f.path)

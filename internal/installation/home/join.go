@@ -14,7 +14,6 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/confine"
 )
 
 // overrides returns the overrides.yaml of a node that joins, or nil if it needs none. The file
@@ -98,22 +97,22 @@ func JoinedConf(dir, master string) ([]byte, error) {
 
 // Rejoin writes JoinedConf and calls finish. If that fails, it restores the old ossec.conf.
 func Rejoin(dir, master string, finish func() error) error {
-	root, err := confine.Open(dir)
+	root, err := Open(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
 	old, readErr := root.ReadFile(config.ConfPath)
 	text, err := JoinedConf(dir, master)
-	keepOwner := atomicfile.Options{UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
+	durable := atomicfile.Options{Sync: true}
 	if err = errors.Join(readErr, err); err == nil {
-		err = atomicfile.Write(root, config.ConfPath, text, keepOwner)
+		err = atomicfile.Write(root, config.ConfPath, text, durable)
 	}
 	if err != nil {
 		return err
 	}
 	if err := finish(); err != nil {
-		return errors.Join(err, atomicfile.Write(root, config.ConfPath, old, keepOwner))
+		return errors.Join(err, atomicfile.Write(root, config.ConfPath, old, durable))
 	}
 	return nil
 }
@@ -121,26 +120,21 @@ func Rejoin(dir, master string, finish func() error) error {
 // WriteIdentity writes the node's identity, which only its account and group may read. For a
 // witness, it first creates dir and etc, and gives them to that account.
 func WriteIdentity(dir string, text []byte) error {
-	own := currentOwner()
-	if uid, gid, ok := NodeIdentity(dir); ok && os.Geteuid() == 0 {
-		own = owner{uid, gid, true}
-	}
 	if _, err := openOrMake(dir); err != nil {
 		return err
 	}
-	root, err := confine.Open(dir)
+	root, err := Open(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	uid, gid := own.ids(true)
 	if _, err := root.Lstat(config.ConfPath); errors.Is(err, fs.ErrNotExist) {
-		if _, err := makeDirectory(root, directory{"etc", 0o750, true}, own); err != nil {
+		if _, err := makeDirectory(root, directory{"etc", 0o750, true}); err != nil {
 			return err
 		}
-		if err := root.Chown(".", uid, gid); err != nil {
+		if err := claimTop(ForNode(root)); err != nil {
 			return err
 		}
 	}
-	return atomicfile.Write(root, layout.Identity, text, atomicfile.Options{Mode: 0o640, UID: uid, GID: gid, Sync: true})
+	return atomicfile.Write(ForNode(root), layout.Identity, text, atomicfile.Options{Mode: 0o640, Sync: true})
 }

@@ -16,7 +16,6 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
 )
 
@@ -44,7 +43,7 @@ func Reserve(dir string) (*DirLock, error) { return lockFor(dir, 0, StartedAs(di
 // lockFor locks an installation directory, and writes the node's pid and program name
 // into the lock file.
 func lockFor(dir string, node int, program string) (*DirLock, error) {
-	root, err := confine.Open(dir)
+	root, err := Open(dir)
 	if err != nil {
 		return nil, fmt.Errorf("lock home: %w", err)
 	}
@@ -52,7 +51,7 @@ func lockFor(dir string, node int, program string) (*DirLock, error) {
 	if _, err := makeDirectories(root, leadingTo(layout.RunDir)); err != nil {
 		return nil, err
 	}
-	file, err := root.OpenFile(LockPath, os.O_RDWR|os.O_CREATE, 0o640)
+	file, err := ForNode(root).OpenFile(LockPath, os.O_RDWR|os.O_CREATE, 0o640)
 	if err != nil {
 		return nil, fmt.Errorf("lock home: %w", err)
 	}
@@ -184,14 +183,8 @@ func holder(file *os.File) (pid int, as string) {
 	return pid, as
 }
 
-// writeHolder writes the pid and the program name into the lock file. It makes Account
-// the file's owner, so that a node that doesn't run as root can lock it later.
+// writeHolder writes the pid and the program name into the lock file.
 func writeHolder(file *os.File, pid int, as string) error {
-	if uid, gid := currentOwner().ids(true); gid >= 0 {
-		if err := file.Chown(uid, gid); err != nil {
-			return err
-		}
-	}
 	if err := file.Truncate(0); err != nil {
 		return err
 	}

@@ -45,7 +45,7 @@ func pidPath(daemon string, pid int) string {
 // mark a failed start. [Daemon] must be first in the list, because after a crash
 // ClearPIDs uses its pid file to find the others.
 func WritePIDs(root confine.Dir, pid int, daemons ...string) error {
-	o := atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep}
+	o := atomicfile.Options{Mode: 0o640}
 	for _, daemon := range daemons {
 		if _, err := root.Lstat(pidPath(daemon, pid)); err == nil {
 			continue

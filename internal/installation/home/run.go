@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"syscall"
 
 	"testudo/internal/installation/layout"
@@ -39,7 +38,7 @@ func (e *InUseError) Unwrap() error { return ErrInUse }
 // It creates queue/cluster if that is missing. The caller must hold the lock on dir;
 // see Lock.
 func CleanQueue(dir string) error {
-	root, err := confine.Open(dir)
+	root, err := Open(dir)
 	if err != nil {
 		return fmt.Errorf("clean %s: %w", layout.ClusterDir, err)
 	}
@@ -87,18 +86,4 @@ func cleanTemporary(root confine.Dir, dir string) error {
 		}
 	}
 	return errors.Join(failed...)
-}
-
-// AsAccount runs f with the rights of the node's account if this process is root, and otherwise
-// with its own. Use it to create a socket in the home: the account can plant symbolic links
-// there, so a chown or chmod by root would be unsafe.
-func AsAccount(f func() error) (err error) {
-	uid, gid, ok := Identity()
-	if !ok || os.Geteuid() != 0 {
-		return f()
-	}
-	if failure := RunAs(uid, gid, func() { err = f() }); failure != nil {
-		return fmt.Errorf("become user %s: %w", Account, failure)
-	}
-	return err
 }

@@ -384,21 +384,6 @@ func TestIsOriginal(t *testing.T) {
 	}
 }
 
-func TestIdentity_OwnerOnlyForRoot(t *testing.T) {
-	if uid, gid := (owner{7, 8, false}).ids(true); uid != -1 || gid != -1 {
-		t.Errorf("inactive: %d, %d", uid, gid)
-	}
-	if uid, gid := (owner{7, 8, true}).ids(true); uid != 7 || gid != 8 {
-		t.Errorf("the account's: %d, %d", uid, gid)
-	}
-	if uid, gid := (owner{7, 8, true}).ids(false); uid != 0 || gid != 8 {
-		t.Errorf("root's: %d, %d", uid, gid)
-	}
-	if _, _, ok := Identity(); currentOwner().active != (ok && os.Geteuid() == 0) {
-		t.Error("owner is active without root or without the account")
-	}
-}
-
 func TestCleanQueue_TemporaryFilesOfOwnWritings(t *testing.T) {
 	dir := t.TempDir()
 	gone := []string{"queue/db/.testudo-accepted.json.2FMNMCWGOVZ6.tmp~", "var/run/.wazuh-clusterd-31889.pid.G4HXJJ5OIIRX.tmp~"}

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/owned"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -179,10 +180,10 @@ func (h *Holder) Save(i Identity) error {
 		return err
 	}
 	defer func() { _ = root.Close() }()
-	if err := root.MkdirAll(filepath.Dir(Path), 0o750); err != nil { // a witness may have no such directory yet
+	if err := owned.Inherit().MkdirAll(root, filepath.Dir(Path), 0o750); err != nil { // a witness may have no such directory yet
 		return err
 	}
-	if err := atomicfile.Write(root, Path, i.Text(), atomicfile.Options{Mode: Mode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}); err != nil {
+	if err := atomicfile.Write(root, Path, i.Text(), atomicfile.Options{Mode: Mode, Sync: true}); err != nil {
 		return err
 	}
 	h.mu.Lock()

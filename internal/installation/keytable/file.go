@@ -18,9 +18,8 @@ import (
 // File reads and writes client.keys, and remembers the file's state to notice other programs'
 // changes. It isn't safe for concurrent use.
 type File struct {
-	Home     confine.Dir
-	UID, GID int  // owner and group of new files; 0 or less to leave them unchanged
-	NoSync   bool // don't sync edits to disk
+	Home   confine.Dir
+	NoSync bool // don't sync edits to disk
 
 	Missing bool // the file didn't exist at the last check
 	Untidy  bool // the file differs from its Text as agent.CleanKeys describes

@@ -175,7 +175,7 @@ func (t *Table) Acquire(check chan<- struct{}) (State, File) {
 func (t *Table) Publish(text *Text, file File, err error) {
 	t.access.Lock()
 	defer t.access.Unlock()
-	file.UID, file.GID, file.NoSync = t.file.UID, t.file.GID, t.file.NoSync
+	file.NoSync = t.file.NoSync
 	t.file = file
 	t.set(text, err)
 	t.published.Notify()

@@ -220,15 +220,9 @@ func (f *File) Compact(t *Text) error {
 // ReplaceOther writes any file of the home atomically. An existing file keeps its mode and owner,
 // and a new one gets those of a new client.keys.
 func (f *File) ReplaceOther(name string, r io.Reader, sync bool) (int64, error) {
-	how := atomicfile.Options{UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: sync}
+	how := atomicfile.Options{Sync: sync}
 	if _, err := f.Home.Lstat(name); errors.Is(err, fs.ErrNotExist) {
 		how.Mode = FileMode
-		if f.UID > 0 {
-			how.UID = f.UID
-		}
-		if f.GID > 0 {
-			how.GID = f.GID
-		}
 	}
 	return atomicfile.WriteFrom(f.Home, name, r, how)
 }

@@ -154,7 +154,7 @@ func (s *Store) writeFile(name string, file storeFile) (text []byte, err error) 
 	if text, err = json.Marshal(file); err != nil {
 		return nil, err
 	}
-	return text, atomicfile.Write(s.home, name, text, atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+	return text, atomicfile.Write(s.home, name, text, atomicfile.Options{Mode: 0o600, Sync: true})
 }
 
 // save writes changes that s.records doesn't have yet.

@@ -15,11 +15,10 @@ import (
 
 // ChooserConfig configures a Chooser.
 type ChooserConfig struct {
-	Home     string
-	Setting  string // Auto or a version
-	Worker   string // see Choice.Worker
-	UID, GID int    // the owner of SavedPath, or atomicfile.Keep
-	Log      *slog.Logger
+	Home    string
+	Setting string // Auto or a version
+	Worker  string // see Choice.Worker
+	Log     *slog.Logger
 }
 
 // Chooser updates, saves and logs the releases of a running node. It is safe for concurrent
@@ -174,5 +173,5 @@ func (c *Chooser) write(data []byte) error {
 		return err
 	}
 	defer func() { _ = home.Close() }()
-	return atomicfile.Write(home, SavedPath, data, atomicfile.Options{Mode: 0o640, UID: c.cfg.UID, GID: c.cfg.GID, Sync: true})
+	return atomicfile.Write(home, SavedPath, data, atomicfile.Options{Mode: 0o640, Sync: true})
 }

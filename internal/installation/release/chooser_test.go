@@ -38,7 +38,7 @@ func (h *testHome) install(version string) { h.write("bin/wazuh-control", `VERSI
 func (h *testHome) start(setting, want string) *Chooser {
 	h.t.Helper()
 	h.log.Reset()
-	c, err := NewChooser(ChooserConfig{Home: h.dir, Setting: setting, UID: -1, GID: -1, Log: slog.New(slog.NewTextHandler(&h.log, nil))})
+	c, err := NewChooser(ChooserConfig{Home: h.dir, Setting: setting, Log: slog.New(slog.NewTextHandler(&h.log, nil))})
 	if err != nil {
 		h.t.Fatal(err)
 	}

@@ -9,10 +9,8 @@ package removal
 import (
 	"crypto/rand"
 	"io/fs"
-	"os"
 	"path"
 	"strings"
-	"syscall"
 	"time"
 
 	"testudo/internal/installation/layout"
@@ -36,24 +34,10 @@ type Note struct {
 // disk. If the note is missing, the worst outcome is that the master asks the operator
 // to confirm the deletion.
 func Announce(home confine.Dir, name string) {
-	if home.Mkdir(layout.Removals, 0o770) == nil && os.Geteuid() == 0 {
-		giveToNode(home)
-	}
+	_ = home.Mkdir(layout.Removals, 0o770)
 	file := path.Join(layout.Removals, rand.Text())
 	if home.WriteFile(file, []byte(header+name), 0o644) == nil {
 		_ = home.Chmod(file, 0o644) // override the umask: the node's user must be able to read the note
-	}
-}
-
-// giveToNode sets the owner of the notes directory to that of its parent, so that the
-// node can use it even if root created it.
-func giveToNode(home confine.Dir) {
-	parent, err := home.Stat(path.Dir(layout.Removals))
-	if err != nil {
-		return
-	}
-	if owner, ok := parent.Sys().(*syscall.Stat_t); ok {
-		_ = home.Lchown(layout.Removals, int(owner.Uid), int(owner.Gid))
 	}
 }
 

@@ -37,7 +37,7 @@ func newSite(t *testing.T) *site {
 	check.Must(s.t, err)
 	lock, err := home.Lock(s.dir)
 	check.Must(s.t, err)
-	s.socket, err = unixsock.Listen(s.dir+"/queue/db/wdb", 0o660, -1, -1)
+	s.socket, err = unixsock.Listen(s.dir+"/queue/db/wdb", 0o660)
 	check.Must(s.t, err)
 	t.Cleanup(func() { check.Must(s.t, s.socket.Close(), lock.Release(), root.Close()) })
 	s.Keeper = New(Config{

@@ -91,7 +91,7 @@ func startBare(ctx context.Context, dir string) (*bareServer, error) {
 		return nil, err
 	}
 	defer root.Close()
-	if _, err := certificate.Make(root, certificate.Place{Certificate: "cert", Key: "key", UID: -1, GID: -1}, "127.0.0.1"); err != nil {
+	if _, err := certificate.Make(root, certificate.Place{Certificate: "cert", Key: "key"}, "127.0.0.1"); err != nil {
 		return nil, err
 	}
 	pair, err := certificate.ReadPair(dir, "cert", "key")

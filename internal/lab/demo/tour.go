@@ -40,7 +40,7 @@ func (s *show) change(ctx context.Context) error {
 	}
 	defer root.Close()
 	workers, began := s.fleet.Workers(), time.Now()
-	if err := atomicfile.Write(root, ruleFile, []byte(rule), atomicfile.Options{Mode: 0o660, UID: -1, GID: -1}); err != nil {
+	if err := atomicfile.Write(root, ruleFile, []byte(rule), atomicfile.Options{Mode: 0o660}); err != nil {
 		return err
 	}
 	if s.result.Changed, err = awaitEach(ctx, workers, began, hasRule); err != nil {

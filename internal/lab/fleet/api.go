@@ -29,7 +29,7 @@ func (f *Fleet) createUsers(ctx context.Context) error {
 	}
 	hasher := password.New(password.Config{})
 	_, err := userdb.Create(ctx, userdb.Config{
-		Home: f.Master().Home, UID: -1, GID: -1,
+		Home: f.Master().Home,
 		NewPassword: func(ctx context.Context, user string) (first, hash string, err error) {
 			first = password.Random()
 			if user == APIUser {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/home"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/confine"
 )
@@ -109,7 +110,7 @@ func (s *Simulation) awaitWorkerHomes(ctx context.Context, holds func(root confi
 }
 
 func awaitHome(ctx context.Context, n node, holds func(root confine.Dir) (bool, error)) error {
-	root, err := confine.Open(n.home)
+	root, err := home.Open(n.home)
 	if err != nil {
 		return fmt.Errorf("open the home of %s: %w", n.name, err)
 	}

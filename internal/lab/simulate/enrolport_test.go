@@ -48,7 +48,7 @@ func (r *fakeRegistrar) listen(t *testing.T, password string) string {
 		t.Fatal(err)
 	}
 	defer root.Close()
-	if _, err := certificate.Make(root, certificate.Place{Certificate: "cert", Key: "key", UID: -1, GID: -1}, "127.0.0.1"); err != nil {
+	if _, err := certificate.Make(root, certificate.Place{Certificate: "cert", Key: "key"}, "127.0.0.1"); err != nil {
 		t.Fatal(err)
 	}
 	ctx, end := context.WithCancel(context.Background())

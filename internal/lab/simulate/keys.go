@@ -72,7 +72,7 @@ func writeKeys(root confine.Dir, guard *keystore.Guard, k *keyFile) error {
 	if b.Len() == 0 {
 		fmt.Fprintf(&b, "%s !%s any %s\n", k.highest, Name(k.highest), newKey().Reveal())
 	}
-	options := atomicfile.Options{UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
+	options := atomicfile.Options{Sync: true}
 	if _, err := root.Lstat(layout.Keys); errors.Is(err, fs.ErrNotExist) {
 		options.Mode = 0o640
 	}
@@ -125,13 +125,7 @@ func makeGroup(root confine.Dir, group string) (err error) {
 	if err := root.Mkdir(fresh, 0o770); err != nil {
 		return err
 	}
-	uid, gid := ownerOf(root, layout.SharedDir)
-	if uid >= 0 {
-		if err := root.Chown(fresh, uid, gid); err != nil {
-			return err
-		}
-	}
-	err = atomicfile.Write(root, filepath.Join(fresh, "agent.conf"), agentConf(group), atomicfile.Options{Mode: 0o660, UID: uid, GID: gid})
+	err = atomicfile.Write(root, filepath.Join(fresh, "agent.conf"), agentConf(group), atomicfile.Options{Mode: 0o660})
 	if err != nil {
 		return err
 	}

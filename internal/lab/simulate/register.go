@@ -16,6 +16,7 @@ import (
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/home"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/confine"
 )
@@ -278,7 +279,7 @@ func openRoot(n node) (confine.Dir, error) {
 	if n.home == "" {
 		return nil, nil
 	}
-	root, err := confine.Open(n.home)
+	root, err := home.Open(n.home)
 	if err != nil {
 		return nil, fmt.Errorf("open the home of the master: %w", err)
 	}

@@ -45,7 +45,7 @@ func serve(t *testing.T, name string, master bool) testDB {
 		t.Fatal(err)
 	}
 	b := testDB{name: name, socket: filepath.Join(dir, layout.DatabaseSocket), store: store}
-	server := wdb.NewServer(b.store, nil, wdb.Options{Path: b.socket, UID: -1, GID: -1, SQLWrites: true})
+	server := wdb.NewServer(b.store, nil, wdb.Options{Path: b.socket, SQLWrites: true})
 	ln, err := server.Listen()
 	if err != nil {
 		t.Fatal(err)

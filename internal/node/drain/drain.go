@@ -114,7 +114,7 @@ func (k *Keeper) enforceLocked() {
 
 func (k *Keeper) saveLocked() {
 	text, _ := json.Marshal(k.state) // can't fail
-	err := atomicfile.Write(k.cfg.Home, layout.Drain, text, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+	err := atomicfile.Write(k.cfg.Home, layout.Drain, text, atomicfile.Options{Mode: 0o640, Sync: true})
 	if err != nil && k.unsaved == nil {
 		k.cfg.Log.Warn("Can't save whether the node is drained, and how many agents it has; retrying every second.", "error", err)
 	}

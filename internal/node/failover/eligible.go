@@ -149,7 +149,7 @@ func (c *Controller) saveAddress(address string) error {
 	if old, _ := savedAddress(c.cfg.Node); old == address {
 		return nil // skip the write, which could fail on a full disk
 	}
-	options := atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
+	options := atomicfile.Options{Mode: 0o640, Sync: true}
 	return atomicfile.Write(c.cfg.Home, AddressPath, []byte(address+"\n"), options)
 }
 

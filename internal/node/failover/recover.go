@@ -11,6 +11,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/owned"
 )
 
 // promote makes this node the master without a majority.
@@ -51,7 +52,8 @@ func backup(ctx context.Context, own *replica.Replica, path string) error {
 		defer close(written)
 		w.CloseWithError(own.Backup(ctx, w))
 	}()
-	_, err = atomicfile.WriteFrom(dir, filepath.Base(path), r, atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+	private := confine.With(dir, owned.ByCreator()) // the directory's owner must not get the secrets
+	_, err = atomicfile.WriteFrom(private, filepath.Base(path), r, atomicfile.Options{Mode: 0o600, Sync: true})
 	r.CloseWithError(err)
 	<-written
 	if err != nil {

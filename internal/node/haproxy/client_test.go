@@ -26,7 +26,7 @@ func TestTLS(t *testing.T) {
 	root, err := confine.Open(home)
 	check.Must(t, err)
 	defer root.Close()
-	_, err = certificate.Make(root, certificate.Place{Certificate: "own.pem", Key: "own.key", UID: -1, GID: -1}, "m")
+	_, err = certificate.Make(root, certificate.Place{Certificate: "own.pem", Key: "own.key"}, "m")
 	check.Must(t, err)
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(out, "7") }))
 	server.TLS, server.Config.ErrorLog = &tls.Config{ClientAuth: tls.RequireAnyClientCert}, slog.NewLogLogger(slog.DiscardHandler, 0)

@@ -26,9 +26,8 @@ import (
 // Files is the Source of the files that the master synchronises to its workers.
 type Files struct {
 	*integrity.Master
-	Home     confine.Dir
-	Config   *config.Config
-	UID, GID int // the owner of restored files
+	Home   confine.Dir
+	Config *config.Config
 
 	recorded manifest.Subset
 }
@@ -113,10 +112,10 @@ func (f *Files) write(name string, content []byte) error {
 		}
 		return nil
 	}
-	if err := atomicfile.MakeDirs(f.Home, path.Dir(name), 0o770, f.UID, f.GID); err != nil {
+	if err := atomicfile.MakeDirs(f.Home, path.Dir(name), 0o770); err != nil {
 		return err
 	}
-	return atomicfile.Write(f.Home, name, content, atomicfile.Options{Mode: item.Mode, UID: f.UID, GID: f.GID, Sync: !isImported(name)})
+	return atomicfile.Write(f.Home, name, content, atomicfile.Options{Mode: item.Mode, Sync: !isImported(name)})
 }
 
 // groupOf returns the group that a file belongs to, or "".

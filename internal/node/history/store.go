@@ -243,7 +243,7 @@ func (s *store) put(d digest, content []byte) (err error) {
 			s.uncommitted = append(s.uncommitted, d)
 		}
 	default:
-		o := atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep}
+		o := atomicfile.Options{Mode: 0o600}
 		if err = s.home.MkdirAll(layout.HistoryDir, 0o700); err == nil {
 			err = atomicfile.Write(s.home, localPath(d), content, o)
 		}

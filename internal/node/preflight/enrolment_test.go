@@ -30,7 +30,7 @@ func enrolmentHome(t *testing.T) *config.Config {
 	if err := errors.Join(root.MkdirAll("etc", 0o770), root.MkdirAll(layout.RunDir, 0o770)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := certificate.Make(root, certificate.Place{UID: -1, GID: -1}, "127.0.0.1"); err != nil {
+	if _, err := certificate.Make(root, certificate.Place{}, "127.0.0.1"); err != nil {
 		t.Fatal(err)
 	}
 	c.Cluster.Disabled, c.Auth.Present, c.Auth.Port, c.Testudo.Enrolment.Address = false, true, 0, "127.0.0.1"
@@ -128,7 +128,7 @@ func TestCheckEnrolment_Line(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer root.Close()
-	if _, err := certificate.Make(root, certificate.Place{UID: -1, GID: -1}, "127.0.0.1"); err != nil {
+	if _, err := certificate.Make(root, certificate.Place{}, "127.0.0.1"); err != nil {
 		t.Fatal(err)
 	}
 	cfg, problems := config.Load(config.LoadOptions{Home: dir})

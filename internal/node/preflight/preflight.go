@@ -97,11 +97,12 @@ func ReadAgain(ctx context.Context, cfg *config.Config, problems []config.Proble
 
 // runAsNode runs checks with the permissions that the node would have.
 func (c *check) runAsNode(stayRoot bool, checks func()) {
-	uid, gid, hasAccount := home.Identity()
-	if c.dropsRoot = hasAccount && os.Geteuid() == 0 && !stayRoot; !c.dropsRoot {
+	owner := home.Owner(c.cfg.Home)
+	c.dropsRoot = !owner.IsRoot() && os.Geteuid() == 0 && !stayRoot
+	if !c.dropsRoot {
 		checks()
-	} else if err := home.RunAs(uid, gid, checks); err != nil {
-		c.add(config.SeverityError, "", "", "can't become user "+home.Account+": "+err.Error())
+	} else if err := home.RunAs(owner.UID, owner.GID, checks); err != nil {
+		c.add(config.SeverityError, "", "", "can't become user "+home.UserName(owner.UID)+": "+err.Error())
 	}
 }
 

@@ -125,7 +125,7 @@ func responseTargets(cfg *config.Config) (problems []config.Problem) {
 			command, _ := cfg.Analysis.Command(r.Command)
 			program := filepath.Join(layout.ResponseProgramsDir, command.Executable)
 			_, err := os.Stat(filepath.Join(cfg.Home, program))
-			_, _, dropsRoot := home.Identity()
+			dropsRoot := !home.Owner(cfg.Home).IsRoot()
 			switch isMissing := os.IsNotExist(err); {
 			case command.Executable != firewall.Program && isMissing:
 				warn("there is no program %.200q; install it", program)

@@ -71,7 +71,7 @@ func saveLastGood(dir string, files Files) error {
 	}
 	defer home.Close()
 	text, _ := json.Marshal(lastGood{lastGoodVersion, files}) // can't fail
-	return atomicfile.Write(home, layout.LastGoodSettings, text, atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+	return atomicfile.Write(home, layout.LastGoodSettings, text, atomicfile.Options{Mode: 0o600, Sync: true})
 }
 
 // LastGood returns the configuration with which the node last ran, for a node that can't start with

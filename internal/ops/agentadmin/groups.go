@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -71,11 +70,7 @@ func (a *Admin) AddGroup(ctx context.Context, name string) (dir string, err erro
 	if way != ctl.ByFiles {
 		return "", a.node.Advise(a.node.CreateGroup(ctx, name))
 	}
-	owner := groups.Owner{UID: -1, GID: -1}
-	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
-		owner = groups.Owner{UID: uid, GID: gid}
-	}
-	err = a.editGroup(ctx, name, func(root confine.Dir, name string) error { return groups.Create(root, name, owner) })
+	err = a.editGroup(ctx, name, func(root confine.Dir, name string) error { return groups.Create(root, name) })
 	return filepath.Join(a.node.Where, layout.SharedDir, name), err
 }
 
@@ -114,7 +109,7 @@ func (a *Admin) wayToGroups(ctx context.Context) (ctl.Way, error) {
 
 // editGroup changes a group's directory, and tells a running master's history that a command did.
 func (a *Admin) editGroup(ctx context.Context, name string, edit func(root confine.Dir, name string) error) error {
-	root, err := confine.Open(a.node.Where)
+	root, err := home.Open(a.node.Where)
 	if err != nil {
 		return fmt.Errorf("open the home: %w", err)
 	}

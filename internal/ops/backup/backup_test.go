@@ -15,6 +15,7 @@ import (
 	"sync"
 	"testing"
 
+	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
@@ -62,7 +63,6 @@ func restore(t *testing.T, archive []byte, to Target) Result {
 	t.Helper()
 	c, err := Verify(t.Context(), bytes.NewReader(archive))
 	must(t, err)
-	to.UID, to.GID = -1, -1
 	result, err := c.Restore(t.Context(), bytes.NewReader(archive), to)
 	must(t, err)
 	return result
@@ -105,8 +105,9 @@ func TestRestore_RootRefusesTheAccountsLinks(t *testing.T) {
 	must(t, err)
 	dir := fill(t, t.TempDir(), "etc/ossec.conf", "conf", "bin/program", "root's")
 	must(t, os.Symlink("../bin", dir+"/etc/rules"))
+	must(t, os.Chown(dir, account, account))
 	must(t, os.Lchown(dir+"/etc/rules", account, account))
-	if _, err = c.Restore(t.Context(), bytes.NewReader(archive), Target{Dir: dir, UID: account, GID: account}); err == nil || !strings.Contains(err.Error(), "chown -h root") {
+	if _, err = c.Restore(t.Context(), bytes.NewReader(archive), Target{Dir: dir}); err == nil || !strings.Contains(err.Error(), "chown -h root") {
 		t.Errorf("got %v", err)
 	}
 	expect(t, dir, "bin/program", "root's")
@@ -124,7 +125,7 @@ func TestRestore_Unfinished(t *testing.T) {
 	must(t, err)
 	for _, changed := range [][]byte{good[:len(good)/2], archive("etc/a", "else"), archive()} {
 		dir := t.TempDir()
-		_, err := c.Restore(t.Context(), bytes.NewReader(changed), Target{Dir: dir, UID: -1, GID: -1})
+		_, err := c.Restore(t.Context(), bytes.NewReader(changed), Target{Dir: dir})
 		_, _, backupErr := write(t, dir)
 		for _, err := range []error{err, CheckFinished(dir), backupErr} {
 			if !errors.Is(err, ErrPartial) {
@@ -145,7 +146,7 @@ func TestRestore_FailsBeforeFirstChange(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	dir := fill(t, t.TempDir(), "etc/ossec.conf", "new")
-	_, err = c.Restore(ctx, bytes.NewReader(archive), Target{Dir: dir, UID: -1, GID: -1})
+	_, err = c.Restore(ctx, bytes.NewReader(archive), Target{Dir: dir})
 	if left, _ := filepath.Glob(filepath.Join(dir, "backup/db/*")); !errors.Is(err, context.Canceled) || len(left) > 0 {
 		t.Errorf("got %v, and left %v", err, left)
 	}
@@ -161,11 +162,11 @@ func TestRestore_LinkedDatabase(t *testing.T) {
 	expect(t, disk, "a.db-wal", "", "a.db-wal.before-restore", "log")
 }
 
-func TestOwnerOf_Program(t *testing.T) {
-	r := restorer{Target: Target{UID: 900}, archive: &Contents{}, isShared: true}
-	for archived, want := range map[int]int{0: 0, 65532: 0, 900: 900} {
-		if got := r.ownerOf("active-response/bin/a", &tar.Header{Uid: archived}); got != want {
-			t.Errorf("a program of %d goes to %d, want %d", archived, got, want)
+func TestViewFor_Program(t *testing.T) {
+	r := restorer{archive: &Contents{}, owner: owned.Owner{UID: 900}, forRoot: new(os.Root), forNode: new(os.Root)}
+	for archived, want := range map[int]bool{0: true, 65532: true, 900: false} {
+		if got := r.viewFor("active-response/bin/a", &tar.Header{Uid: archived}) == r.forRoot; got != want {
+			t.Errorf("a program of %d goes to root: %t, want %t", archived, got, want)
 		}
 	}
 }

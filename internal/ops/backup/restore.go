@@ -26,6 +26,7 @@ import (
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 )
 
 const (
@@ -55,10 +56,9 @@ func CheckFinished(dir string) error {
 
 // Target is a directory to restore into. No node may be running there.
 type Target struct {
-	Dir      string
-	UID, GID int               // the node's account; both -1 to set no owners
-	Keep     []string          // files that stay as they are, if the home has them
-	Extra    map[string][]byte // files to write first, in place of the archive's
+	Dir   string
+	Keep  []string          // files that stay as they are, if the home has them
+	Extra map[string][]byte // files to write first, in place of the archive's
 }
 
 // Result says what a restore has done. Paths are relative to the home.
@@ -75,7 +75,9 @@ type restorer struct {
 	Result
 	archive  *Contents
 	root     confine.Dir
-	isShared bool              // the node's account is home.Account, which shares its home with root
+	forRoot  confine.Dir // views of root
+	forNode  confine.Dir
+	owner    owned.Owner       // of the home
 	writeAs  map[string]string // the archive's files that are still to write, with their new names
 	replaced []string
 	surplus  []string // directories before their content
@@ -101,12 +103,12 @@ func (c *Contents) CheckEmpty(dir string) error {
 // Restore writes the archive that c describes into a home. Before it changes a file, it has
 // copied all that it will replace or delete. An interrupted restore can be repeated.
 func (c *Contents) Restore(ctx context.Context, archive io.Reader, t Target) (_ Result, err error) {
-	account, _, hasAccount := home.Identity()
-	r := &restorer{Target: t, archive: c, isShared: hasAccount && account == t.UID, writeAs: map[string]string{}}
-	if r.root, err = confine.Open(t.Dir); err != nil {
+	r := &restorer{Target: t, archive: c, owner: home.Owner(t.Dir), writeAs: map[string]string{}}
+	if r.root, err = home.Open(t.Dir); err != nil {
 		return Result{}, err
 	}
 	defer r.root.Close()
+	r.forRoot, r.forNode = home.ForRoot(r.root), home.ForNode(r.root)
 	if err = r.plan(); err == nil {
 		err = r.checkLinks()
 	}
@@ -138,7 +140,7 @@ func (c *Contents) Preview(t Target) (replaced, deleted []string, err error) {
 		return nil, nil, nil
 	}
 	r := &restorer{Target: t, archive: c, writeAs: map[string]string{}}
-	if r.root, err = confine.Open(t.Dir); err != nil {
+	if r.root, err = home.Open(t.Dir); err != nil {
 		return nil, nil, err
 	}
 	defer r.root.Close()
@@ -160,10 +162,10 @@ func (r *restorer) isReported(name string) bool {
 
 // mark creates unfinishedMark.
 func (r *restorer) mark() error {
-	if err := atomicfile.MakeDirs(r.root, layout.DatabaseBackupDir, 0o750, r.UID, r.GID); err != nil {
+	if err := atomicfile.MakeDirs(r.forNode, layout.DatabaseBackupDir, 0o750); err != nil {
 		return err
 	}
-	return atomicfile.Write(r.root, unfinishedMark, nil, atomicfile.Options{Mode: 0o640, UID: r.UID, GID: r.GID, Sync: true})
+	return atomicfile.Write(r.root, unfinishedMark, nil, atomicfile.Options{Mode: 0o640, Sync: true})
 }
 
 // plan decides which files to write and which to delete.
@@ -216,7 +218,7 @@ func (r *restorer) plan() error {
 // checkLinks keeps root from changing files through a linked directory that the node's account has
 // made. Such a link could lead to the programs that root runs.
 func (r *restorer) checkLinks() error {
-	if r.UID <= 0 || os.Geteuid() != 0 {
+	if r.owner.IsRoot() || os.Geteuid() != 0 {
 		return nil
 	}
 	checked := map[string]bool{".": true}
@@ -280,8 +282,8 @@ func (r *restorer) keepOld(ctx context.Context) error {
 			return err
 		}
 		r.KeptIn = dir
-		if err = r.root.MkdirAll(path.Dir(path.Join(dir, name)), 0o700); err == nil {
-			_, err = atomicfile.WriteFrom(r.root, path.Join(dir, name), contextReader{ctx, old}, atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep})
+		if err = r.forRoot.MkdirAll(path.Dir(path.Join(dir, name)), 0o700); err == nil {
+			_, err = atomicfile.WriteFrom(r.forRoot, path.Join(dir, name), contextReader{ctx, old}, atomicfile.Options{Mode: 0o600})
 		}
 		if err = errors.Join(err, old.Close()); err != nil {
 			return fmt.Errorf("keep a copy of %s: %w", name, err)
@@ -313,7 +315,7 @@ func (r *restorer) apply(ctx context.Context, archive io.Reader) error {
 		delete(r.writeAs, name)
 		switch {
 		case h.Typeflag == tar.TypeDir && r.archive.Kind.classOf(name) != layout.LeftOut && !r.exists(name) && !r.isReadOnly(name):
-			return atomicfile.MakeDirs(r.root, name, fs.FileMode(h.Mode).Perm(), r.ownerOf(name, h), r.GID)
+			return atomicfile.MakeDirs(r.viewFor(name, h), name, fs.FileMode(h.Mode).Perm())
 		case name == senderCounter && wanted:
 			return r.writeText(name, h, []byte(r.nextCounter(data).String()))
 		case wanted:
@@ -336,15 +338,16 @@ func (r *restorer) nextCounter(archived io.Reader) envelope.Counter {
 	return envelope.Counter{Global: max(a.Global+counterMargin, b.Global+1)}
 }
 
-// ownerOf returns the owner of a restored file. Programs and shipped rules belong to root, and so
-// does a file that root had kept from the node's account. A file that this account could write
-// never goes to root, because root runs only programs of its own.
-func (r *restorer) ownerOf(name string, h *tar.Header) int {
+// viewFor returns the view of the home that gives a restored file its owner. Programs and shipped
+// rules belong to root, and so does a file that root had kept from the node's account. A file that
+// this account could write never goes to root, because root runs only programs of its own.
+func (r *restorer) viewFor(name string, h *tar.Header) confine.Dir {
 	isState := isBelow(name, "api/configuration/*", "etc", "logs", "queue", "stats", "var")
-	if r.isShared && h.Uid != r.UID && (h.Uid == 0 && r.archive.UID != 0 || !isState) {
-		return 0
+	wasKept := h.Uid == 0 && r.archive.UID != 0
+	if h.Uid != r.owner.UID && (wasKept || !isState) {
+		return r.forRoot
 	}
-	return r.UID
+	return r.forNode
 }
 
 func (r *restorer) writeText(name string, h *tar.Header, text []byte) error {
@@ -358,8 +361,8 @@ func (r *restorer) write(name string, h *tar.Header, data io.Reader, want entry)
 			return err
 		}
 	}
-	o := atomicfile.Options{Mode: fs.FileMode(h.Mode).Perm(), UID: r.ownerOf(name, h), GID: r.GID}
-	if size, err := atomicfile.WriteFrom(r.root, name, data, o); err != nil {
+	o := atomicfile.Options{Mode: fs.FileMode(h.Mode).Perm()}
+	if size, err := atomicfile.WriteFrom(r.viewFor(name, h), name, data, o); err != nil {
 		return err
 	} else if size != want.size || !r.beginsWith(name, want, false) {
 		return fmt.Errorf("%s differs from the verified archive; check the disk and the archive", name)

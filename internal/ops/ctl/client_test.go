@@ -37,7 +37,7 @@ func serveHome(t *testing.T, c localsock.Commands) (home string) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
 		t.Fatal(err)
 	}
-	server := localsock.NewServer(localsock.Options{Path: path, Mode: 0o660, UID: -1, GID: -1, Log: slog.New(slog.DiscardHandler)}, c)
+	server := localsock.NewServer(localsock.Options{Path: path, Mode: 0o660, Log: slog.New(slog.DiscardHandler)}, c)
 	ln, err := server.Listen()
 	if err != nil {
 		t.Fatal(err)

@@ -32,7 +32,7 @@ func TestExamine_BacklogOfAStoppedNode(t *testing.T) {
 	defer root.Close()
 	destinations, err := node.Destinations(cfg, root)
 	check.Must(t, err)
-	err = new(forward.Pool).Use(forward.Options{Home: root, UID: -1, GID: -1, Log: slog.New(slog.DiscardHandler)}, destinations)
+	err = new(forward.Pool).Use(forward.Options{Home: root, Log: slog.New(slog.DiscardHandler)}, destinations)
 	check.Must(t, err)
 
 	const file, alert = "logs/alerts/2020/Mar/ossec-alerts-05.json", `{"timestamp":"2020-03-05T10:00:0%d.000+0000","rule":{"level":%d,"id":"1"}}` + "\n"

@@ -100,7 +100,7 @@ func (b *testHome) chmod(name string, mode os.FileMode) {
 func (b *testHome) serve(c localsock.Commands) {
 	b.t.Helper()
 	server := localsock.NewServer(localsock.Options{
-		Path: b.path("queue/cluster/c-internal.sock"), Mode: 0o660, UID: -1, GID: -1, Log: slog.New(slog.DiscardHandler),
+		Path: b.path("queue/cluster/c-internal.sock"), Mode: 0o660, Log: slog.New(slog.DiscardHandler),
 	}, c)
 	ln, err := server.Listen()
 	if err != nil {

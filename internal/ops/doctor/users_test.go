@@ -33,7 +33,7 @@ func TestExamine_Users(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			b := newHome(t, func(*home.Spec) {})
 			_, err := userdb.Create(t.Context(), userdb.Config{
-				Home: b.dir, UID: -1, GID: -1,
+				Home: b.dir,
 				NewPassword: func(ctx context.Context, user string) (string, string, error) {
 					hash, err := hasher.Hash(ctx, user+test.suffix)
 					return user + test.suffix, hash, err

@@ -33,8 +33,8 @@ func Firewall(ctx context.Context, dir string) error {
 		return err
 	}
 	var listener *unixsock.Listener
-	err := home.AsAccount(func() (err error) {
-		listener, err = unixsock.Listen(filepath.Join(dir, firewall.Socket), 0o660, -1, -1)
+	err := home.AsOwner(dir, func() (err error) {
+		listener, err = unixsock.Listen(filepath.Join(dir, firewall.Socket), 0o660)
 		return err
 	})
 	if err != nil {

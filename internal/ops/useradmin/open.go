@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -18,7 +17,6 @@ import (
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
-	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/node"
 	"testudo/internal/ops/ctl"
@@ -58,12 +56,12 @@ func withFile(ctx context.Context, t ctl.Target, wazuhHash bool, work func(*Dire
 	if wazuhHash {
 		hasher = password.New(password.Config{Shared: func() bool { return true }})
 	}
-	if created, err := userdb.CreateWithFile(ctx, UsersConfig(cfg, hasher)); err != nil {
+	if created, err := userdb.CreateWithFile(ctx, node.UsersConfig(cfg, hasher)); err != nil {
 		return fmt.Errorf("%w; run this as root or as the account of the node", err)
 	} else if created {
 		fmt.Fprintf(t.Notes, "Created the API's users; their first passwords are in %s.\n", filepath.Join(cfg.Home, userdb.PasswordsFile))
 	}
-	store := userdb.New(UsersConfig(cfg, hasher))
+	store := userdb.New(node.UsersConfig(cfg, hasher))
 	defer store.Close()
 	err := withDirectory(ctx, t.WithCaller(inProcess(securityapi.New(store, hasher).Functions())), work)
 	if err == nil && ctl.IsEligible(cfg) {
@@ -89,14 +87,4 @@ func inProcess(functions []dapi.Function) ctl.Caller {
 		}
 		return ctl.OutcomeOf(answer)
 	}
-}
-
-// UsersConfig returns the configuration of a master's user database for a command. If the
-// command runs as root, new files belong to the node's account.
-func UsersConfig(cfg *config.Config, hasher *password.Hasher) userdb.Config {
-	uid, gid, ok := home.Identity()
-	if !ok || os.Geteuid() != 0 {
-		uid, gid = -1, -1
-	}
-	return node.UsersConfig(cfg, hasher, uid, gid)
 }

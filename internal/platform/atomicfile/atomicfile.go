@@ -18,24 +18,21 @@ import (
 
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 )
 
-// Keep is the value for Options.UID or Options.GID that preserves the owner or group of
-// the file being replaced. If the process isn't permitted to do that, the new file
-// belongs to the process.
-const Keep = -1
-
-// Options sets the mode, owner and durability of a file.
+// Options sets the mode and durability of a file.
 type Options struct {
-	Mode     fs.FileMode // not affected by the umask; 0 keeps the old mode, or 0600 if new
-	UID, GID int         // owner and group, or Keep
-	Sync     bool        // sync the file and its directory before returning
+	Mode fs.FileMode // not affected by the umask; 0 keeps the old mode, or 0600 if new
+	Sync bool        // sync the file and its directory before returning
 }
 
 // Write replaces or creates the file name in root. If name is a link that confine.Locate
 // follows, Write replaces the target. If the file is mounted, or is a link's target in a
 // directory that isn't writable, Write overwrites it in place. If writing fails, the old
 // file is unchanged and no temporary file remains.
+//
+// A replaced file keeps its owner, and a new file gets the one that root chooses; see confine.With.
 func Write(root confine.Dir, name string, data []byte, o Options) error {
 	_, err := WriteFrom(root, name, bytes.NewReader(data), o)
 	return err
@@ -58,7 +55,7 @@ func WriteFrom(root confine.Dir, name string, r io.Reader, o Options) (int64, er
 	case old.IsDir():
 		return 0, fmt.Errorf("write file: %w", &fs.PathError{Op: "replace", Path: name, Err: errors.New("is a directory")})
 	}
-	n, err := replace(at, r, old, o)
+	n, err := replace(at, r, old, o, policyFor(root, old, o))
 	if fixed, ok := errors.AsType[*fixedError](err); ok {
 		n, err = int64(len(fixed.content)), overwrite(root, name, at, fixed.content)
 	}
@@ -66,6 +63,20 @@ func WriteFrom(root confine.Dir, name string, r io.Reader, o Options) (int64, er
 		return 0, fmt.Errorf("write file %s: %w", name, explain(at, err))
 	}
 	return n, nil
+}
+
+// policyFor chooses the owner of a file that replaces old, which may be nil. A file of root that
+// stops being readable by all counts as new, or the directory's user would be locked out.
+func policyFor(root confine.Dir, old fs.FileInfo, o Options) owned.Policy {
+	policy := confine.PolicyOf(root)
+	if old == nil {
+		return policy
+	}
+	becomesPrivate := old.Mode()&0o004 != 0 && o.Mode != 0 && o.Mode&0o004 == 0
+	if becomesPrivate && owned.Of(old) == (owned.Owner{}) {
+		return policy
+	}
+	return policy.Replacing(old)
 }
 
 // fixedError is returned for a file that can't be replaced by renaming. It carries the new
@@ -76,7 +87,7 @@ type fixedError struct {
 }
 
 // replace writes a temporary file and renames it. old is the file that it replaces, or nil.
-func replace(at confine.Place, r io.Reader, old fs.FileInfo, o Options) (int64, error) {
+func replace(at confine.Place, r io.Reader, old fs.FileInfo, o Options, owner owned.Policy) (int64, error) {
 	isFixed := func(err error) bool {
 		return old != nil && (errors.Is(err, syscall.EBUSY) ||
 			(errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS)) && at.IsElsewhere())
@@ -87,7 +98,7 @@ func replace(at confine.Place, r io.Reader, old fs.FileInfo, o Options) (int64, 
 		}
 		return &fixedError{syscall.EBUSY, content}
 	}
-	file, temporary, err := create(at.Dir, at.Name)
+	file, temporary, err := create(at.Dir, at.Name, owner)
 	if isFixed(err) {
 		return 0, asFixed(io.ReadAll(r))
 	} else if err != nil {
@@ -124,14 +135,10 @@ func withoutTempName(err error, temporary string) error {
 	return err
 }
 
-// fill writes the content and sets the owner and mode. It always closes the file.
+// fill writes the content and sets the mode. It always closes the file.
 func fill(file *os.File, r io.Reader, old fs.FileInfo, o Options) (n int64, err error) {
 	defer func() { err = errors.Join(err, file.Close()) }()
 	if n, err = io.Copy(file, r); err != nil {
-		return n, err
-	}
-	// Set the owner first, because chown may clear mode bits.
-	if err := chown(file, old, o); err != nil {
 		return n, err
 	}
 	mode := o.Mode.Perm()
@@ -152,10 +159,10 @@ func fill(file *os.File, r io.Reader, old fs.FileInfo, o Options) (n int64, err 
 
 // create creates a temporary file beside name. It doesn't retry, because a collision of
 // the random name is practically impossible.
-func create(root confine.Dir, name string) (file *os.File, temporary string, err error) {
+func create(root confine.Dir, name string, owner owned.Policy) (file *os.File, temporary string, err error) {
 	dir, base := path.Split(name)
 	temporary = dir + temporaryName(base)
-	file, err = root.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	file, err = confine.Create(root, temporary, 0o600, owner)
 	return file, temporary, err
 }
 

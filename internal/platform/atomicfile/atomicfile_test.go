@@ -14,10 +14,13 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/owned"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
 
-var keep = Options{Mode: 0o640, UID: Keep, GID: Keep}
+var keep = Options{Mode: 0o640}
 
 func openRoot(t *testing.T) (*os.Root, string) {
 	t.Helper()
@@ -72,7 +75,7 @@ func TestWrite_NewAndReplaced(t *testing.T) {
 
 func TestWrite_ModeOfTheFileReplaced(t *testing.T) {
 	root, dir := openRoot(t)
-	o := Options{UID: Keep, GID: Keep}
+	o := Options{}
 	if err := Write(root, "f", nil, o); err != nil {
 		t.Fatal(err)
 	}
@@ -91,31 +94,30 @@ func TestWrite_ModeOfTheFileReplaced(t *testing.T) {
 	}
 }
 
-func owner(t *testing.T, name string) (uid, gid uint32) {
-	t.Helper()
-	info, err := os.Stat(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := info.Sys().(*syscall.Stat_t)
-	return s.Uid, s.Gid
-}
-
 func TestWrite_Owner(t *testing.T) {
 	need.Root.Require(t)
-	root, dir := openRoot(t)
-	steps := []struct {
-		uid, gid         int
-		wantUID, wantGID uint32
+	root, err := confine.Open(t.TempDir())
+	check.Must(t, err)
+	defer root.Close()
+	user, other, superuser := owned.Owner{UID: 1234, GID: 2345}, owned.Owner{UID: 7, GID: 8}, owned.Owner{}
+	check.Must(t, root.Chown(".", user.UID, user.GID))
+	for _, step := range []struct {
+		what   string
+		policy owned.Policy
+		mode   fs.FileMode
+		want   owned.Owner
 	}{
-		{Keep, Keep, 0, 0}, {1234, 2345, 1234, 2345}, {Keep, Keep, 1234, 2345}, {Keep, 7, 1234, 7}, {0, Keep, 0, 7},
-	}
-	for _, s := range steps {
-		if err := Write(root, "f", []byte("x"), Options{Mode: 0o600, UID: s.uid, GID: s.gid}); err != nil {
-			t.Fatal(err)
-		}
-		if uid, gid := owner(t, filepath.Join(dir, "f")); uid != s.wantUID || gid != s.wantGID {
-			t.Errorf("asked %d:%d, owner is %d:%d, want %d:%d", s.uid, s.gid, uid, gid, s.wantUID, s.wantGID)
+		{"a new file", owned.Inherit(), 0o600, user},
+		{"a replaced file", owned.For(other), 0o600, user},
+		{"a named owner", owned.By(superuser), 0o600, superuser},
+		{"a replaced file of root", owned.For(user), 0o644, superuser},
+		{"a public file of root that becomes private", owned.For(user), 0o640, user},
+	} {
+		check.Must(t, Write(confine.With(root, step.policy), "f", nil, Options{Mode: step.mode}))
+		info, err := root.Stat("f")
+		check.Must(t, err)
+		if got := owned.Of(info); got != step.want {
+			t.Errorf("%s: the owner is %v, want %v", step.what, got, step.want)
 		}
 	}
 }

@@ -9,16 +9,16 @@ import (
 )
 
 // MakeDirs creates dir and its missing parents. Each new directory gets the mode, whatever the
-// umask, and the owner and group unless they are Keep.
-func MakeDirs(root confine.Dir, dir string, mode fs.FileMode, uid, gid int) error {
+// umask.
+func MakeDirs(root confine.Dir, dir string, mode fs.FileMode) error {
 	if _, err := root.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == "." {
 		return err
 	}
-	if err := MakeDirs(root, path.Dir(dir), mode, uid, gid); err != nil {
+	if err := MakeDirs(root, path.Dir(dir), mode); err != nil {
 		return err
 	}
 	if err := root.Mkdir(dir, mode); err != nil {
 		return err
 	}
-	return errors.Join(root.Lchown(dir, uid, gid), root.Chmod(dir, mode))
+	return root.Chmod(dir, mode)
 }

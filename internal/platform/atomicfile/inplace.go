@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 )
 
 // A journal holds the old and the new content of a file while the file is overwritten in
@@ -52,8 +53,8 @@ func overwrite(root confine.Dir, name string, at confine.Place, data []byte) err
 	content := io.MultiReader(bytes.NewReader(fmt.Appendf(nil, journalHeader, name, len(old))), bytes.NewReader(old), bytes.NewReader(data))
 	// Give the journal the same owner as the file, so that the node can read it even if
 	// root wrote it.
-	o := Options{Mode: info.Mode()&0o040 | 0o600, UID: Keep, GID: Keep, Sync: true}
-	if _, err := replace(confine.Place{Dir: root, Name: journal}, content, info, o); err != nil {
+	o := Options{Mode: info.Mode()&0o040 | 0o600, Sync: true}
+	if _, err := replace(confine.Place{Dir: root, Name: journal}, content, info, o, owned.By(owned.Of(info))); err != nil {
 		return fmt.Errorf("save a copy in %s first: %w", path.Dir(journal), err)
 	}
 	if err = setContent(file, data); err != nil && setContent(file, old) != nil {

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"testudo/internal/platform/owned"
 )
 
 // linkDepth is the number of leading path elements that may be symbolic links to
@@ -20,10 +22,11 @@ type linked struct {
 	home      string // absolute path of the directory that Open was given
 	depth     int    // linkDepth, or 0 for the result of Sub
 	errEscape error  // the error that os.Root returns for a path that leads outside it
+	policy    owned.Policy
 }
 
 // Open opens dir as a Dir. Entries in its first two levels may be symbolic links to
-// other places.
+// other places. What root creates in it gets the owner of its directory; see With.
 func Open(dir string) (Dir, error) {
 	path, err := filepath.Abs(dir)
 	if err != nil {
@@ -110,7 +113,7 @@ func Sub(d Dir, name string) (Dir, error) {
 		return nil, err
 	}
 	if above, ok := d.(*linked); ok {
-		return &linked{root: root, path: filepath.Join(above.path, name), home: above.home, errEscape: above.errEscape}, nil
+		return &linked{root: root, path: filepath.Join(above.path, name), home: above.home, errEscape: above.errEscape, policy: above.policy}, nil
 	}
 	return root, nil
 }

@@ -27,20 +27,20 @@ func (d *linked) RemoveAll(name string) error            { return d.do(name, (*o
 
 func (d *linked) OpenFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
 	writes := flag&(os.O_WRONLY|os.O_RDWR|os.O_CREATE) != 0
-	return follow(d, name, writes, func(r *os.Root, name string) (*os.File, error) { return r.OpenFile(name, flag, perm) })
+	return follow(d, name, writes, func(r *os.Root, name string) (*os.File, error) { return d.policy.OpenFile(r, name, flag, perm) })
 }
 
 func (d *linked) WriteFile(name string, data []byte, perm fs.FileMode) error {
-	_, err := follow(d, name, true, func(r *os.Root, name string) (any, error) { return nil, r.WriteFile(name, data, perm) })
+	_, err := follow(d, name, true, func(r *os.Root, name string) (any, error) { return nil, d.policy.WriteFile(r, name, data, perm) })
 	return err
 }
 
 func (d *linked) Mkdir(name string, perm fs.FileMode) error {
-	return d.do(name, func(r *os.Root, name string) error { return r.Mkdir(name, perm) })
+	return d.do(name, func(r *os.Root, name string) error { return d.policy.Mkdir(r, name, perm) })
 }
 
 func (d *linked) MkdirAll(name string, perm fs.FileMode) error {
-	return d.do(name, func(r *os.Root, name string) error { return r.MkdirAll(name, perm) })
+	return d.do(name, func(r *os.Root, name string) error { return d.policy.MkdirAll(r, name, perm) })
 }
 
 func (d *linked) Chmod(name string, mode fs.FileMode) error {

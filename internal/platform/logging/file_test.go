@@ -16,7 +16,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 func open(t *testing.T, change ...func(*Options)) (*Log, string) {
 	t.Helper()
 	dir := t.TempDir()
-	o := Options{Path: filepath.Join(dir, "cluster.log"), Archive: filepath.Join(dir, "cluster"), UID: -1, GID: -1}
+	o := Options{Path: filepath.Join(dir, "cluster.log"), Archive: filepath.Join(dir, "cluster")}
 	for _, c := range change {
 		c(&o)
 	}
@@ -98,7 +98,7 @@ func TestOpen_LinkKeepsItsTargetsMode(t *testing.T) {
 	if err := os.Symlink(target, link); err != nil {
 		t.Fatal(err)
 	}
-	l, err := Open(Options{Path: link, UID: -1, GID: -1})
+	l, err := Open(Options{Path: link})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 )
 
 // LevelDebug2 is the level below debug, for details that only developers need.
@@ -53,9 +54,6 @@ type Options struct {
 
 	// Mode is the mode of the log file; 0 means 0660.
 	Mode os.FileMode
-
-	// UID and GID set the owner of new files and directories; -1 leaves it unchanged.
-	UID, GID int
 
 	// Report, if set, receives the errors of rotation instead of this log.
 	Report *slog.Logger
@@ -208,7 +206,7 @@ func (l *Log) reopenLocked() error {
 // was last written.
 func openFile(o Options) (file *os.File, boundary time.Time, err error) {
 	before, statErr := os.Lstat(o.Path)
-	file, err = os.OpenFile(o.Path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, o.Mode)
+	file, err = owned.OpenFile(o.Path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, o.Mode)
 	if err != nil {
 		return nil, time.Time{}, fmt.Errorf("open log: %w", err)
 	}
@@ -217,20 +215,11 @@ func openFile(o Options) (file *os.File, boundary time.Time, err error) {
 		last = before.ModTime()
 	}
 	// If the path is a symbolic link or a device, the operator set that up on purpose,
-	// so leave its mode and owner alone.
+	// so leave its mode alone.
 	if statErr != nil || before.Mode().IsRegular() {
-		setOwnership(file, o.Mode, o)
+		_ = file.Chmod(o.Mode) // a log of another user in our group can't be changed, but is still writable
 	}
 	return file, midnightAfter(last), nil
-}
-
-// setOwnership sets the file's mode and owner. It ignores errors, because a log that
-// belongs to another user in our group can't be changed but is still writable.
-func setOwnership(file *os.File, mode os.FileMode, o Options) {
-	_ = file.Chmod(mode)
-	if o.UID >= 0 || o.GID >= 0 {
-		_ = file.Chown(o.UID, o.GID)
-	}
 }
 
 // midnightAfter returns the first local midnight after t.

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -216,12 +217,12 @@ func (l *Log) archiveName(month string, day time.Time) string {
 }
 
 func (l *Log) writeCompressed(ctx context.Context, temporary, earlier, name string) (err error) {
-	out, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
+	out, err := owned.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, out.Close()) }()
-	setOwnership(out, 0o640, l.o)
+	_ = out.Chmod(0o640) // override the umask; some file systems have no modes
 	if err := copyFile(ctx, out, earlier); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -268,15 +269,11 @@ func (l *Log) makeDirectories(path string) error {
 			return err
 		}
 	}
-	if err := os.Mkdir(path, 0o750); err != nil {
+	if err := owned.Mkdir(path, 0o750); err != nil {
 		if errors.Is(err, fs.ErrExist) {
 			return nil
 		}
 		return err
-	}
-	if l.o.UID >= 0 || l.o.GID >= 0 {
-		// As in setOwnership, ignore errors: the directory only has to be writable.
-		_ = os.Lchown(path, l.o.UID, l.o.GID)
 	}
 	return os.Chmod(path, 0o750)
 }

@@ -124,5 +124,5 @@ func (f File[T]) Encode(value T) ([]byte, error) {
 
 // Write is like Save, for a caller that has called Encode itself.
 func (f File[T]) Write(dir confine.Dir, text []byte) error {
-	return atomicfile.Write(dir, f.Name, text, atomicfile.Options{Mode: f.Mode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+	return atomicfile.Write(dir, f.Name, text, atomicfile.Options{Mode: f.Mode, Sync: true})
 }

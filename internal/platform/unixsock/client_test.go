@@ -22,7 +22,7 @@ func TestListen_Refusals(t *testing.T) {
 		t.Fatal(err)
 	}
 	living := filepath.Join(dir, "living")
-	ln, err := Listen(living, 0o660, -1, -1)
+	ln, err := Listen(living, 0o660)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func TestListen_Refusals(t *testing.T) {
 		filepath.Join(dir, strings.Repeat("x", 100)): ErrPathTooLong,
 		filepath.Join(dir, "absent", "s"):            fs.ErrNotExist,
 	} {
-		if got, err := Listen(path, 0o660, -1, -1); !errors.Is(err, want) {
+		if got, err := Listen(path, 0o660); !errors.Is(err, want) {
 			t.Errorf("Listen(%s) = %v, %v; want %v", path, got, err, want)
 		}
 	}
@@ -50,7 +50,7 @@ func TestListen_ReplacesADeadSocketAndSetsTheMode(t *testing.T) {
 	}
 	dead.SetUnlinkOnClose(false)
 	dead.Close()
-	ln, err := Listen(path, 0o660, os.Getuid(), os.Getgid())
+	ln, err := Listen(path, 0o660)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,14 +66,14 @@ func TestListen_ReplacesADeadSocketAndSetsTheMode(t *testing.T) {
 
 func TestListener_CloseLeavesASuccessorsSocket(t *testing.T) {
 	path := filepath.Join(shortdir.New(t), "s")
-	first, err := Listen(path, 0o660, -1, -1)
+	first, err := Listen(path, 0o660)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
-	second, err := Listen(path, 0o660, -1, -1)
+	second, err := Listen(path, 0o660)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,7 +134,7 @@ func TestClient_LongMessages(t *testing.T) {
 
 func TestClient_UnsentAfterClose(t *testing.T) {
 	path := filepath.Join(shortdir.New(t), "s")
-	ln, err := Listen(path, 0o600, -1, -1)
+	ln, err := Listen(path, 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 
 func TestListenDatagrams(t *testing.T) {
 	path := filepath.Join(shortdir.New(t), "queue")
-	d, err := ListenDatagrams(path, 0o660, -1, -1)
+	d, err := ListenDatagrams(path, 0o660)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,10 +23,10 @@ func TestListenDatagrams(t *testing.T) {
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o660 {
 		t.Errorf("socket: %v, %v", info, err)
 	}
-	if _, err := ListenDatagrams(path, 0o660, -1, -1); !errors.Is(err, ErrInUse) {
+	if _, err := ListenDatagrams(path, 0o660); !errors.Is(err, ErrInUse) {
 		t.Errorf("second socket at a path in use: %v", err)
 	}
-	if _, err := Listen(path, 0o660, -1, -1); !errors.Is(err, ErrInUse) {
+	if _, err := Listen(path, 0o660); !errors.Is(err, ErrInUse) {
 		t.Errorf("stream socket at a path in use: %v", err)
 	}
 	sender, err := net.Dial("unixgram", path)
@@ -75,7 +75,7 @@ func TestListenDatagrams_ReplacesDeadSocket(t *testing.T) {
 		t.Fatal(err)
 	}
 	dead.Close()
-	d, err := ListenDatagrams(path, 0o660, -1, -1)
+	d, err := ListenDatagrams(path, 0o660)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestListenDatagrams_ReplacesDeadSocket(t *testing.T) {
 }
 
 func TestDatagrams_BoundsUnreadSockets(t *testing.T) {
-	d, err := ListenDatagrams(filepath.Join(shortdir.New(t), "queue"), 0o660, -1, -1)
+	d, err := ListenDatagrams(filepath.Join(shortdir.New(t), "queue"), 0o660)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,15 +104,15 @@ func TestListen_LongestPath(t *testing.T) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	ln, err := Listen(dir+"/wdb", 0o600, -1, -1)
+	ln, err := Listen(dir+"/wdb", 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer ln.Close()
-	if _, err := Listen(dir+"/wdb", 0o600, -1, -1); !errors.Is(err, ErrInUse) {
+	if _, err := Listen(dir+"/wdb", 0o600); !errors.Is(err, ErrInUse) {
 		t.Errorf("the socket at the longest path isn't reachable: %v", err)
 	}
-	if _, err := Listen(dir+"/wdb2", 0o600, -1, -1); !errors.Is(err, ErrPathTooLong) {
+	if _, err := Listen(dir+"/wdb2", 0o600); !errors.Is(err, ErrPathTooLong) {
 		t.Errorf("one byte more: %v", err)
 	}
 }

@@ -14,6 +14,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"testudo/internal/platform/owned"
 )
 
 // maxPath is the maximum length of a socket path: 107 bytes on Linux.
@@ -38,10 +40,9 @@ type Named interface {
 
 // socketFile tracks the file of a socket.
 type socketFile struct {
-	path     string
-	network  string
-	mode     fs.FileMode
-	uid, gid int
+	path    string
+	network string
+	mode    fs.FileMode
 
 	mu       sync.Mutex // guards id, released and the fields of the struct that embeds socketFile
 	id       fs.FileInfo
@@ -106,7 +107,7 @@ func bind[S io.Closer](f *socketFile, listen func(network string, at *net.UnixAd
 	if err != nil {
 		return none, bindError(err, f.path)
 	}
-	id, err := install(tmp, f.path, f.mode, f.uid, f.gid)
+	id, err := install(tmp, f.path, f.mode)
 	if err != nil {
 		socket.Close()
 		return none, err
@@ -127,7 +128,7 @@ func bindError(err error, path string) error {
 
 // install sets the mode and owner of the socket file tmp and renames it to path. If
 // that fails, it removes tmp.
-func install(tmp, path string, mode fs.FileMode, uid, gid int) (id fs.FileInfo, err error) {
+func install(tmp, path string, mode fs.FileMode) (id fs.FileInfo, err error) {
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, removeIfThere(tmp))
@@ -136,10 +137,8 @@ func install(tmp, path string, mode fs.FileMode, uid, gid int) (id fs.FileInfo, 
 	if err := os.Chmod(tmp, mode); err != nil {
 		return nil, err
 	}
-	if uid >= 0 || gid >= 0 {
-		if err := os.Lchown(tmp, uid, gid); err != nil {
-			return nil, err
-		}
+	if err := owned.AdoptSocket(tmp); err != nil {
+		return nil, err
 	}
 	if id, err = os.Lstat(tmp); err != nil {
 		return nil, err

@@ -52,7 +52,7 @@ func listenAs(t *testing.T, uid int, path string) (err error) {
 			return
 		}
 		var ln *Listener
-		if ln, err = Listen(path, 0o660, -1, -1); err == nil {
+		if ln, err = Listen(path, 0o660); err == nil {
 			ln.Close()
 		}
 	}()

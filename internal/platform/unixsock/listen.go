@@ -15,11 +15,11 @@ type Listener struct {
 }
 
 // Listen creates a socket at path. The file appears with its mode and owner already
-// set; a negative uid or gid is left unchanged. Listen replaces a stale socket file. It
+// set; root gives it to the owner of its directory. Listen replaces a stale socket file. It
 // returns ErrInUse if a process listens there, and ErrForeign if it lacks the
 // permission to find out.
-func Listen(path string, mode fs.FileMode, uid, gid int) (*Listener, error) {
-	l := &Listener{socketFile: socketFile{path: path, network: "unix", mode: mode, uid: uid, gid: gid}}
+func Listen(path string, mode fs.FileMode) (*Listener, error) {
+	l := &Listener{socketFile: socketFile{path: path, network: "unix", mode: mode}}
 	if err := claim(l); err != nil {
 		return nil, err
 	}

@@ -28,7 +28,7 @@ type testServer struct {
 func start(t testing.TB, limits Limits, handler Handler) *testServer {
 	t.Helper()
 	path := filepath.Join(shortdir.New(t), "s")
-	ln, err := Listen(path, 0o660, -1, -1)
+	ln, err := Listen(path, 0o660)
 	if err != nil {
 		t.Fatal(err)
 	}

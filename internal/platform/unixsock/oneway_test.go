@@ -94,7 +94,7 @@ func TestOneWayClient_Failures(t *testing.T) {
 func TestOneWayClient_CancelEndsABlockedWrite(t *testing.T) {
 	c := OneWayClient{Path: filepath.Join(shortdir.New(t), "s"), Stream: true}
 	defer c.Close()
-	ln, err := Listen(c.Path, 0o600, -1, -1)
+	ln, err := Listen(c.Path, 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}

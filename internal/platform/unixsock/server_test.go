@@ -166,7 +166,7 @@ func TestServer_ManyConnections(t *testing.T) {
 func TestServer_LogsLimitEachTime(t *testing.T) {
 	var lines strings.Builder // written by the accept loop; read only after the server has stopped
 	path := filepath.Join(shortdir.New(t), "s")
-	ln, err := Listen(path, 0o660, -1, -1)
+	ln, err := Listen(path, 0o660)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -233,7 +233,7 @@ func TestServer_HandlerOwnsHeaders(t *testing.T) {
 	if err := s.stop(); err != nil {
 		t.Fatal(err)
 	}
-	ln, err := Listen(s.path, 0o600, -1, -1)
+	ln, err := Listen(s.path, 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ func TestServer_NamesWhatItRefuses(t *testing.T) {
 	check.Must(t, err)
 	defer file.Close()
 	log := slog.New(slog.NewTextHandler(file, nil))
-	ln, err := Listen(path, 0o660, -1, -1)
+	ln, err := Listen(path, 0o660)
 	check.Must(t, err)
 	limits := Limits{Message: 16, Descriptors: descriptors.New(8, nil, log)} // this budget allows two connections
 	server := serve(t, path, ln, NewServer(LengthPrefix(), limits, log), echo)

@@ -75,7 +75,7 @@ func (n *Node) Start() {
 func (n *Node) serve(ctx context.Context, cfg *config.Config, built chan<- error) {
 	log := slog.New(slog.NewTextHandler(&n.log, nil))
 	if n.cluster.options.LogFile {
-		file, err := logging.Open(logging.Options{Path: n.Path(layout.ClusterLog), UID: -1, GID: -1})
+		file, err := logging.Open(logging.Options{Path: n.Path(layout.ClusterLog)})
 		if err != nil {
 			built <- err
 			return
@@ -86,7 +86,7 @@ func (n *Node) serve(ctx context.Context, cfg *config.Config, built chan<- error
 	for first := true; cfg != nil && ctx.Err() == nil; first = false {
 		n.configure(cfg)
 		run, stop := context.WithCancel(ctx)
-		o := node.Options{Config: cfg, Log: log, Metrics: node.NewRegistry(n.Name, string(cfg.Cluster.Role)), UID: -1, GID: -1}
+		o := node.Options{Config: cfg, Log: log, Metrics: node.NewRegistry(n.Name, string(cfg.Cluster.Role))}
 		o.Host, o.PasswordCost, cfg = hostName(n.Name), password.Cheap, nil
 		o.Downloads = Downloads
 		o.Restart = func(next *config.Config, _ []config.Problem) {

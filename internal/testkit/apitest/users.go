@@ -41,7 +41,7 @@ func (n *Node) WriteUsers(u Users) {
 		t.Fatal(err)
 	}
 	n.Write(userdb.SettingsFile, fmt.Sprintf("rbac_mode: %s\n", cmp.Or(u.Mode, rbac.White)))
-	_, err = userdb.Create(t.Context(), userdb.Config{Home: n.Home, UID: -1, GID: -1,
+	_, err = userdb.Create(t.Context(), userdb.Config{Home: n.Home,
 		NewPassword: func(ctx context.Context, user string) (first, hash string, err error) {
 			hash, err = hasher.Hash(ctx, user)
 			return user, hash, err

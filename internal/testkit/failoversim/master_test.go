@@ -67,7 +67,7 @@ func (p *process) playRoles(ctx context.Context) error {
 		return err
 	}
 	defer root.Close()
-	tree, err := filetree.Open(p.home, filetree.Options{Items: manifest.DefaultItems(), Workers: 1, UID: -1, GID: -1, Log: p.log})
+	tree, err := filetree.Open(p.home, filetree.Options{Items: manifest.DefaultItems(), Workers: 1, Log: p.log})
 	if err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func (m *master) takeOver(ctx context.Context) (err error) {
 	if err := m.fillEmptyGroups(); err != nil {
 		return err
 	}
-	m.users = userdb.New(userdb.Config{Home: m.home, UID: -1, GID: -1, NewPassword: firstPassword, Ledger: m.lease, Log: m.log})
+	m.users = userdb.New(userdb.Config{Home: m.home, NewPassword: firstPassword, Ledger: m.lease, Log: m.log})
 	if err := m.users.Adopt(ctx); err != nil {
 		return err
 	}

@@ -130,7 +130,7 @@ func (n *node) serveOurDatabase() *database {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := wdb.NewServer(store, inv, wdb.Options{Path: filepath.Join(n.home, socket), UID: -1, GID: -1, Release: stored})
+	server := wdb.NewServer(store, inv, wdb.Options{Path: filepath.Join(n.home, socket), Release: stored})
 	listener, err := server.Listen()
 	if err != nil {
 		t.Fatal(err)

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"testudo/internal/installation/certificate"
-	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
@@ -132,7 +131,7 @@ func (n *node) embedAll() {
 		t.Fatal(err)
 	}
 	defer root.Close()
-	if _, err := certificate.Make(root, certificate.Place{UID: atomicfile.Keep, GID: atomicfile.Keep}, "localhost"); err != nil {
+	if _, err := certificate.Make(root, certificate.Place{}, "localhost"); err != nil {
 		t.Fatal(err)
 	}
 	n.write("api/configuration/api.yaml", fmt.Sprintf("host: ['127.0.0.1']\nport: %d\nhttps: {enabled: no, ssl_protocol: auto}\n", n.apiPort))

@@ -41,7 +41,7 @@ func newGuard(t testing.TB) *guard {
 	g := &guard{database: newDatabase(t, home), renderer: alert.New(alert.Options{Manager: host})}
 	settings, _ := config.Load(config.LoadOptions{Home: home}) // use the defaults, and ignore that ossec.conf is missing
 	env := module.Env{Database: g, Sender: g, Log: slog.New(slog.DiscardHandler)}
-	g.modules = builtin.New(builtin.Options{Env: env, Settings: &settings.Analysis, Home: home, UID: -1, GID: -1}).Worker()
+	g.modules = builtin.New(builtin.Options{Env: env, Settings: &settings.Analysis, Home: home}).Worker()
 	return g
 }
 

@@ -32,7 +32,7 @@ func (a fixedAnswer) env() module.Env {
 func TestDecode_InventoryAndPoliciesOfRealAgent(t *testing.T) {
 	home, settings := newHome(t, false)
 	env := fixedAnswer("ok not found").env()
-	modules := builtin.New(builtin.Options{Env: env, Settings: settings, Home: home, UID: -1, GID: -1}).Worker()
+	modules := builtin.New(builtin.Options{Env: env, Settings: settings, Home: home}).Worker()
 	decoded := 0
 	for _, name := range []string{"inventory", "events-of-modules"} {
 		for _, line := range recording.Lines[struct{ Datagram string }](t, "golden/agent/"+name+".manager.jsonl") {
@@ -86,7 +86,7 @@ func BenchmarkInventoryAndPolicies(b *testing.B) {
 	if err != nil {
 		b.Fatal(err, problems)
 	}
-	analysis, err := engine.New(rules, engine.Options{Home: home, UID: -1, GID: -1})
+	analysis, err := engine.New(rules, engine.Options{Home: home})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -104,7 +104,7 @@ func BenchmarkInventoryAndPolicies(b *testing.B) {
 		{"same check", policyCheck, "ok found failed"},
 	} {
 		b.Run(c.name, func(b *testing.B) {
-			modules := builtin.New(builtin.Options{Env: c.database.env(), Settings: settings, Home: home, UID: -1, GID: -1}).Worker()
+			modules := builtin.New(builtin.Options{Env: c.database.env(), Settings: settings, Home: home}).Worker()
 			e, now := new(event.Event), time.Now()
 			var out []byte
 			b.ReportAllocs()

@@ -52,7 +52,7 @@ func newPipeline(t *testing.T, isLive bool, records []record, realDatabase bool)
 	if err != nil {
 		t.Fatal(err, problems)
 	}
-	e, err := engine.New(rules, engine.Options{Home: home, UID: -1, GID: -1, DropFirewall: true})
+	e, err := engine.New(rules, engine.Options{Home: home, DropFirewall: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func newPipeline(t *testing.T, isLive bool, records []record, realDatabase bool)
 		p.database = newDatabase(t, home)
 	}
 	env := module.Env{Database: p, Sender: p, Log: slog.New(slog.DiscardHandler)}
-	p.modules = builtin.New(builtin.Options{Env: env, Settings: settings, Home: home, UID: -1, GID: -1}).Worker()
+	p.modules = builtin.New(builtin.Options{Env: env, Settings: settings, Home: home}).Worker()
 	return p
 }
 

@@ -74,7 +74,7 @@ func start(t *testing.T, f *fleet.Fleet) {
 // tree returns the manifest of a node's synchronised directories.
 func tree(t *testing.T, n *fleet.Node) *manifest.Manifest {
 	t.Helper()
-	open, err := filetree.Open(n.Home, filetree.Options{Items: manifest.DefaultItems(), UID: -1, GID: -1})
+	open, err := filetree.Open(n.Home, filetree.Options{Items: manifest.DefaultItems()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +105,7 @@ func unmerged(t *testing.T, master *fleet.Node) string {
 	home, err := os.OpenRoot(dir)
 	check.Must(t, err)
 	defer home.Close()
-	result, err := groups.NewBuilder(groups.Config{Home: home, Source: noMultigroups{}, Owner: groups.Owner{UID: -1, GID: -1}}).Scan(t.Context())
+	result, err := groups.NewBuilder(groups.Config{Home: home, Source: noMultigroups{}}).Scan(t.Context())
 	if err != nil || result.Written > 0 {
 		return fmt.Sprintf("%s has %d groups left to merge (%v); its log ends:\n%s", master.Name, result.Written, err, tail(master, 12))
 	}

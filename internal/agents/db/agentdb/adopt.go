@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/membership"
+	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/sums"
 )
@@ -197,7 +198,7 @@ func (s *Store) makeGroupDirs(lease ledger.Lease, used map[string]bool) error {
 		if _, err := os.Stat(s.groupDir(name)); !errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		if err := os.MkdirAll(s.groupDir(name), groupDirMode); err != nil {
+		if err := owned.MkdirAll(s.groupDir(name), groupDirMode); err != nil {
 			return err
 		}
 		s.log.Warn("A group has members but no replicated files; its directory is created empty.", slog.String("group", name))

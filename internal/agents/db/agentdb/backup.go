@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -109,10 +110,10 @@ func BackupFile(ctx context.Context, database string) (path string, err error) {
 
 // writeBackup atomically creates a backup in dir and returns its file name.
 func writeBackup(ctx context.Context, db *sqlitedb.DB, dir, tag string) (name string, err error) {
-	if err := os.MkdirAll(dir, backupDirMode); err != nil {
+	if err := owned.MkdirAll(dir, backupDirMode); err != nil {
 		return "", err
 	}
-	work, err := os.MkdirTemp(dir, backupTempPattern)
+	work, err := owned.MkdirTemp(dir, backupTempPattern)
 	if err != nil {
 		return "", err
 	}
@@ -158,7 +159,7 @@ func pack(ctx context.Context, from, to string, b BackupInfo) (err error) {
 		return err
 	}
 	defer in.Close()
-	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
+	out, err := owned.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -63,7 +64,7 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 		return err
 	}
 	path := sqlitedb.FollowLink(s.o.Path)
-	work, err := os.MkdirTemp(filepath.Dir(path), restoreTempPattern)
+	work, err := owned.MkdirTemp(filepath.Dir(path), restoreTempPattern)
 	if err != nil {
 		return err
 	}
@@ -137,7 +138,7 @@ func unpack(ctx context.Context, from, to string) (err error) {
 	if err != nil {
 		return err
 	}
-	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
+	out, err := owned.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
 		return err
 	}

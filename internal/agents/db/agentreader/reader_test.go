@@ -110,7 +110,7 @@ func serveSQLOnly(t *testing.T, dir string) {
 // serve answers requests on the database socket in dir until the test ends.
 func serve(t *testing.T, dir string, answer func(request string) string) {
 	t.Helper()
-	ln, err := unixsock.Listen(filepath.Join(dir, layout.DatabaseSocket), 0o660, -1, -1)
+	ln, err := unixsock.Listen(filepath.Join(dir, layout.DatabaseSocket), 0o660)
 	if err != nil {
 		t.Fatal(err)
 	}

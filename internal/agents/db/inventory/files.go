@@ -15,6 +15,7 @@ import (
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -129,9 +130,7 @@ func (s *Store) create(path string) error {
 		return err
 	}
 	defer dir.Close()
-	return atomicfile.Write(dir, filepath.Base(path), data, atomicfile.Options{
-		Mode: fileMode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true,
-	})
+	return atomicfile.Write(dir, filepath.Base(path), data, atomicfile.Options{Mode: fileMode, Sync: true})
 }
 
 // templateName is the name prefix of the temporary directories in which newTemplate
@@ -175,7 +174,7 @@ var unfinishedName = regexp.MustCompile(`^\.\d+\.db\.`)
 
 // newTemplate builds an empty database below dir and returns its bytes.
 func newTemplate(dir string, version agenttable.Version) (data []byte, err error) {
-	work, err := os.MkdirTemp(dir, templateName+"*")
+	work, err := owned.MkdirTemp(dir, templateName+"*")
 	if err != nil {
 		return nil, err
 	}

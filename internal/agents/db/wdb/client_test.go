@@ -49,7 +49,7 @@ func newFakeServer(t *testing.T, answer func(request string) string) *fakeServer
 // start serves the socket until stop is called.
 func (f *fakeServer) start() (stop func()) {
 	f.t.Helper()
-	ln, err := unixsock.Listen(f.path, 0o600, -1, -1)
+	ln, err := unixsock.Listen(f.path, 0o600)
 	if err != nil {
 		f.t.Fatal(err)
 	}

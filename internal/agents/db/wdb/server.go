@@ -26,9 +26,8 @@ import (
 
 // Options configures a Server. A field that is zero gets its default.
 type Options struct {
-	Path     string      // path of the socket: HOME/queue/db/wdb
-	Mode     fs.FileMode // mode of the socket file; default 0660
-	UID, GID int         // owner of the socket file; a negative id is left unchanged
+	Path string      // path of the socket: HOME/queue/db/wdb
+	Mode fs.FileMode // mode of the socket file; default 0660
 
 	Connections  int           // maximum number of open connections; default 1024
 	MessageBytes int           // maximum size of a request; raised to at least 65536
@@ -116,7 +115,7 @@ func (s *Server) Run(ctx context.Context) error {
 
 // Listen creates the socket. It returns unixsock.ErrInUse if another process serves it.
 func (s *Server) Listen() (*unixsock.Listener, error) {
-	ln, err := unixsock.Listen(s.o.Path, s.o.Mode, s.o.UID, s.o.GID)
+	ln, err := unixsock.Listen(s.o.Path, s.o.Mode)
 	if err != nil {
 		return nil, fmt.Errorf("database socket: %w", err)
 	}

@@ -67,7 +67,7 @@ func worldAt(t testing.TB, home string, o Options) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.Path, o.UID, o.GID = w.socket, -1, -1
+	o.Path = w.socket
 	o.Tasks = filepath.Join(home, "queue/tasks/tasks.db")
 	o.Backup = config.Backup{Enabled: true, Interval: 24 * time.Hour, MaxFiles: 3}
 	o.Internal = config.DatabaseOptions{

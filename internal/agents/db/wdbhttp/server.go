@@ -47,9 +47,8 @@ var condition = status.Declaration{
 
 // Options configures a Server. A zero limit gets the default named in its comment.
 type Options struct {
-	Path     string
-	UID, GID int              // owner of the socket; negative to leave it unchanged
-	Release  *release.Current // the socket is created only for a release that has it
+	Path    string
+	Release *release.Current // the socket is created only for a release that has it
 
 	Connections int   // default 64
 	BodyBytes   int64 // default 256 MiB, the largest upload of a Wazuh worker
@@ -119,7 +118,7 @@ func (s *Server) listen(ctx context.Context) *unixsock.Listener {
 		var retry <-chan time.Time
 		changed := s.o.Release.Changed()
 		if s.o.Release.Get().HasDatabaseHTTP() {
-			ln, err := unixsock.Listen(s.o.Path, 0o660, s.o.UID, s.o.GID)
+			ln, err := unixsock.Listen(s.o.Path, 0o660)
 			if err == nil {
 				s.o.Health.Clear(condition)
 				failed.Recovered(s.o.Log, "The agent database's HTTP socket has been created.")

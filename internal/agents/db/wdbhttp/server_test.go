@@ -43,7 +43,7 @@ func start(t *testing.T, o Options) *world {
 	if o.Path == "" {
 		o.Path = filepath.Join(dir, "s")
 	}
-	o.UID, o.GID, o.Log = -1, -1, w.log.Logger()
+	o.Log = w.log.Logger()
 	w.Server = NewServer(store, o)
 	w.client = &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "unix", o.Path)
@@ -190,7 +190,7 @@ func TestSocket_CanBeRestored(t *testing.T) {
 }
 
 func TestSocket_OfAnotherProcessIsLeftAlone(t *testing.T) {
-	other, err := unixsock.Listen(filepath.Join(shortdir.New(t), "s"), 0o600, -1, -1)
+	other, err := unixsock.Listen(filepath.Join(shortdir.New(t), "s"), 0o600)
 	check.Must(t, err)
 	defer other.Close()
 	w := start(t, Options{Path: other.Path(), Release: release.NewCurrent(release.Newest)})

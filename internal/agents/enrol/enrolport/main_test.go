@@ -134,7 +134,7 @@ func makeCertificate(t testing.TB, home string) {
 	if err := root.MkdirAll("etc", 0o770); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := certificate.Make(root, certificate.Place{UID: -1, GID: -1}, "localhost", "127.0.0.1"); err != nil {
+	if _, err := certificate.Make(root, certificate.Place{}, "localhost", "127.0.0.1"); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -95,7 +95,7 @@ func TestPassword(t *testing.T) {
 		if err := root.WriteFile(layout.EnrolPassword, []byte(text), 0o640); err != nil {
 			t.Fatal(err)
 		}
-		got, err := Password(root, Owner{-1, -1}, slog.New(slog.DiscardHandler))
+		got, err := Password(root, slog.New(slog.DiscardHandler))
 		if want == "!" && err == nil || want != "!" && (err != nil || got.Reveal() != want) {
 			t.Errorf("%.20q: %q, %v", text, got.Reveal(), err)
 		}
@@ -110,7 +110,7 @@ func TestPassword_DirectoryInItsPlace(t *testing.T) {
 	if err := root.Mkdir(layout.EnrolPassword, 0o750); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Password(root, Owner{-1, -1}, nil); err == nil || errors.Is(err, ErrPassword) || !strings.Contains(err.Error(), layout.EnrolPassword) {
+	if _, err := Password(root, nil); err == nil || errors.Is(err, ErrPassword) || !strings.Contains(err.Error(), layout.EnrolPassword) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -119,7 +119,7 @@ func TestPassword_IsMadeOnce(t *testing.T) {
 	root := passwordRoot(t)
 	var book check.Log
 	log := slog.New(slog.NewTextHandler(&book, nil))
-	first, err := Password(root, Owner{-1, -1}, log)
+	first, err := Password(root, log)
 	if err != nil || len(first.Reveal()) != 32 {
 		t.Fatal(first.Reveal(), err)
 	}
@@ -130,7 +130,7 @@ func TestPassword_IsMadeOnce(t *testing.T) {
 	if err != nil || info.Mode().Perm() != 0o640 {
 		t.Error(info.Mode(), err)
 	}
-	again, err := Password(root, Owner{-1, -1}, nil)
+	again, err := Password(root, nil)
 	if err != nil || !again.Equal(first) {
 		t.Error(again.Reveal(), err)
 	}

@@ -28,16 +28,13 @@ const (
 // ErrPassword is returned, wrapped, when the password file has no usable password.
 var ErrPassword = errors.New("the first line must be a password of at least two bytes")
 
-// Owner is the owner of a new file. An id of atomicfile.Keep leaves that id unchanged.
-type Owner struct{ UID, GID int }
-
 // Password returns the enrolment password, like ReadPassword. If the file doesn't
 // exist, Password creates it with a random password and logs the file's name
 // (docs/reference/settings.md#auth-enrolment).
-func Password(root confine.Dir, own Owner, log *slog.Logger) (agent.Secret, error) {
+func Password(root confine.Dir, log *slog.Logger) (agent.Secret, error) {
 	password, err := ReadPassword(root)
 	if errors.Is(err, fs.ErrNotExist) {
-		return newPassword(root, own, log)
+		return newPassword(root, log)
 	}
 	warnAboutPassword(password, log)
 	return password, err
@@ -82,13 +79,13 @@ func ReadPassword(root confine.Dir) (agent.Secret, error) {
 	return agent.NewSecret(password), nil
 }
 
-func newPassword(root confine.Dir, own Owner, log *slog.Logger) (agent.Secret, error) {
+func newPassword(root confine.Dir, log *slog.Logger) (agent.Secret, error) {
 	var b [passwordBytes]byte
 	if _, err := rand.Read(b[:]); err != nil {
 		return agent.Secret{}, fmt.Errorf("make password for enrolment: %w", err)
 	}
 	password := hex.EncodeToString(b[:])
-	options := atomicfile.Options{Mode: passwordMode, UID: own.UID, GID: own.GID, Sync: true}
+	options := atomicfile.Options{Mode: passwordMode, Sync: true}
 	if err := atomicfile.Write(root, layout.EnrolPassword, []byte(password+"\n"), options); err != nil {
 		return agent.Secret{}, fmt.Errorf("make password for enrolment: %w", err)
 	}

@@ -12,8 +12,8 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
+	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
@@ -87,7 +87,7 @@ func (s *Server) filesToWatch(cfg Config) []*watchedFiles {
 
 // readPassword loads the password into n. After an error, n keeps the old password.
 func (s *Server) readPassword(n *credentials) error {
-	root, err := confine.Open(s.cfg.Home)
+	root, err := home.Open(s.cfg.Home)
 	if err != nil {
 		return err
 	}

@@ -60,13 +60,10 @@ func openFile(ctx context.Context, dir string, cfg *config.Config) (k *fileKeys,
 	if _, err := atomicfile.Recover(dir); err != nil {
 		return k, err
 	}
-	if k.root, err = confine.Open(dir); err != nil {
+	if k.root, err = home.Open(dir); err != nil {
 		return k, fmt.Errorf("open the home: %w", err)
 	}
 	o := keystore.Options{Purge: k.purge, ShortLived: true, CheckInterval: -1}
-	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
-		o.UID, o.GID = uid, gid
-	}
 	store, err := keystore.Open(k.root, o)
 	if err != nil {
 		return k, err

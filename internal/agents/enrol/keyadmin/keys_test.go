@@ -47,7 +47,7 @@ type fakeRegistrar struct {
 
 func (r *fakeRegistrar) serve(t *testing.T, dir string) {
 	t.Helper()
-	ln, err := unixsock.Listen(filepath.Join(dir, layout.EnrolSocket), 0o660, -1, -1)
+	ln, err := unixsock.Listen(filepath.Join(dir, layout.EnrolSocket), 0o660)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -177,5 +177,5 @@ func (o *Options) saveUndone(root confine.Dir, text []byte) (name string, err er
 
 // replace writes a file atomically. An existing file keeps its mode and owner.
 func (o *Options) replace(root confine.Dir, name string, r io.Reader, sync bool) (int64, error) {
-	return (&keytable.File{Home: root, UID: o.UID, GID: o.GID}).ReplaceOther(name, r, sync)
+	return (&keytable.File{Home: root}).ReplaceOther(name, r, sync)
 }

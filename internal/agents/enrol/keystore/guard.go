@@ -3,12 +3,8 @@ package keystore
 import (
 	"context"
 	"errors"
-	"os"
-	"path"
-	"syscall"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
@@ -28,7 +24,6 @@ type Guard struct {
 // programs hold it only briefly; Lock returns ErrLocked after waiting ten seconds.
 func Lock(ctx context.Context, root confine.Dir) (*Guard, error) {
 	o := Options{}.withDefaults()
-	o.UID, o.GID = keysOwner(root)
 	release, err := o.lock(ctx, root)
 	if err != nil {
 		return nil, err
@@ -43,20 +38,6 @@ func Lock(ctx context.Context, root confine.Dir) (*Guard, error) {
 		return nil, err
 	}
 	return &Guard{root: root, o: o, release: release, Open: !alone}, nil
-}
-
-// keysOwner returns the owner to give to new files. In a process that runs as root, it
-// is the owner of the directory that contains client.keys. Other users can't change
-// ownership, so for them it returns 0, 0.
-func keysOwner(root confine.Dir) (uid, gid int) {
-	info, err := root.Stat(path.Dir(layout.Keys))
-	if err != nil || os.Geteuid() != 0 {
-		return 0, 0
-	}
-	if s, ok := info.Sys().(*syscall.Stat_t); ok {
-		return int(s.Uid), int(s.Gid)
-	}
-	return 0, 0
 }
 
 // Highest returns the highest agent id recorded in the state file (layout.KeysMark). That

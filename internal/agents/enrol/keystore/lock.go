@@ -23,16 +23,8 @@ const (
 var ErrLocked = errors.New("another program holds the lock of client.keys")
 
 // lockFile opens a lock file, creating it if necessary.
-func (o *Options) lockFile(root confine.Dir, name string) (*os.File, error) {
-	f, err := root.OpenFile(name, os.O_RDONLY|os.O_CREATE, keytable.FileMode)
-	if err != nil || o.UID <= 0 {
-		return f, err
-	}
-	if err := f.Chown(o.UID, max(o.GID, -1)); err != nil {
-		f.Close()
-		return nil, err
-	}
-	return f, nil
+func lockFile(root confine.Dir, name string) (*os.File, error) {
+	return root.OpenFile(name, os.O_RDONLY|os.O_CREATE, keytable.FileMode)
 }
 
 // flock acquires or converts a lock without blocking. It returns false if another
@@ -53,7 +45,7 @@ func flock(f *os.File, how int) (bool, error) {
 
 // lock acquires the lock on client.keys in the installation directory root.
 func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), err error) {
-	f, err := o.lockFile(root, layout.KeysLock)
+	f, err := lockFile(root, layout.KeysLock)
 	if err != nil {
 		return nil, fmt.Errorf("lock client.keys: %w", err)
 	}
@@ -84,7 +76,7 @@ func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), e
 type presence struct{ f *os.File }
 
 func (o *Options) openPresence(root confine.Dir) (p presence, alone bool, err error) {
-	f, err := o.lockFile(root, layout.KeysOpenLock)
+	f, err := lockFile(root, layout.KeysOpenLock)
 	if err != nil {
 		return p, false, fmt.Errorf("open client.keys: %w", err)
 	}

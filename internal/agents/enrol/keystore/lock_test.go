@@ -70,7 +70,7 @@ func TestAdd_WaitsForTheLock(t *testing.T) {
 func TestStore_OwnerOfNewFiles(t *testing.T) {
 	need.Root.Require(t)
 	root, dir := newHome(t)
-	s, stop := start(t, root, Options{UID: 1234, GID: 2345})
+	s, stop := start(t, root, Options{})
 	e := mustAdd(t, s, newcomer("a", "any"))
 	if _, err := s.Remove(t.Context(), e.ID, false); err != nil {
 		t.Fatal(err)

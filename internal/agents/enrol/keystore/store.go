@@ -21,7 +21,6 @@ import (
 // Options configures a Store.
 type Options struct {
 	Purge         bool // delete the lines of removed agents instead of marking them
-	UID, GID      int  // owner and group of new files; 0 or less to leave them unchanged
 	Log           *slog.Logger
 	ShortLived    bool             // for command-line tools: keep the record of a crash for the master (see Unclean)
 	NoSync        bool             // don't sync writes to disk
@@ -124,7 +123,8 @@ func Open(root confine.Dir, o Options) (*Store, error) {
 		s.o.Table = keytable.Open(keytable.File{Home: root})
 	}
 	state, file := s.o.Table.Acquire(s.recheck)
-	s.file, s.file.UID, s.file.GID, s.file.NoSync = file, o.UID, o.GID, o.NoSync || o.Ledger != nil
+	s.file = file
+	s.file.NoSync = o.NoSync || o.Ledger != nil
 	if err := s.open(state, alone); err != nil {
 		s.o.Table.Release()
 		s.presence.f.Close()

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/installation/home"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
@@ -130,17 +131,11 @@ func (o *Options) appendTimestamps(root confine.Dir, data []byte) (undo func(), 
 			err = fmt.Errorf("write enrolment times: %w", err)
 		}
 	}()
-	_, statErr := root.Stat(layout.AgentTimestamps)
-	f, err := root.OpenFile(layout.AgentTimestamps, os.O_RDWR|os.O_CREATE|os.O_APPEND, keytable.FileMode)
+	f, err := home.ForNode(root).OpenFile(layout.AgentTimestamps, os.O_RDWR|os.O_CREATE|os.O_APPEND, keytable.FileMode)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	if errors.Is(statErr, fs.ErrNotExist) && o.UID > 0 {
-		if err := f.Chown(o.UID, max(o.GID, -1)); err != nil {
-			return nil, err
-		}
-	}
 	info, err := f.Stat()
 	if err != nil {
 		return nil, err

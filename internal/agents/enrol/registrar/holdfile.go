@@ -97,9 +97,7 @@ func (m *Master) saveHolds() {
 	}
 	data, err := json.Marshal(left)
 	if err == nil {
-		err = atomicfile.Write(m.cfg.Home, layout.UnconfirmedKeys, append(data, '\n'), atomicfile.Options{
-			Mode: heldMode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true,
-		})
+		err = atomicfile.Write(m.cfg.Home, layout.UnconfirmedKeys, append(data, '\n'), atomicfile.Options{Mode: heldMode, Sync: true})
 	}
 	if err != nil {
 		m.log.Warn("Can't save the list of unconfirmed registrations; their agents may be refused after the next start.", slog.Any("err", err))

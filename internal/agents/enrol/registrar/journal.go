@@ -121,9 +121,7 @@ func (j *journal) compactLocked(waiting []change, sync bool) {
 	}
 	data, err := json.Marshal(list)
 	if err == nil {
-		err = atomicfile.Write(j.home, layout.UnwrittenGroups, append(data, '\n'), atomicfile.Options{
-			Mode: heldMode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: sync,
-		})
+		err = atomicfile.Write(j.home, layout.UnwrittenGroups, append(data, '\n'), atomicfile.Options{Mode: heldMode, Sync: sync})
 	}
 	j.recordResultLocked(err)
 }

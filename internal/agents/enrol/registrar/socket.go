@@ -19,7 +19,6 @@ const socketMode = 0o660
 // SocketConfig configures the server of the local socket.
 type SocketConfig struct {
 	Path        string // where to create the socket
-	UID, GID    int    // the socket's owner and group; negative to leave them unchanged
 	Answer      func(ctx context.Context, message []byte) []byte
 	ReadTime    time.Duration // time for a client to send its request; default 1 s
 	Connections int           // maximum number of open connections; default 1024
@@ -40,7 +39,7 @@ type Socket struct {
 func Listen(cfg SocketConfig) (*Socket, error) {
 	cfg.ReadTime = cmp.Or(cfg.ReadTime, time.Second)
 	cfg.Log = logging.OrDiscard(cfg.Log)
-	ln, err := unixsock.Listen(cfg.Path, socketMode, cfg.UID, cfg.GID)
+	ln, err := unixsock.Listen(cfg.Path, socketMode)
 	if err != nil {
 		return nil, err
 	}

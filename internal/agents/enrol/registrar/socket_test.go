@@ -20,7 +20,7 @@ import (
 // serveSocket serves a local socket until the test ends, and returns it with its path.
 func serveSocket(t testing.TB, cfg SocketConfig) (*Socket, string) {
 	t.Helper()
-	cfg.Path, cfg.UID, cfg.GID = filepath.Join(shortdir.New(t), "auth"), -1, -1
+	cfg.Path = filepath.Join(shortdir.New(t), "auth")
 	s, err := Listen(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +72,7 @@ func TestSocket(t *testing.T) {
 	if got, err := dial(t, path).Call(t.Context(), []byte(long[:enrolment.MaxMessage])); err != nil || !strings.Contains(string(got), "kkk") {
 		t.Errorf("%s, %v", got, err)
 	}
-	if _, err := Listen(SocketConfig{Path: path, UID: -1, GID: -1}); !errors.Is(err, unixsock.ErrInUse) {
+	if _, err := Listen(SocketConfig{Path: path}); !errors.Is(err, unixsock.ErrInUse) {
 		t.Error(err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
@@ -54,8 +55,7 @@ type Groups interface {
 
 // Config configures a Server.
 type Config struct {
-	Home     string
-	UID, GID int // owner and group of the sockets; negative to leave them unchanged
+	Home string
 
 	Sender   Sender
 	Agents   Agents
@@ -106,17 +106,17 @@ func Listen(c Config) (_ *Server, err error) {
 			err = errors.Join(err, s.Close())
 		}
 	}()
-	if s.home, err = confine.Open(c.Home); err != nil {
+	if s.home, err = home.Open(c.Home); err != nil {
 		return nil, err
 	}
 	s.dropped = dropped.New(s.log, c.Metrics)
-	if s.commands, err = unixsock.Listen(filepath.Join(c.Home, layout.ListenerSocket), socketMode, c.UID, c.GID); err != nil {
+	if s.commands, err = unixsock.Listen(filepath.Join(c.Home, layout.ListenerSocket), socketMode); err != nil {
 		return nil, err
 	}
-	if s.responses, err = unixsock.ListenDatagrams(filepath.Join(c.Home, layout.AgentResponseSocket), socketMode, c.UID, c.GID); err != nil {
+	if s.responses, err = unixsock.ListenDatagrams(filepath.Join(c.Home, layout.AgentResponseSocket), socketMode); err != nil {
 		return nil, err
 	}
-	if s.policies, err = unixsock.ListenDatagrams(filepath.Join(c.Home, layout.PolicyRequestSocket), socketMode, c.UID, c.GID); err != nil {
+	if s.policies, err = unixsock.ListenDatagrams(filepath.Join(c.Home, layout.PolicyRequestSocket), socketMode); err != nil {
 		return nil, err
 	}
 	return s, nil

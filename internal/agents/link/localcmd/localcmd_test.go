@@ -97,7 +97,7 @@ func newFixture(t *testing.T) *fixture {
 		}
 	}
 	w.c = Config{
-		Home: w.home, UID: -1, GID: -1, Sender: w.sender, Agents: fakeAgents{w.sender}, Groups: fakeGroups{}, Counts: new(traffic.Counts),
+		Home: w.home, Sender: w.sender, Agents: fakeAgents{w.sender}, Groups: fakeGroups{}, Counts: new(traffic.Counts),
 		Silence: config.Agents{DisconnectionTime: 10 * time.Minute}, Settings: config.Default("").Remote, Shared: config.Default("").Shared,
 	}
 	w.c.Settings.Secure = &config.RemotePort{Port: 1514, TCP: true, UDP: true, QueueSize: 131072, Overtake: time.Minute}

@@ -27,7 +27,7 @@ func (s *Server) runStateFile(ctx context.Context) {
 			forgotten = time.Now()
 			s.forgetAgents()
 		}
-		err := atomicfile.Write(s.home, statePath, s.state(interval), atomicfile.Options{Mode: 0o640, UID: s.c.UID, GID: s.c.GID})
+		err := atomicfile.Write(s.home, statePath, s.state(interval), atomicfile.Options{Mode: 0o640})
 		if err != nil {
 			s.failing.Fail(s.log, slog.LevelError, "Can't write the listener's state file; retrying", slog.String("file", statePath), slog.Any("err", err))
 		} else {

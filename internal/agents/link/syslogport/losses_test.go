@@ -62,7 +62,7 @@ func serverTLS(t *testing.T, clientCA string) (server, client *tls.Config) {
 		t.Fatal(err)
 	}
 	defer root.Close()
-	if _, err := certificate.Make(root, certificate.Place{Certificate: "cert", Key: "key", UID: -1, GID: -1}, "127.0.0.1"); err != nil {
+	if _, err := certificate.Make(root, certificate.Place{Certificate: "cert", Key: "key"}, "127.0.0.1"); err != nil {
 		t.Fatal(err)
 	}
 	if server, err = LoadTLS(dir, "cert", "key", clientCA); err != nil {

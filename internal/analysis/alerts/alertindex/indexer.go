@@ -17,6 +17,7 @@ import (
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/owned"
 	"testudo/internal/platform/status"
 )
 
@@ -168,11 +169,11 @@ func (f *File) openIndex() (*os.File, error) {
 		}
 		return os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
 	}
-	if err := os.Mkdir(filepath.Dir(path), 0o750); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := owned.Mkdir(filepath.Dir(path), 0o750); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
 	f.dropIndex()
-	out, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
+	out, err := owned.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/dayfile"
+	"testudo/internal/platform/owned"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -152,13 +153,13 @@ func (j *Journal) openFile(f *file, now time.Time, number int) error {
 	if err := j.makeDirectories(filepath.Dir(path)); err != nil {
 		return fmt.Errorf("open %s: %w", f.link, err)
 	}
-	open, err := os.OpenFile(path, os.O_RDWR|os.O_APPEND|os.O_CREATE, fileMode)
+	open, err := owned.OpenFile(path, os.O_RDWR|os.O_APPEND|os.O_CREATE, fileMode)
 	if err != nil {
 		return fmt.Errorf("open %s: %w", f.link, err)
 	}
 	size, missing, err := j.repair(f, open)
 	if err == nil && size == 0 {
-		err = errors.Join(open.Chmod(fileMode), j.chown(path)) // override the umask
+		err = open.Chmod(fileMode) // override the umask
 	}
 	var id fs.FileInfo
 	if err == nil {
@@ -185,12 +186,12 @@ func (j *Journal) openFile(f *file, now time.Time, number int) error {
 
 // makeDirectories creates dir and its missing parents, up to Options.Dir.
 func (j *Journal) makeDirectories(dir string) error {
-	err := os.Mkdir(dir, directoryMode)
+	err := owned.Mkdir(dir, directoryMode)
 	if errors.Is(err, fs.ErrNotExist) && dir != j.o.Dir {
 		if err := j.makeDirectories(filepath.Dir(dir)); err != nil {
 			return err
 		}
-		err = os.Mkdir(dir, directoryMode)
+		err = owned.Mkdir(dir, directoryMode)
 	}
 	switch {
 	case errors.Is(err, fs.ErrExist):
@@ -198,14 +199,7 @@ func (j *Journal) makeDirectories(dir string) error {
 	case err != nil:
 		return err
 	}
-	return errors.Join(os.Chmod(dir, directoryMode), j.chown(dir)) // override the umask
-}
-
-func (j *Journal) chown(path string) error {
-	if j.o.UID < 0 && j.o.GID < 0 {
-		return nil
-	}
-	return os.Lchown(path, j.o.UID, j.o.GID)
+	return os.Chmod(dir, directoryMode) // override the umask
 }
 
 // replaceLink atomically makes link a hard link to path, so readers always find a file

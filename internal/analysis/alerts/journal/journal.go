@@ -37,8 +37,7 @@ type Options struct {
 	MaxSize           int64         // max_output_size; 0 for none
 	MinRotateInterval time.Duration // minimum file age for rotation by size (analysisd.min_rotate_interval)
 
-	UID, GID int            // owner of new files and directories; -1 leaves it unchanged
-	Zone     *time.Location // time zone in which days begin; nil means local time
+	Zone *time.Location // time zone in which days begin; nil means local time
 
 	Buffer    int           // bytes buffered per log folder (such as logs/alerts) before Append blocks; 0 means 4 MiB
 	DropAfter time.Duration // how long writes to a folder may fail before Append drops its records; 0 means 30 s

@@ -25,7 +25,7 @@ var evening = time.Date(2026, 12, 18, 23, 59, 0, 0, time.UTC)
 
 func open(t *testing.T, o Options, now time.Time) *Journal {
 	t.Helper()
-	o.Zone, o.UID, o.GID = time.UTC, -1, -1
+	o.Zone = time.UTC
 	j, err := Open(o, now)
 	if err != nil {
 		t.Fatal(err)

@@ -104,5 +104,5 @@ func (s *Statistics) writeAverages(root *os.Root) error {
 
 func (s *Statistics) writeNumber(root *os.Root, name string, n int64) error {
 	return atomicfile.Write(root, name, strconv.AppendInt(nil, n, 10),
-		atomicfile.Options{Mode: fileMode, UID: s.o.UID, GID: s.o.GID})
+		atomicfile.Options{Mode: fileMode})
 }

@@ -27,9 +27,8 @@ type Options struct {
 	MinDiff     int  // analysisd.stats_mindiff
 	PercentDiff int  // analysisd.stats_percent_diff
 
-	UID, GID int            // owner of new files and directories; -1 leaves it unchanged
-	Zone     *time.Location // time zone for hours and days; nil means local time
-	Log      *slog.Logger   // nil disables logging
+	Zone *time.Location // time zone for hours and days; nil means local time
+	Log  *slog.Logger   // nil disables logging
 }
 
 // Rules provides the hit counts of the rules.

@@ -21,7 +21,7 @@ var friday = time.Date(2026, 12, 18, 0, 30, 0, 0, time.UTC)
 func open(t *testing.T, dir string, now time.Time) *Statistics {
 	t.Helper()
 	s, err := Open(Options{
-		Dir: dir, Averages: true, MaxDiff: 999000, MinDiff: 10, PercentDiff: 150, UID: -1, GID: -1, Zone: time.UTC,
+		Dir: dir, Averages: true, MaxDiff: 999000, MinDiff: 10, PercentDiff: 150, Zone: time.UTC,
 	}, now)
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"path"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/owned"
 )
 
 const (
@@ -53,16 +54,12 @@ func (s *Statistics) appendTotals(root *os.Root, text []byte) error {
 		return err
 	}
 	name := path.Join(dir, fmt.Sprintf("ossec-totals-%02d.log", s.now.Day()))
-	file, err := root.OpenFile(name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, fileMode)
+	file, err := owned.Inherit().OpenFile(root, name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, fileMode)
 	if err != nil {
 		return err
 	}
 	_, err = file.Write(text)
-	err = errors.Join(err, file.Chmod(fileMode))
-	if s.o.UID >= 0 || s.o.GID >= 0 {
-		err = errors.Join(err, file.Chown(s.o.UID, s.o.GID))
-	}
-	return errors.Join(err, file.Close())
+	return errors.Join(err, file.Chmod(fileMode), file.Close())
 }
 
 // makeDirs creates a directory below root, including missing parents.
@@ -73,16 +70,12 @@ func (s *Statistics) makeDirs(root *os.Root, dir string) error {
 	if err := s.makeDirs(root, path.Dir(dir)); err != nil {
 		return err
 	}
-	err := root.Mkdir(dir, directoryMode)
+	err := owned.Inherit().Mkdir(root, dir, directoryMode)
 	switch {
 	case errors.Is(err, fs.ErrExist):
 		return nil
 	case err != nil:
 		return err
 	}
-	err = root.Chmod(dir, directoryMode) // the umask may have reduced the mode that Mkdir set
-	if s.o.UID >= 0 || s.o.GID >= 0 {
-		err = errors.Join(err, root.Lchown(dir, s.o.UID, s.o.GID))
-	}
-	return err
+	return root.Chmod(dir, directoryMode) // the umask may have reduced the mode that Mkdir set
 }

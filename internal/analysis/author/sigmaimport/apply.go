@@ -14,6 +14,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -27,13 +28,13 @@ const (
 )
 
 // Apply writes a new directory and exchanges it for the installed one, so that a running node sees
-// the whole change at once. The files get the owner uid and gid; -1 keeps that of the process.
+// the whole change at once.
 // Apply calls begin just before the exchange, and begin's result after it.
-func (u *Update) Apply(ctx context.Context, uid, gid int, begin func(context.Context) (done func(paths ...string))) error {
+func (u *Update) Apply(ctx context.Context, begin func(context.Context) (done func(paths ...string))) error {
 	if len(u.Added)+len(u.Changed)+len(u.Removed) == 0 {
 		return nil
 	}
-	if err := atomicfile.MakeDirs(u.home, layout.SigmaDir, dirMode, uid, gid); err != nil {
+	if err := atomicfile.MakeDirs(u.home, layout.SigmaDir, dirMode); err != nil {
 		return err
 	}
 	parent, err := u.home.Open(layout.SigmaDir)
@@ -45,14 +46,14 @@ func (u *Update) Apply(ctx context.Context, uid, gid int, begin func(context.Con
 		return errors.New("another import is running; repeat this one after it")
 	}
 	staging := innerStaging
-	if err := errors.Join(u.home.RemoveAll(staging), u.home.RemoveAll(outerStaging), atomicfile.MakeDirs(u.home, staging, dirMode, uid, gid)); err != nil {
+	if err := errors.Join(u.home.RemoveAll(staging), u.home.RemoveAll(outerStaging), atomicfile.MakeDirs(u.home, staging, dirMode)); err != nil {
 		return err
 	}
 	if u.home.Rename(staging, outerStaging) == nil {
 		staging = outerStaging
 	}
 	defer func() { _ = u.home.RemoveAll(staging) }() // on failure, the next import tries again
-	if err := u.write(ctx, staging+"/new", uid, gid); err != nil {
+	if err := u.write(ctx, staging+"/new"); err != nil {
 		return err
 	}
 	if err := unix.Syncfs(int(parent.Fd())); err != nil {
@@ -65,41 +66,41 @@ func (u *Update) Apply(ctx context.Context, uid, gid int, begin func(context.Con
 	old, err := u.exchange(parent, staging)
 	done(u.Dir)
 	if err == nil && old != "" {
-		err = u.carryOver(old, uid, gid)
+		err = u.carryOver(old)
 	}
 	return errors.Join(err, parent.Sync())
 }
 
 // write writes all files below dir.
-func (u *Update) write(ctx context.Context, dir string, uid, gid int) error {
+func (u *Update) write(ctx context.Context, dir string) error {
 	byDir := map[string][]string{}
 	for name := range u.files {
 		byDir[path.Dir(name)] = append(byDir[path.Dir(name)], name)
 	}
 	for below, names := range byDir {
-		if err := errors.Join(ctx.Err(), atomicfile.MakeDirs(u.home, path.Join(dir, below), dirMode, uid, gid)); err != nil {
+		if err := errors.Join(ctx.Err(), atomicfile.MakeDirs(u.home, path.Join(dir, below), dirMode)); err != nil {
 			return err
 		}
-		if err := u.writeFiles(path.Join(dir, below), names, uid, gid); err != nil {
+		if err := u.writeFiles(path.Join(dir, below), names); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (u *Update) writeFiles(dir string, names []string, uid, gid int) error {
+func (u *Update) writeFiles(dir string, names []string) error {
 	root, err := u.home.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
 	for _, name := range names {
-		file, err := root.OpenFile(path.Base(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
+		file, err := confine.Create(root, path.Base(name), fileMode, confine.PolicyOf(u.home))
 		if err != nil {
 			return err
 		}
 		_, err = file.Write(u.files[name])
-		if err := errors.Join(err, file.Chown(uid, gid), file.Chmod(fileMode), file.Close()); err != nil {
+		if err := errors.Join(err, file.Chmod(fileMode), file.Close()); err != nil {
 			return err
 		}
 	}
@@ -131,7 +132,7 @@ func (u *Update) exchange(parent *os.File, staging string) (old string, _ error)
 }
 
 // carryOver moves the operator's own files, such as tests, from the old directory to the new one.
-func (u *Update) carryOver(old string, uid, gid int) error {
+func (u *Update) carryOver(old string) error {
 	return fs.WalkDir(u.home.FS(), old, func(from string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
@@ -141,7 +142,7 @@ func (u *Update) carryOver(old string, uid, gid int) error {
 			return nil
 		}
 		to := u.Dir + "/" + name
-		if err := errors.Join(atomicfile.MakeDirs(u.home, path.Dir(to), dirMode, uid, gid), u.home.Rename(from, to)); err != nil {
+		if err := errors.Join(atomicfile.MakeDirs(u.home, path.Dir(to), dirMode), u.home.Rename(from, to)); err != nil {
 			return fmt.Errorf("the rules are installed, but %s and perhaps more of your own files there are lost: %w", to, err)
 		}
 		return nil

@@ -108,12 +108,8 @@ func install(t *testing.T, o Options, source string) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	uid := -1
-	if os.Geteuid() == 0 {
-		uid = 4711
-	}
 	report := must(update.Report(o.Home.Name(), settings))
-	return report, update.Apply(t.Context(), uid, uid, func(context.Context) func(...string) { return func(...string) {} })
+	return report, update.Apply(t.Context(), func(context.Context) func(...string) { return func(...string) {} })
 }
 
 // installed returns all files below layout.SigmaDir.

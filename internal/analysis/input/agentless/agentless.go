@@ -41,10 +41,9 @@ type Options struct {
 	// while the analysis is behind.
 	Submit func(ctx context.Context, event []byte) error
 
-	UID, GID int // owner of new files and directories; -1 leaves it unchanged
-	Log      *slog.Logger
-	Health   *status.Board    // may be nil
-	Metrics  *status.Registry // may be nil
+	Log     *slog.Logger
+	Health  *status.Board    // may be nil
+	Metrics *status.Registry // may be nil
 }
 
 const (

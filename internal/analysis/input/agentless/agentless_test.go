@@ -43,7 +43,7 @@ func newDevice(t *testing.T, script string) *device {
 	host := config.AgentlessHost{Name: "me@box"}
 	probe := config.AgentlessCheck{Script: "probe", Hosts: []config.AgentlessHost{host}, Frequency: time.Hour, Diff: true}
 	d.job = &job{check: probe, host: host, Options: &Options{
-		Home: home, Checks: []config.AgentlessCheck{probe}, TimeLimit: time.Minute, UID: -1, GID: -1,
+		Home: home, Checks: []config.AgentlessCheck{probe}, TimeLimit: time.Minute,
 		Log: slog.New(slog.NewTextHandler(&d.log, nil)), Health: status.NewBoard(),
 		Submit: func(_ context.Context, event []byte) error {
 			d.events = append(d.events, string(event))

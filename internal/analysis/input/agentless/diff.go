@@ -32,7 +32,7 @@ func (j *job) compare(ctx context.Context, current []byte) error {
 		if err := j.Home.MkdirAll(dir, 0o770); err != nil {
 			return err
 		}
-		return errors.Join(j.Home.Lchown(dir, j.UID, j.GID), j.write(last, current))
+		return j.write(last, current)
 	case err != nil || bytes.Equal(previous, current):
 		return err
 	}
@@ -58,7 +58,7 @@ func (j *job) compare(ctx context.Context, current []byte) error {
 }
 
 func (j *job) write(name string, data []byte) error {
-	return atomicfile.Write(j.Home, name, data, atomicfile.Options{Mode: 0o640, UID: j.UID, GID: j.GID, Sync: true})
+	return atomicfile.Write(j.Home, name, data, atomicfile.Options{Mode: 0o640, Sync: true})
 }
 
 // keep saves data in a file named prefix plus the modification time of the file source, in

@@ -47,7 +47,6 @@ type Options struct {
 	// Spool takes the place of Submit. If it is nil, a crash can repeat the last second's lines.
 	Spool    Spool
 	MaxOpen  int // files to keep open, at least 1; the others are opened when they change
-	UID, GID int // owner of the saved positions; -1 keeps the process's user
 	Log      *slog.Logger
 	Previous *Collector       // the stopped Collector that this one replaces; may be nil
 	Health   *status.Board    // may be nil

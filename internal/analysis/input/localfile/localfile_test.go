@@ -50,7 +50,7 @@ func newRig(t testing.TB, sections ...string) *rig {
 	check.Must(r, err)
 	t.Cleanup(func() { r.kill(); home.Close() })
 	r.options = Options{
-		Home: home, UID: -1, GID: -1, MaxOpen: 4, Log: slog.New(slog.NewTextHandler(&r.log, nil)), Health: status.NewBoard(),
+		Home: home, MaxOpen: 4, Log: slog.New(slog.NewTextHandler(&r.log, nil)), Health: status.NewBoard(),
 		Submit: func(_ context.Context, message []byte) error {
 			r.events <- strings.ReplaceAll(string(message), r.dir+"/", "")
 			return nil

@@ -177,7 +177,7 @@ func (c *Collector) save(name string, value any) bool {
 		err = c.o.Spool.Sync() // a position must not outlive the events before it in a power failure
 	}
 	if err == nil {
-		err = atomicfile.Write(c.o.Home, name, text, atomicfile.Options{Mode: 0o640, UID: c.o.UID, GID: c.o.GID, Sync: true})
+		err = atomicfile.Write(c.o.Home, name, text, atomicfile.Options{Mode: 0o640, Sync: true})
 	}
 	condition := map[string]status.Declaration{layout.LogPositions: positionsUnsaved, layout.JournaldCursor: cursorUnsaved}[name]
 	if err == nil || len(c.sections) == 0 {

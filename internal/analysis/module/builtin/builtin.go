@@ -26,7 +26,6 @@ type Options struct {
 	Env      module.Env
 	Settings *config.Analysis
 	Home     string // installation directory; if "", no files are written
-	UID, GID int    // owner of new files; -1 means the process's own user or group
 }
 
 // Set holds the state shared by the decoders of all analysis workers.
@@ -37,7 +36,7 @@ type Set struct {
 
 // New returns a Set.
 func New(o Options) *Set {
-	return &Set{o: o, hosts: hostinfo.New(o.Home, o.UID, o.GID)}
+	return &Set{o: o, hosts: hostinfo.New(o.Home)}
 }
 
 // Worker returns a decoder for all kinds of messages. It is not safe for concurrent use.

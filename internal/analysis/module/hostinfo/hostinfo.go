@@ -33,7 +33,6 @@ const (
 // workers share one Decoder. It is safe for concurrent use.
 type Decoder struct {
 	path           string
-	uid, gid       int
 	limit          int
 	added, changed event.Decoder
 
@@ -43,11 +42,10 @@ type Decoder struct {
 	fileSize int64             // file size after the last write; if it differs, the file is rewritten
 }
 
-// New returns a Decoder. If home is "", it keeps the hosts in memory only. A uid or gid
-// of -1 leaves the file's owner unchanged.
-func New(home string, uid, gid int) *Decoder {
+// New returns a Decoder. If home is "", it keeps the hosts in memory only.
+func New(home string) *Decoder {
 	d := &Decoder{
-		uid: uid, gid: gid, limit: maxBytes,
+		limit:   maxBytes,
 		added:   event.Decoder{Name: "hostinfo_new", Type: module.Type},
 		changed: event.Decoder{Name: "hostinfo_modified", Type: module.Type},
 	}
@@ -154,5 +152,5 @@ func (d *Decoder) rewrite() error {
 	}
 	defer dir.Close()
 	d.fileSize = int64(len(text))
-	return atomicfile.Write(dir, filepath.Base(d.path), text, atomicfile.Options{Mode: fileMode, UID: d.uid, GID: d.gid})
+	return atomicfile.Write(dir, filepath.Base(d.path), text, atomicfile.Options{Mode: fileMode})
 }

@@ -34,7 +34,7 @@ func decode(t *testing.T, d *Decoder, message string) (string, error) {
 func TestDecode(t *testing.T) {
 	// The file's last line is incomplete, as if Wazuh had crashed while writing it.
 	home := newHome(t, "10.0.0.1 ports: 21\n10.0.0.1 ports: 22\n10.0.0.12 por")
-	d := New(home, -1, -1)
+	d := New(home)
 	for _, step := range []struct{ message, want string }{
 		{"Host: 10.0.0.1 (a), ports: 22", ""},
 		{"Host: 10.0.0.12 (b), ports: 22", "hostinfo_new"},
@@ -45,7 +45,7 @@ func TestDecode(t *testing.T) {
 		{"Host: 10.0.0.12, ports: 22", ""},
 	} {
 		if step.message == "restart" {
-			d = New(home, -1, -1)
+			d = New(home)
 		} else if got, err := decode(t, d, step.message); got != step.want || err != nil {
 			t.Errorf("%q: got %q, %v, want %q", step.message, got, err, step.want)
 		}
@@ -58,7 +58,7 @@ func TestDecode(t *testing.T) {
 }
 
 func TestDecode_Limit(t *testing.T) {
-	d := New(newHome(t, ""), -1, -1)
+	d := New(newHome(t, ""))
 	d.limit = 100
 	for port := range 50 {
 		if _, err := decode(t, d, fmt.Sprintf("Host: 10.0.0.1, ports: %d", port)); err != nil {

@@ -109,11 +109,10 @@ func Remedy(err error) string {
 
 // Options configures the delivery to all destinations.
 type Options struct {
-	Home     confine.Dir
-	UID, GID int           // owner of new files; -1 keeps the process's user
-	MaxAge   time.Duration // older alerts are skipped
-	Log      *slog.Logger
-	Health   *status.Board // may be nil
+	Home   confine.Dir
+	MaxAge time.Duration // older alerts are skipped
+	Log    *slog.Logger
+	Health *status.Board // may be nil
 
 	// HasUnusable says that a destination is off because of a mistake in its settings. Pool.Use
 	// then deletes no position, so that the destination finds its backlog once it is mended.

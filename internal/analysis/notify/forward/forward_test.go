@@ -152,7 +152,7 @@ func (s *testHome) start(destinations ...Destination) {
 			d.Send = s.send
 		}
 	}
-	pool := s.newPool(Options{Home: s.home, UID: -1, GID: -1, MaxAge: 3 * time.Hour, Log: slog.New(slog.NewTextHandler(&s.log, nil)), Health: s.health}, destinations...)
+	pool := s.newPool(Options{Home: s.home, MaxAge: 3 * time.Hour, Log: slog.New(slog.NewTextHandler(&s.log, nil)), Health: s.health}, destinations...)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { _ = pool.Run(ctx) })

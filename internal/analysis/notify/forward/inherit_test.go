@@ -33,7 +33,7 @@ func TestNew_HandsBacklogsToCorrectedDestinations(t *testing.T) {
 				for name := range strings.SplitSeq(names, ",") {
 					list = append(list, Destination{Name: name, Source: map[bool]Source{false: JSON, true: Archives}[name == "indexer archives"]})
 				}
-				return s.newPool(Options{Home: s.home, UID: -1, GID: -1, Log: slog.New(slog.NewTextHandler(&s.log, nil)), HasUnusable: hasUnusable}, list...).all
+				return s.newPool(Options{Home: s.home, Log: slog.New(slog.NewTextHandler(&s.log, nil)), HasUnusable: hasUnusable}, list...).all
 			}
 			first, _, _ := strings.Cut(test.before, ",")
 			start(first, false)
@@ -58,7 +58,7 @@ func TestNew_HandsBacklogsToCorrectedDestinations(t *testing.T) {
 // destination. Only a start deletes such files.
 func TestPool_KeepsFilesOfRunningDestinations(t *testing.T) {
 	s := newTestHome(t, JSON)
-	o := Options{Home: s.home, UID: -1, GID: -1, Log: slog.New(slog.DiscardHandler), Health: s.health}
+	o := Options{Home: s.home, Log: slog.New(slog.DiscardHandler), Health: s.health}
 	destinations := []Destination{{Name: "integration a", Source: JSON}, {Name: "socket b", Source: JSON}}
 	const file = layout.NotifyPositions + "/a-1-2.alert"
 	var pool Pool

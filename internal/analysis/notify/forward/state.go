@@ -172,10 +172,10 @@ func (f *Forwarder) save() {
 	f.closeNoting()
 	data, err := f.encodeState()
 	if err == nil {
-		err = atomicfile.MakeDirs(f.o.Home, layout.NotifyPositions, 0o750, f.o.UID, f.o.GID)
+		err = atomicfile.MakeDirs(f.o.Home, layout.NotifyPositions, 0o750)
 	}
 	if err == nil {
-		err = atomicfile.Write(f.o.Home, f.stateFile, data, atomicfile.Options{Mode: 0o640, UID: f.o.UID, GID: f.o.GID, Sync: true})
+		err = atomicfile.Write(f.o.Home, f.stateFile, data, atomicfile.Options{Mode: 0o640, Sync: true})
 	}
 	if err != nil {
 		f.saveLog.Fail(f.log, slog.LevelError, "Can't save which alerts were sent; a restart may repeat or skip some.", slog.Any("error", err))

@@ -18,9 +18,8 @@ import (
 
 // Options describes the node on which integrations run.
 type Options struct {
-	Home     confine.Dir
-	UID, GID int         // owner of the directory of positions; -1 keeps the process's user
-	Debug    func() bool // reports whether programs should get the argument "debug"
+	Home  confine.Dir
+	Debug func() bool // reports whether programs should get the argument "debug"
 
 	Release *release.Current // decides the programs' arguments; nil means 4.7.5
 

@@ -55,7 +55,7 @@ func newHome(t *testing.T, programs map[string]string) confine.Dir {
 func newDestination(t *testing.T, c config.Integration, home confine.Dir) forward.Destination {
 	t.Helper()
 	c.Timeout = cmp.Or(c.Timeout, time.Minute)
-	d, err := Destination(&c, Options{Home: home, UID: -1, GID: -1, Debug: func() bool { return false }, Node: "n 1", PageURL: "https://page"})
+	d, err := Destination(&c, Options{Home: home, Debug: func() bool { return false }, Node: "n 1", PageURL: "https://page"})
 	check.Must(t, err)
 	t.Cleanup(d.Close)
 	return d
@@ -263,7 +263,7 @@ func TestProgram_NeverBecomesAWebhook(t *testing.T) {
 	check.Must(t, home.Remove("integrations/custom-x"))
 
 	restarted := newDestination(t, c, home)
-	err := new(forward.Pool).Use(forward.Options{Home: home, UID: -1, GID: -1, Log: slog.New(slog.DiscardHandler)}, nil)
+	err := new(forward.Pool).Use(forward.Options{Home: home, Log: slog.New(slog.DiscardHandler)}, nil)
 	check.Must(t, err)
 	for _, err := range []error{early, deliver(t, restarted, record)} {
 		if kind(err) != "unavailable" || !strings.Contains(err.Error(), "there was one earlier") || len(s.requests) > 0 {

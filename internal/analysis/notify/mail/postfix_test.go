@@ -148,7 +148,7 @@ func forwardLogs(t *testing.T, c *config.Mail, logs []string) *forward.Pool {
 	check.Must(t, err)
 	destinations[0].Delay = 0
 	all := new(forward.Pool)
-	err = all.Use(forward.Options{Home: home, UID: -1, GID: -1, MaxAge: 1<<63 - 1, Log: slog.New(slog.DiscardHandler)}, destinations)
+	err = all.Use(forward.Options{Home: home, MaxAge: 1<<63 - 1, Log: slog.New(slog.DiscardHandler)}, destinations)
 	var records strings.Builder
 	for _, log := range logs {
 		records.WriteString(alert(t, 7, "d", `"full_log":"`+log+`"`).Record + "\n")

@@ -24,7 +24,7 @@ func selfSigned(t *testing.T) credential.TLS {
 	dir, err := confine.Open(t.TempDir())
 	check.Must(t, err)
 	defer dir.Close()
-	_, err = certificate.Make(dir, certificate.Place{Certificate: "cert", Key: "key", UID: -1, GID: -1}, "localhost", "127.0.0.1")
+	_, err = certificate.Make(dir, certificate.Place{Certificate: "cert", Key: "key"}, "localhost", "127.0.0.1")
 	check.Must(t, err)
 	path := filepath.Join(dir.Name(), "cert")
 	return credential.TLS{CAFiles: []string{path}, Certificate: path, Key: filepath.Join(dir.Name(), "key")}

@@ -72,7 +72,7 @@ func (f *fixture) path(name string) string { return filepath.Join(f.Home, name) 
 // start runs a service until stop is called or the test ends.
 func (f *fixture) start() (stop func()) {
 	f.Helper()
-	socket, err := unixsock.ListenDatagrams(f.path(layout.ExecSocket), 0o660, -1, -1)
+	socket, err := unixsock.ListenDatagrams(f.path(layout.ExecSocket), 0o660)
 	check.Must(f, err)
 	service, err := New(f.Config)
 	check.Must(f, err)

@@ -12,7 +12,9 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 )
 
 // maxRecord is the maximum size in bytes of a record's file. It allows for JSON escapes,
@@ -44,13 +46,14 @@ func (s store) save(key string, r record) error {
 	if err := s.makeDir(); err != nil {
 		return err
 	}
-	root, err := os.OpenRoot(s.dir)
+	root, err := confine.Open(s.dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	o := atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
-	return atomicfile.Write(root, key, []byte(r.Program+"\n"+r.Message), o)
+	o := atomicfile.Options{Mode: 0o600, Sync: true}
+	own := confine.With(root, owned.ByCreator()) // root undoes only what root has recorded
+	return atomicfile.Write(own, key, []byte(r.Program+"\n"+r.Message), o)
 }
 
 func (s store) makeDir() error {

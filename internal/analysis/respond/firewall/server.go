@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -197,7 +198,8 @@ func (s *server) check(ctx context.Context) {
 // keepSocket creates the socket again if it has been deleted.
 func (s *server) keepSocket(listener *unixsock.Listener) {
 	if _, err := os.Lstat(listener.Path()); errors.Is(err, fs.ErrNotExist) {
-		if err := home.AsAccount(listener.Renew); err != nil {
+		dir := filepath.Clean(strings.TrimSuffix(listener.Path(), Socket))
+		if err := home.AsOwner(dir, listener.Renew); err != nil {
 			s.failures.Fail(s.c.Log, slog.LevelError, "Can't create the deleted socket again, so the node can't block addresses; retrying.", slog.Any("err", err))
 		}
 	}

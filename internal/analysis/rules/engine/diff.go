@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net/url"
-	"path"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/owned"
 )
 
 // Limits of the logs that check_diff compares.
@@ -32,19 +32,18 @@ var (
 // lastLogs stores the last log of each host for each rule with <check_diff>.
 type lastLogs struct {
 	mu     sync.Mutex
-	root   confine.Dir // the installation directory; nil to keep the logs in memory
-	owner  owner
+	root   confine.Dir       // the installation directory; nil to keep the logs in memory
 	memory map[string]string // holds the logs if root is nil, keyed by the directory they would have on disk
 	count  int
 }
 
 func newLastLogs(o Options) (*lastLogs, error) {
-	l := &lastLogs{memory: make(map[string]string), owner: owner{o.UID, o.GID}}
+	l := &lastLogs{memory: make(map[string]string)}
 	if o.Home == "" {
 		return l, nil
 	}
 	dir := filepath.Join(o.Home, layout.DiffDir)
-	if err := l.owner.makeDir(dir, 0o750); err != nil {
+	if err := owned.MkdirAll(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("open the directory for check_diff: %w", err)
 	}
 	files, err := filepath.Glob(filepath.Join(dir, "*", "*", "last-entry"))
@@ -111,11 +110,7 @@ func (l *lastLogs) write(name, log string) error {
 	if err := l.root.MkdirAll(name, 0o770); err != nil {
 		return err
 	}
-	file := name + "/last-entry"
-	if err := l.root.WriteFile(file, append([]byte(log), 0), 0o640); err != nil {
-		return err
-	}
-	return l.owner.chown(l.root.Lchown, path.Dir(name), name, file)
+	return l.root.WriteFile(name+"/last-entry", append([]byte(log), 0), 0o640)
 }
 
 // directory returns the directory name for a host. The host name may come from a log,

@@ -24,8 +24,6 @@ type Options struct {
 	// queue/diff. Without it both stay in memory, and nothing touches the disk.
 	Home string
 
-	UID, GID int // owner of new files and directories below Home; -1 leaves it unchanged
-
 	// MemoryBytes limits the memory that each worker uses to remember events for
 	// frequency rules. Rules with global_frequency, and the events of agent 000, use a
 	// separate store with the same limit, which all workers share, and Sigma's correlations

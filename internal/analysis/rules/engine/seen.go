@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/fold"
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 )
 
 // Limits of the first-time-seen (FTS) keys.
@@ -30,10 +31,9 @@ const (
 // are forgotten.
 type seen struct {
 	path    string // "" to keep the keys in memory only
-	owner   owner
-	recent  int // number of recent keys from decoders of type "ids" to compare with
-	minSize int // two "ids" keys are similar if they share a prefix of more bytes than this
-	limit   int // maximum number of keys in one file
+	recent  int    // number of recent keys from decoders of type "ids" to compare with
+	minSize int    // two "ids" keys are similar if they share a prefix of more bytes than this
+	limit   int    // maximum number of keys in one file
 
 	mu    sync.Mutex
 	seed  maphash.Seed
@@ -48,7 +48,7 @@ func newSeen(o Options) (*seen, error) {
 	if o.Home == "" {
 		return s, nil
 	}
-	s.path, s.owner = filepath.Join(o.Home, layout.FirstSeenDir, "fts-queue"), owner{o.UID, o.GID}
+	s.path = filepath.Join(o.Home, layout.FirstSeenDir, "fts-queue")
 	if err := s.load(s.path+".1", &s.old); err != nil {
 		return nil, err
 	}
@@ -82,12 +82,9 @@ func (s *seen) load(path string, keys *map[uint64]bool) error {
 }
 
 func (s *seen) open() error {
-	err := s.owner.makeDir(filepath.Dir(s.path), 0o770)
+	err := owned.MkdirAll(filepath.Dir(s.path), 0o770)
 	if err == nil {
-		s.file, err = os.OpenFile(s.path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o640)
-	}
-	if err == nil {
-		err = s.owner.chown(os.Lchown, s.path)
+		s.file, err = owned.OpenFile(s.path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o640)
 	}
 	if err != nil {
 		return fmt.Errorf("open the file of first-time-seen keys: %w", err)

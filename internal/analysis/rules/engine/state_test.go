@@ -21,7 +21,7 @@ const testDecoders = `<decoder name="login"><prematch>^login </prematch><regex>^
 // (Options.TestSession).
 func newEngine(t *testing.T, home, rules string) *Engine {
 	t.Helper()
-	e, err := New(newRules(t, rules), Options{Home: home, UID: -1, GID: -1, TestSession: home == "", DropFirewall: true})
+	e, err := New(newRules(t, rules), Options{Home: home, TestSession: home == "", DropFirewall: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +103,7 @@ func TestFirstSeen(t *testing.T) {
 }
 
 func TestSeen_IsBounded(t *testing.T) {
-	s, err := newSeen(Options{Home: t.TempDir(), UID: -1, GID: -1})
+	s, err := newSeen(Options{Home: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,9 +30,8 @@ func (s *Source) kinds() map[string]*[]File {
 	return map[string]*[]File{"decoders": &s.Decoders, "lists": &s.Lists, "rules": &s.Rules, "sigma": &s.Sigma}
 }
 
-// Save writes s to SavedFile below directory home, replacing the old one. The uid and
-// gid are the new file's owner; -1 leaves it unchanged.
-func (s *Source) Save(home string, uid, gid int) error {
+// Save writes s to SavedFile below directory home, replacing the old one.
+func (s *Source) Save(home string) error {
 	var archive bytes.Buffer
 	if err := s.pack(&archive); err != nil {
 		return err
@@ -43,7 +42,7 @@ func (s *Source) Save(home string, uid, gid int) error {
 		return err
 	}
 	defer root.Close()
-	return atomicfile.Write(root, name, archive.Bytes(), atomicfile.Options{Mode: 0o640, UID: uid, GID: gid, Sync: true})
+	return atomicfile.Write(root, name, archive.Bytes(), atomicfile.Options{Mode: 0o640, Sync: true})
 }
 
 func (s *Source) pack(to io.Writer) error {

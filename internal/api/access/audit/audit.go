@@ -49,9 +49,8 @@ type line struct {
 
 // Config holds the arguments of Open.
 type Config struct {
-	Home     string
-	UID, GID int          // owner of new files; -1 leaves it unchanged
-	Log      *slog.Logger // receives write errors
+	Home string
+	Log  *slog.Logger // receives write errors
 }
 
 // Log is an open audit log. It is safe for concurrent use. A nil *Log records nothing.
@@ -66,7 +65,7 @@ type Log struct {
 func Open(cfg Config) (*Log, error) {
 	file, err := logging.Open(logging.Options{
 		Path: filepath.Join(cfg.Home, layout.AuditLog), Archive: filepath.Join(cfg.Home, ArchiveDir),
-		Mode: 0o640, UID: cfg.UID, GID: cfg.GID, Report: cfg.Log,
+		Mode: 0o640, Report: cfg.Log,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("audit log: %w", err)

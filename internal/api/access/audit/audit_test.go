@@ -25,7 +25,7 @@ func run(t *testing.T) (l *Log, home string, read func() string) {
 	if err := os.Mkdir(filepath.Join(home, "logs"), 0o750); err != nil {
 		t.Fatal(err)
 	}
-	l, err := Open(Config{Home: home, UID: -1, GID: -1, Log: slog.New(slog.DiscardHandler)})
+	l, err := Open(Config{Home: home, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

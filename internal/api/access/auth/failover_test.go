@@ -18,7 +18,7 @@ func (w *world) elect(l *ledgertest.Ledger, s *Service, home string) {
 	w.master.SetUsers(nil, nil)
 	w.master.remote.Store(new(authority(testudoMaster{w.link})))
 	w.users = userdb.New(userdb.Config{
-		Home: home, UID: -1, GID: -1, Ledger: l.Elect(),
+		Home: home, Ledger: l.Elect(),
 		NewPassword: func(context.Context, string) (string, string, error) { return secret, w.hash(secret), nil },
 	})
 	w.t.Cleanup(w.users.Close)

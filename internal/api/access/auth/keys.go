@@ -11,13 +11,11 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"os"
 	"path"
 	"sync"
 
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/installation/fault"
-	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
@@ -129,10 +127,7 @@ func parsePrivateKey(text []byte) (*ecdsa.PrivateKey, error) {
 }
 
 func (k *keyFiles) write(name string, text []byte) error {
-	o := atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
-	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
-		o.UID, o.GID = uid, gid
-	}
+	o := atomicfile.Options{Mode: 0o640, Sync: true}
 	return atomicfile.Write(k.home, name, text, o)
 }
 

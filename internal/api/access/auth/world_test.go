@@ -81,7 +81,7 @@ func (w *world) startMaster() {
 
 func newStore(tb testing.TB, home string, hasher *password.Hasher) *userdb.Store {
 	users := userdb.New(userdb.Config{
-		Home: home, UID: -1, GID: -1,
+		Home: home,
 		NewPassword: func(ctx context.Context, _ string) (string, string, error) {
 			hash, err := hasher.Hash(ctx, secret)
 			return secret, hash, err
@@ -109,7 +109,7 @@ func (w *world) newService(home string, users *userdb.Store) *Service {
 func (w *world) audited(s *Service) (read func() string) {
 	home := w.t.TempDir()
 	check.Must(w.t, os.Mkdir(filepath.Join(home, "logs"), 0o750))
-	log, err := audit.Open(audit.Config{Home: home, UID: -1, GID: -1})
+	log, err := audit.Open(audit.Config{Home: home})
 	check.Must(w.t, err)
 	w.t.Cleanup(func() { _ = log.Close() })
 	s.cfg.Audit = log

@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	"testudo/internal/installation/layout"
+	"testudo/internal/installation/home"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -118,16 +117,15 @@ func (s *Snapshot) image() ([]byte, error) {
 
 // makeDir creates Dir and its parents below the home directory.
 func (s *Store) makeDir() error {
-	for _, dir := range []string{"api", layout.APIConfigDir, Dir} {
-		err := os.Mkdir(s.path(dir), 0o750)
-		if err == nil {
-			err = os.Lchown(s.path(dir), s.cfg.UID, s.cfg.GID)
-		}
-		if err != nil && !errors.Is(err, fs.ErrExist) {
-			return err
-		}
+	if _, err := os.Lstat(s.path(Dir)); err == nil { // it may be a link that leads out of the home
+		return nil
 	}
-	return nil
+	root, err := home.Open(s.cfg.Home)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	return home.ForNode(root).MkdirAll(Dir, 0o750)
 }
 
 // lockDir keeps other Testudo processes from creating or upgrading the database at the

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 
+	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/sqlitedb"
@@ -17,19 +18,21 @@ import (
 
 // writeFile atomically and durably replaces a file in Dir.
 func (s *Store) writeFile(name string, data []byte, mode fs.FileMode) error {
-	home, err := confine.Open(s.cfg.Home)
+	root, err := home.Open(s.cfg.Home)
 	if err != nil {
 		return err
 	}
-	defer home.Close()
-	if _, err := home.Stat(Dir); err != nil { // Dir is a link that leads out of the home
-		if home, err = confine.Open(s.path(Dir)); err != nil {
+	defer root.Close()
+	if _, err := root.Stat(Dir); err != nil { // Dir is a link that leads out of the home
+		target, err := confine.Open(s.path(Dir))
+		if err != nil {
 			return err
 		}
-		defer home.Close()
+		defer target.Close()
+		root = confine.With(target, confine.PolicyOf(root))
 		name = path.Base(name)
 	}
-	return atomicfile.Write(home, name, data, atomicfile.Options{Mode: mode, UID: s.cfg.UID, GID: s.cfg.GID, Sync: true})
+	return atomicfile.Write(root, name, data, atomicfile.Options{Mode: mode, Sync: true})
 }
 
 // isElsewhere reports whether a file is a symbolic link or a mount point.

@@ -56,8 +56,7 @@ var condition = status.Declaration{
 
 // Config configures a Store.
 type Config struct {
-	Home     string
-	UID, GID int // the owner of new files; -1 keeps the process's user
+	Home string
 
 	// NewPassword returns a default user's first password and its hash. If it is nil, the
 	// Store neither creates nor upgrades the database.

@@ -23,7 +23,7 @@ import (
 // newStore returns a Store in an empty home.
 func newStore(t testing.TB) *Store {
 	return openStore(t, Config{
-		Home: t.TempDir(), UID: -1, GID: -1, Health: status.NewBoard(),
+		Home: t.TempDir(), Health: status.NewBoard(),
 		NewPassword: func(_ context.Context, user string) (string, string, error) {
 			return "secret-of-" + user, "hash-of-" + user, nil
 		},

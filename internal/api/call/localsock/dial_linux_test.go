@@ -80,7 +80,7 @@ func TestDial_Refused(t *testing.T) {
 		t.Error("a file was connected to")
 	}
 	// Listen replaces a stale socket, but not a live one.
-	s := NewServer(Options{Path: dead, UID: -1, GID: -1}, Commands{})
+	s := NewServer(Options{Path: dead}, Commands{})
 	listener, err := s.Listen()
 	if err != nil {
 		t.Fatal(err)

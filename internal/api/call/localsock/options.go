@@ -13,9 +13,8 @@ import (
 
 // Options configures a Server. Zero values select the defaults.
 type Options struct {
-	Path     string      // path of the socket, normally queue/cluster/c-internal.sock
-	Mode     fs.FileMode // permissions of the socket; default 0660
-	UID, GID int         // owner of the socket; negative means unchanged
+	Path string      // path of the socket, normally queue/cluster/c-internal.sock
+	Mode fs.FileMode // permissions of the socket; default 0660
 
 	Connections  int           // maximum number of open connections, up to 524,288; default 1024
 	Requests     int           // maximum number of unfinished requests per client; default 16

@@ -98,7 +98,7 @@ func (s *Server) Stats() Stats {
 // Listen creates the socket, replacing a stale one. It returns unixsock.ErrInUse if
 // another process is serving it.
 func (s *Server) Listen() (*unixsock.Listener, error) {
-	ln, err := unixsock.Listen(s.o.Path, s.o.Mode, s.o.UID, s.o.GID)
+	ln, err := unixsock.Listen(s.o.Path, s.o.Mode)
 	if err != nil {
 		return nil, fmt.Errorf("local socket: %w", err)
 	}

@@ -23,7 +23,7 @@ func socketPath(t testing.TB) string {
 // serve runs a server with the given handlers until the test ends.
 func serve(t testing.TB, c Commands, change ...func(*Options)) (s *Server, path string) {
 	t.Helper()
-	o := Options{Path: socketPath(t), UID: -1, GID: -1, Log: slog.New(slog.DiscardHandler)}
+	o := Options{Path: socketPath(t), Log: slog.New(slog.DiscardHandler)}
 	for _, f := range change {
 		f(&o)
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/agents/groups"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
@@ -54,7 +53,6 @@ type ChangeConfig struct {
 	Reader        *API            // the read-only functions; must use the same Home
 	Groups        Memberships     // if nil, functions that need it fail with error 2005
 	States        States          // if nil, Reader's database is queried
-	Owner         groups.Owner    // owner of new files and directories
 	SendTimeout   time.Duration   // time limit for sending a request's messages to agents; default 5 s
 	SocketTimeout time.Duration   // time limit for one exchange with a daemon; default 30 s
 	Log           *slog.Logger    // if nil, nothing is logged

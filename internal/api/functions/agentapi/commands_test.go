@@ -180,7 +180,7 @@ func (w *fixture) daemon(socket string, answer func(request string) string) *fak
 	w.Helper()
 	check.Must(w.T, os.MkdirAll(filepath.Dir(w.path(socket)), 0o770))
 	r := &fakeDaemon{}
-	ln, err := unixsock.Listen(w.path(socket), 0o660, -1, -1)
+	ln, err := unixsock.Listen(w.path(socket), 0o660)
 	check.Must(w.T, err)
 	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{}, nil)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(w.Context()))

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/agents/groups"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
@@ -71,7 +70,7 @@ func newFixture(t *testing.T, node string, has func(id int) bool) *fixture {
 func (w *fixture) open(members Memberships) *Changes {
 	reader := New(Config{Home: w.root, Database: Embedded{w.store}})
 	return NewChanges(ChangeConfig{
-		Home: w.root, Dir: w.dir, Reader: reader, Groups: members, Owner: groups.Owner{UID: -1, GID: -1},
+		Home: w.root, Dir: w.dir, Reader: reader, Groups: members,
 		SendTimeout: 200 * time.Millisecond, SocketTimeout: 5 * time.Second,
 	})
 }

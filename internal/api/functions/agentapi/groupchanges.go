@@ -40,7 +40,7 @@ func (x *Changes) createGroup(ctx context.Context, c *dapi.Call, a createArgs) (
 	if strings.EqualFold(a.Group, agent.DefaultGroup) {
 		return nil, fault.New(fault.GroupExists, a.Group)
 	}
-	switch err := groups.Create(x.cfg.Home, a.Group, x.cfg.Owner); {
+	switch err := groups.Create(x.cfg.Home, a.Group); {
 	case errors.Is(err, groups.ErrName):
 		return nil, fault.Wrap(fault.BadGroupID, nil, err)
 	case errors.Is(err, groups.ErrReserved):

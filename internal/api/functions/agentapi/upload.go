@@ -119,7 +119,7 @@ func checkConf(text string) error {
 func (x *Changes) replaceConf(group, text string) error {
 	name := path.Join(layout.SharedDir, group, confFile)
 	saved := path.Join(layout.GroupBackupDir, group)
-	o := atomicfile.Options{Mode: confMode, UID: x.cfg.Owner.UID, GID: x.cfg.Owner.GID, Sync: true}
+	o := atomicfile.Options{Mode: confMode, Sync: true}
 	old, err := x.readRegular(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, confine.ErrBrokenLink) {
 		return fault.Wrap(fault.BackupFailed, name, err)

@@ -72,8 +72,6 @@ type Config struct {
 
 	VirusTotalURL string // URL for checking the VirusTotal keys in an upload; defaults to the real service
 
-	UID, GID int // owner of a written ossec.conf; a negative value keeps the owner
-
 	// SocketTimeout limits one exchange with a daemon. The default is 30 s.
 	SocketTimeout time.Duration
 	Now           func() time.Time // defaults to time.Now

@@ -68,7 +68,7 @@ func (h *fixture) build(cfg Config) {
 		h.t.Fatal(err)
 	}
 	h.t.Cleanup(func() { root.Close() })
-	cfg.Dir, cfg.Home, cfg.UID, cfg.GID = h.dir, root, -1, -1
+	cfg.Dir, cfg.Home = h.dir, root
 	cfg.Embedded = append(cfg.Embedded, "wazuh-clusterd", "wazuh-db")
 	h.api = New(cfg)
 }
@@ -111,7 +111,7 @@ func (h *fixture) serve(socket string, answer func(request string) string) {
 	if there {
 		return
 	}
-	listener, err := unixsock.Listen(filepath.Join(h.dir, socket), 0o600, -1, -1)
+	listener, err := unixsock.Listen(filepath.Join(h.dir, socket), 0o600)
 	if err != nil {
 		h.t.Fatal(err)
 	}

@@ -41,7 +41,7 @@ func TestLogs_IncludeTheNodesOwn(t *testing.T) {
 func (h *fixture) ownLog(t *testing.T, asJSON bool) *slog.Logger {
 	h.uninstallExecutor()
 	h.write(layout.ClusterLog, "")
-	log, err := logging.Open(logging.Options{Path: h.api.path(layout.ClusterLog), JSON: asJSON, UID: -1, GID: -1})
+	log, err := logging.Open(logging.Options{Path: h.api.path(layout.ClusterLog), JSON: asJSON})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/owned"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -73,7 +74,7 @@ func (a *API) askRestart(ctx context.Context) error {
 
 // lock locks lockFile. If another process holds the lock, it retries until ctx is done.
 func (a *API) lock(ctx context.Context) (unlock func(), err error) {
-	file, err := os.OpenFile(a.path(lockFile), os.O_CREATE|os.O_RDWR|syscall.O_NOFOLLOW, 0o640)
+	file, err := owned.OpenFile(a.path(lockFile), os.O_CREATE|os.O_RDWR|syscall.O_NOFOLLOW, 0o640)
 	if err != nil {
 		return nil, fault.Wrap(fault.ExecQueueRefused, nil, err)
 	}

@@ -19,11 +19,11 @@ const frameworkDir = "framework/wazuh"
 // a configuration. ListenAsExecutor returns a nil listener unless Wazuh's API is
 // installed, and wazuh-execd is missing or replaced by this node. Call it before any API
 // function runs.
-func (a *API) ListenAsExecutor(uid, gid int) (*unixsock.Listener, error) {
+func (a *API) ListenAsExecutor() (*unixsock.Listener, error) {
 	if !slices.Contains(slices.Concat(a.cfg.StandIns, a.cfg.Embedded), executorDaemon) || !exists(a.path(frameworkDir)) {
 		return nil, nil
 	}
-	listener, err := unixsock.Listen(a.path(comSocket), 0o660, uid, gid)
+	listener, err := unixsock.Listen(a.path(comSocket), 0o660)
 	a.ownsComSocket = err == nil
 	return listener, err
 }

@@ -11,11 +11,11 @@ import (
 
 func TestAsExecutor(t *testing.T) {
 	h := newFixture(t)
-	if listener, err := h.api.ListenAsExecutor(-1, -1); listener != nil || err != nil {
+	if listener, err := h.api.ListenAsExecutor(); listener != nil || err != nil {
 		t.Fatalf("beside an installed daemon: %v, %v", listener, err)
 	}
 	h.build(Config{StandIns: []string{executorDaemon}})
-	listener, err := h.api.ListenAsExecutor(-1, -1)
+	listener, err := h.api.ListenAsExecutor()
 	if listener == nil {
 		t.Fatalf("no socket: %v", err)
 	}

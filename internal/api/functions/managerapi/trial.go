@@ -90,8 +90,8 @@ func EndTrial(dir string) (undone bool, err error) {
 		return false, err
 	}
 	if undone = digestOf(now) == string(tried); undone {
-		owner := atomicfile.Options{UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
-		if err := atomicfile.Write(home, config.ConfPath, before, owner); err != nil {
+		durable := atomicfile.Options{Sync: true}
+		if err := atomicfile.Write(home, config.ConfPath, before, durable); err != nil {
 			return false, err
 		}
 	}

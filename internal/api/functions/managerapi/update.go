@@ -93,5 +93,5 @@ func (a *API) writeConf(text []byte) error {
 // writeOptions returns the options for writing a configuration file: the configured
 // owner, with fsync.
 func (a *API) writeOptions(mode fs.FileMode) atomicfile.Options {
-	return atomicfile.Options{Mode: mode, UID: a.cfg.UID, GID: a.cfg.GID, Sync: true}
+	return atomicfile.Options{Mode: mode, Sync: true}
 }

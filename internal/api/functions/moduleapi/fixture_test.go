@@ -57,7 +57,7 @@ func newFixture(t testing.TB, statements ...string) *fixture {
 	root, err := os.OpenRoot(f.dir)
 	check.Must(t, err)
 	t.Cleanup(func() { check.Must(t, errors.Join(inv.Close(), root.Close())) })
-	f.server = wdb.NewServer(store, inv, wdb.Options{Path: f.path(layout.DatabaseSocket), UID: -1, GID: -1})
+	f.server = wdb.NewServer(store, inv, wdb.Options{Path: f.path(layout.DatabaseSocket)})
 	reader := agentapi.New(agentapi.Config{Home: root, Database: agentapi.Embedded{Store: store}})
 	f.cfg = Config{
 		Home: root, Database: f.server, Agents: agentapi.NewChanges(agentapi.ChangeConfig{Home: root, Reader: reader}),

@@ -12,10 +12,6 @@ import (
 // Config describes the node that the functions run on.
 type Config struct {
 	Home confine.Dir
-	// Identity returns the owner for files written while running as root; see
-	// home.Identity. If it is nil or returns false, new files belong to the user of the
-	// process.
-	Identity func() (uid, gid int, ok bool)
 
 	// ExternalAnalysis is true if the ruleset is used by Wazuh's own wazuh-analysisd
 	// rather than by Testudo's embedded analysis engine. Uploads are then checked more

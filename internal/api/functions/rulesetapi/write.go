@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 type uploadArgs struct {
@@ -152,13 +153,8 @@ func (a *API) storeFile(c *dapi.Call, k *kind, args *uploadArgs) error {
 		}
 	}
 	removeLeftovers(root, path.Dir(t.relPath))
-	o := atomicfile.Options{Mode: fileMode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
-	if a.cfg.Identity != nil && os.Geteuid() == 0 {
-		if uid, gid, ok := a.cfg.Identity(); ok {
-			o.UID, o.GID = uid, gid
-		}
-	}
-	if err := atomicfile.MakeDirs(root, path.Dir(t.relPath), dirMode, o.UID, o.GID); err != nil {
+	o := atomicfile.Options{Mode: fileMode, Sync: true}
+	if err := a.makeParents(t); err != nil {
 		return t.writeError(err)
 	}
 	if err := atomicfile.Write(a.cfg.Home, path.Join(k.userDir, t.relPath), []byte(args.Content), o); err != nil {
@@ -298,4 +294,14 @@ func syncDirectory(root *os.Root, dir string) error {
 		return fault.Wrap(fault.FileUnreadable, "syncing the directory failed; the file may reappear after a crash", err)
 	}
 	return nil
+}
+
+// makeParents creates the directories of t, without leaving t.kind.userDir.
+func (a *API) makeParents(t target) error {
+	dir, err := confine.Sub(a.cfg.Home, t.kind.userDir)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return atomicfile.MakeDirs(dir, path.Dir(t.relPath), dirMode)
 }

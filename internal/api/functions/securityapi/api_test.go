@@ -29,7 +29,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	store := userdb.New(userdb.Config{
-		Home: t.TempDir(), UID: -1, GID: -1,
+		Home:        t.TempDir(),
 		NewPassword: func(_ context.Context, user string) (string, string, error) { return user, "secret-hash", nil },
 	})
 	t.Cleanup(store.Close)

@@ -37,7 +37,6 @@ type Config struct {
 	Dir      string      // the node's home directory
 	Home     confine.Dir // Dir, opened for confined access
 	Node     string      // the node's name, for a new certificate
-	UID, GID int         // owner of new files; -1 leaves it unchanged
 	Settings config.APIConf
 	Limits   Limits
 

@@ -105,10 +105,10 @@ func start(t testing.TB, settings string, change func(*Config)) *fixture {
 	conf.Host, conf.Port = "127.0.0.1", 0
 	root, err := confine.Open(dir)
 	check.Must(t, err)
-	trail, err := audit.Open(audit.Config{Home: dir, UID: -1, GID: -1, Log: log})
+	trail, err := audit.Open(audit.Config{Home: dir, Log: log})
 	check.Must(t, err)
 	cfg := Config{
-		Dir: dir, Home: root, Node: "node01", UID: -1, GID: -1, Settings: conf, Limits: DefaultLimits(),
+		Dir: dir, Home: root, Node: "node01", Settings: conf, Limits: DefaultLimits(),
 		Auth: &f.auth, Operations: f, Audit: trail, Health: status.NewBoard(), Log: log,
 		Page: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "the page") }),
 	}

@@ -112,7 +112,7 @@ type tlsFiles struct {
 
 // start reads the files. If there is no certificate, it creates one.
 func (f *tlsFiles) start() error {
-	created, err := home.MakeAPICertificate(f.cfg.Home, &f.cfg.Settings, f.cfg.Node, f.cfg.UID, f.cfg.GID)
+	created, err := home.MakeAPICertificate(f.cfg.Home, &f.cfg.Settings, f.cfg.Node)
 	if err != nil {
 		return err
 	}

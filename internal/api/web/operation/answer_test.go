@@ -233,7 +233,7 @@ func TestRun_Audit(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(home, "logs"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	log, err := audit.Open(audit.Config{Home: home, UID: -1, GID: -1})
+	log, err := audit.Open(audit.Config{Home: home})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -139,7 +139,7 @@ func (w *Worker) Set(list []Master) {
 
 func save(home confine.Dir, list []Master) error {
 	if len(list) > 0 {
-		options := atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
+		options := atomicfile.Options{Mode: 0o640, Sync: true}
 		return atomicfile.Write(home, ListPath, append(message{Masters: list}.encode(), '\n'), options)
 	}
 	if err := home.Remove(ListPath); !errors.Is(err, fs.ErrNotExist) {

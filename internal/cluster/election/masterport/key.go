@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 )
 
 const (
@@ -44,7 +45,7 @@ func CreateKey(path string) (Key, error) {
 // replaces an existing key.
 func createFile(path, text string) error {
 	dir := filepath.Dir(path)
-	f, err := os.CreateTemp(dir, ".masters-key-*")
+	f, err := owned.CreateTemp(dir, ".masters-key-*")
 	if err != nil {
 		return err
 	}

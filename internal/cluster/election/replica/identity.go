@@ -218,7 +218,7 @@ func (cfg Config) beforeWrite(op string) error {
 }
 
 func (cfg Config) fileOptions() atomicfile.Options {
-	return atomicfile.Options{Mode: fileMode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: !cfg.NoSync}
+	return atomicfile.Options{Mode: fileMode, Sync: !cfg.NoSync}
 }
 
 func (cfg Config) raftDir(id identity) string { return filepath.Join(cfg.Dir, raftPrefix+id.Serial) }

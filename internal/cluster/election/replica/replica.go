@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/election/replica/logstore"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/owned"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -76,7 +77,7 @@ func Open(cfg Config) (*Replica, error) {
 	if cfg.CompactBytes == 0 {
 		cfg.CompactBytes = compactBytes
 	}
-	if err := os.MkdirAll(cfg.Dir, dirMode); err != nil {
+	if err := owned.MkdirAll(cfg.Dir, dirMode); err != nil {
 		return nil, err
 	}
 	id, err := readIdentity(cfg)

@@ -19,6 +19,7 @@ import (
 
 	"testudo/internal/cluster/election/replica/logstore"
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 )
 
 const (
@@ -146,7 +147,7 @@ func (s *snapshots) Create(version raft.SnapshotVersion, index, term uint64, mem
 	if err := s.cfg.beforeWrite(OpSnapshot); err != nil {
 		return nil, err
 	}
-	f, err := os.CreateTemp(s.dir, snapshotPattern) // mode 0600
+	f, err := owned.CreateTemp(s.dir, snapshotPattern) // mode 0600
 	if err != nil {
 		return nil, err
 	}

@@ -52,7 +52,7 @@ func saveArchive(home confine.Dir, tree Tree, series string, files []manifest.En
 	r, w := io.Pipe()
 	defer r.Close() // ends the goroutine
 	go func() { w.CloseWithError(writeTar(w, tree, files)) }()
-	_, err := atomicfile.WriteFrom(home, name, r, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+	_, err := atomicfile.WriteFrom(home, name, r, atomicfile.Options{Mode: 0o640, Sync: true})
 	if err != nil {
 		return "", err
 	}

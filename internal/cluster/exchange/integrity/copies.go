@@ -147,7 +147,7 @@ func (c *copies) save(r released, content []byte) {
 	name := path.Join(layout.ReleasedDir, r.Path)
 	err := c.home.MkdirAll(path.Dir(name), 0o750)
 	if err == nil {
-		err = atomicfile.Write(c.home, name, content, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep})
+		err = atomicfile.Write(c.home, name, content, atomicfile.Options{Mode: 0o640})
 	}
 	if err != nil {
 		c.removeLocked(r.Path)

@@ -41,7 +41,7 @@ func saveHistory(home confine.Dir, history string, log *slog.Logger) {
 	case "":
 		err = home.Remove(layout.FilesOrigin)
 	default:
-		err = atomicfile.Write(home, layout.FilesOrigin, []byte(history), atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep})
+		err = atomicfile.Write(home, layout.FilesOrigin, []byte(history), atomicfile.Options{Mode: 0o640})
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		log.Warn("Can't save which cluster the files are from; this node may archive files needlessly after a failover.", "error", err)

@@ -128,5 +128,5 @@ func (f *manifestFile) writeChanges() error {
 }
 
 func (f *manifestFile) write(name string, content *bytes.Buffer) error {
-	return atomicfile.Write(f.home, name, content.Bytes(), atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep})
+	return atomicfile.Write(f.home, name, content.Bytes(), atomicfile.Options{Mode: 0o640})
 }

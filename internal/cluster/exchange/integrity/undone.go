@@ -84,7 +84,7 @@ func (u undoer) copy(e manifest.Entry, to string) error {
 	if err := u.home.MkdirAll(path.Dir(to), 0o750); err != nil {
 		return err
 	}
-	_, err = atomicfile.WriteFrom(u.home, to, f, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+	_, err = atomicfile.WriteFrom(u.home, to, f, atomicfile.Options{Mode: 0o640, Sync: true})
 	return err
 }
 

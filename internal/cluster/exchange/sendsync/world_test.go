@@ -36,7 +36,7 @@ func startDaemon(t *testing.T, home, name string, answer func(ctx context.Contex
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	ln, err := unixsock.Listen(path, 0o600, -1, -1)
+	ln, err := unixsock.Listen(path, 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}

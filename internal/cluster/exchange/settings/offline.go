@@ -12,12 +12,11 @@ import (
 	"testudo/internal/installation/config"
 	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/confine"
 )
 
 // withHome calls f with the Keeper of a home in which no node runs.
 func withHome(o config.LoadOptions, f func(k *Keeper) error) error {
-	root, err := confine.Open(o.Home)
+	root, err := homes.Open(o.Home)
 	if err != nil {
 		return fmt.Errorf("open home: %w", err)
 	}

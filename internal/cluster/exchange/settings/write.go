@@ -8,7 +8,6 @@ import (
 	"os"
 	"path"
 	"slices"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -112,15 +111,10 @@ func (h *home) remove(file string) error {
 	return nil
 }
 
-// writeFile writes a file and creates its directories. If the process is root, they get the group
-// of etc/, so that the node's account can read them.
+// writeFile writes a file and creates its directories.
 func (h *home) writeFile(file string, content []byte, mode fs.FileMode) error {
-	o := atomicfile.Options{Mode: mode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
-	var stat syscall.Stat_t
-	if os.Geteuid() == 0 && syscall.Stat(h.path("etc"), &stat) == nil {
-		o.GID = int(stat.Gid)
-	}
-	if err := atomicfile.MakeDirs(h.root, path.Dir(file), 0o770, o.UID, o.GID); err != nil {
+	o := atomicfile.Options{Mode: mode, Sync: true}
+	if err := atomicfile.MakeDirs(h.root, path.Dir(file), 0o770); err != nil {
 		return err
 	}
 	return atomicfile.Write(h.root, file, content, o)

@@ -117,7 +117,7 @@ func (h *Holder) write(key config.Secret) error {
 		return err
 	}
 	if !bytes.Equal(text, before) {
-		if err := atomicfile.Write(h.home, config.ConfPath, text, atomicfile.Options{UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}); err != nil {
+		if err := atomicfile.Write(h.home, config.ConfPath, text, atomicfile.Options{Sync: true}); err != nil {
 			return atomicfile.Explain(h.home, config.ConfPath, err)
 		}
 	}

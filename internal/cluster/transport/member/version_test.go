@@ -26,7 +26,7 @@ func newChooser(t *testing.T, dir, setting string) *release.Chooser {
 	if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(release.SavedPath)), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	c, err := release.NewChooser(release.ChooserConfig{Home: dir, Setting: setting, UID: -1, GID: -1, Log: slog.New(slog.DiscardHandler)})
+	c, err := release.NewChooser(release.ChooserConfig{Home: dir, Setting: setting, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

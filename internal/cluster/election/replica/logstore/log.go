@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 )
 
 // pageSize is fixed, so that checkPages doesn't depend on a field that may be damaged.
@@ -25,7 +26,7 @@ var bucketName = []byte("log")
 // the pages, and then the pointer to them. Skipping either could lose older entries.
 func boltOptions(noSync bool) *bbolt.Options {
 	return &bbolt.Options{
-		PageSize: pageSize, FreelistType: bbolt.FreelistMapType, NoStatistics: true,
+		OpenFile: owned.OpenFile, PageSize: pageSize, FreelistType: bbolt.FreelistMapType, NoStatistics: true,
 		NoSync: noSync, NoGrowSync: noSync,
 		Timeout: time.Nanosecond, // fail at once if another process has the file open
 	}
@@ -34,7 +35,7 @@ func boltOptions(noSync bool) *bbolt.Options {
 // createLog creates an empty log atomically: after a crash, the file at path is either
 // complete or absent.
 func createLog(path string, noSync bool) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
+	if err := owned.MkdirAll(filepath.Dir(path), 0o750); err != nil {
 		return err
 	}
 	return createFile(path, noSync, func(temporary string) error {

@@ -10,6 +10,8 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+
+	"testudo/internal/platform/owned"
 )
 
 // The vote file has two slots of slotSize bytes. A slot holds a JSON object of type
@@ -58,7 +60,7 @@ func createVote(path string, noSync bool) error {
 		return err
 	}
 	return createFile(path, noSync, func(temporary string) error {
-		return os.WriteFile(temporary, bytes.Repeat(slot, 2), 0o600)
+		return owned.WriteFile(temporary, bytes.Repeat(slot, 2), 0o600)
 	})
 }
 

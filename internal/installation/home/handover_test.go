@@ -1,4 +1,4 @@
-package command
+package home
 
 import (
 	"os"
@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/owned"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
 
@@ -44,7 +46,11 @@ func TestHandOver(t *testing.T) {
 	if err := os.Symlink("../../../bin", filepath.Join(dir, "queue/db/testudo-released/bin")); err != nil {
 		t.Fatal(err)
 	}
-	if err := HandOver(dir, Owner{UID: 4711, GID: 4712}); err != nil {
+	root, err := Open(dir)
+	check.Must(t, err)
+	defer root.Close()
+	h := handover{root: root, to: owned.Owner{UID: 4711, GID: 4712}}
+	if err := h.giveRows(false); err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]uint32{

@@ -1,0 +1,172 @@
+package home
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/owned"
+)
+
+// HandOver gives the home's Owner the files that the node must write, but that belong to root;
+// layout.Rows lists them. It does nothing unless the process is root and the Owner isn't.
+func HandOver(cfg *config.Config) error {
+	to := Owner(cfg.Home)
+	if to.IsRoot() || os.Geteuid() != 0 {
+		return nil
+	}
+	root, err := Open(cfg.Home)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	if cfg.CanEnrol() {
+		if err := makeTimestamps(root); err != nil {
+			return fmt.Errorf("create %s: %w", layout.AgentTimestamps, err)
+		}
+	}
+	if cfg.Follows() || cfg.Installed == (release.Release{}) { // a node may start to follow while it runs
+		openRuleset(cfg.Home, to.GID)
+	}
+	h := handover{root: root, to: to}
+	if info, err := root.Stat("."); err == nil && isOrdinary(to) && owned.Of(info).UID == to.UID {
+		h.giveLeftovers()
+	}
+	if err := h.giveRows(cfg.CanEnrol()); err != nil {
+		return fmt.Errorf("change the owner of files to %s: %w", UserName(to.UID), err)
+	}
+	return nil
+}
+
+// makeTimestamps creates the timestamps file if it is missing. A worker needs it too,
+// because it can become master-eligible while it runs.
+func makeTimestamps(root confine.Dir) error {
+	file, err := root.OpenFile(layout.AgentTimestamps, os.O_WRONLY|os.O_CREATE, 0o640)
+	if err != nil {
+		return err
+	}
+	return file.Close()
+}
+
+// openRuleset lets the node's group write to ruleset/ and its directories, so that they can follow
+// the master. It ignores errors, which the node reports once it has something to write.
+func openRuleset(dir string, gid int) {
+	root, err := os.OpenRoot(path.Join(dir, path.Dir(layout.ShippedRulesDir)))
+	if err != nil {
+		return
+	}
+	defer root.Close()
+	names, _ := fs.Glob(root.FS(), "*")
+	for _, name := range append(names, ".") {
+		if info, err := root.Lstat(name); err == nil && info.IsDir() && owned.Of(info).GID == gid {
+			_ = root.Chmod(name, info.Mode()|0o020)
+		}
+	}
+}
+
+// handover changes the owner of files in one home.
+type handover struct {
+	root     confine.Dir
+	to       owned.Owner
+	alsoFrom int             // a user whose files are given away like root's
+	skip     map[string]bool // has the absolute paths at which a walk stops
+}
+
+func (h handover) giveRows(enrols bool) error {
+	var failed []error
+	for _, row := range layout.Rows() {
+		switch {
+		case row.Handover == layout.TreeToNode:
+			failed = append(failed, h.giveTree(row.Pattern))
+		case row.Handover == layout.ToNode, row.Handover == layout.ToEnrolment && enrols:
+			failed = append(failed, h.giveFiles(row.Pattern))
+		}
+	}
+	return errors.Join(failed...)
+}
+
+// giveLeftovers repairs an ordinary user's home, in which earlier releases gave files to root or to
+// Account. It skips mounts, and ignores errors, which the node reports if it needs the file.
+func (h handover) giveLeftovers() {
+	h.alsoFrom = account().UID
+	h.skip = confine.Mounts()
+	for _, tree := range []string{layout.APIConfigDir, "etc", "logs", "queue", "ruleset", "stats", layout.MultigroupsDir, layout.RunDir} {
+		_ = h.giveTree(tree)
+	}
+}
+
+func (h handover) giveFiles(pattern string) error {
+	names, err := fs.Glob(h.root.FS(), pattern)
+	for _, name := range names {
+		if info, statErr := h.root.Lstat(name); statErr == nil && !info.IsDir() {
+			err = errors.Join(err, h.give(h.root, name))
+		}
+	}
+	return err
+}
+
+// giveTree changes the owner of a directory and its content, if it exists. It confines all access
+// to the parent directory, so that a symbolic link in the tree can't reach the home's executables.
+func (h handover) giveTree(tree string) error {
+	if info, err := h.root.Lstat(tree); err != nil || !info.IsDir() {
+		return nil //nolint:nilerr // the node creates the directory itself
+	}
+	parent, err := h.root.OpenRoot(path.Dir(tree))
+	if err != nil {
+		return err
+	}
+	defer parent.Close()
+	above := filepath.Dir(confine.Place{Dir: h.root, Name: tree}.Path())
+	return fs.WalkDir(parent.FS(), path.Base(tree), func(name string, entry fs.DirEntry, err error) error {
+		_, isSkipped := h.skip[filepath.Join(above, name)]
+		switch {
+		case err != nil:
+		case !isSkipped:
+			err = h.give(parent, name)
+		case entry.IsDir():
+			return fs.SkipDir
+		}
+		if errors.Is(err, fs.ErrNotExist) { // a running node has just removed the file
+			return nil
+		}
+		return err
+	})
+}
+
+// give changes the owner of a directory or regular file of root. It leaves a file with several
+// hard links alone, because one of them may be outside the home.
+func (h handover) give(dir confine.Dir, name string) error {
+	info, err := dir.Lstat(name)
+	if err != nil {
+		return err
+	}
+	from := owned.Of(info).UID
+	if from != 0 && from != h.alsoFrom {
+		return nil
+	}
+	if info.IsDir() || info.Mode().IsRegular() && hasAllLinks(dir, name, info) {
+		return dir.Lchown(name, h.to.UID, h.to.GID)
+	}
+	return nil
+}
+
+// hasAllLinks reports whether a file has one name, or is a dated log whose only other name is the
+// link to the current day, such as logs/alerts/alerts.json.
+func hasAllLinks(dir confine.Dir, name string, info fs.FileInfo) bool {
+	links := info.Sys().(*syscall.Stat_t).Nlink //nolint:forcetypeassert // always so on Unix
+	if isDated, _ := path.Match("logs/*/*/*/*", name); !isDated || links != 2 {
+		return links == 1
+	}
+	kind := strings.Split(name, "/")[1]
+	current, err := dir.Lstat(path.Join("logs", kind, kind+path.Ext(name)))
+	return err == nil && os.SameFile(current, info)
+}
