@@ -11,9 +11,11 @@ import (
 	"path/filepath"
 	"time"
 
+	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/owned"
+	"testudo/internal/platform/statefile"
 )
 
 const (
@@ -35,6 +37,19 @@ func (w *worker) write(name string, content io.Reader) error {
 	defer dir.Close()
 	_, err = atomicfile.WriteFrom(dir, path.Base(name), content, atomicfile.Options{Mode: fileMode, Sync: true})
 	return err
+}
+
+// saveState saves a file of state in the home dir.
+func saveState[T any](dir string, file statefile.File[T], value T) error {
+	root, err := home.Open(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	if err := atomicfile.MakeDirs(root, path.Dir(file.Name), directoryMode); err != nil {
+		return err
+	}
+	return file.Save(root, value)
 }
 
 // makeMonth creates a month's directory, such as logs/alerts/2026/Dec, with its parent and

@@ -3,11 +3,9 @@ package daily
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +14,7 @@ import (
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/statefile"
 )
 
 const (
@@ -70,15 +69,15 @@ type sentDays struct {
 	failing map[string]bool   // recipients that are skipped for the rest of the round after a failure
 }
 
+var sentFile = statefile.File[map[string]string]{Name: layout.SentReports, Mode: fileMode}
+
 // loadSent reads layout.SentReports, and adds and removes recipients to match the configuration.
 func (w *worker) loadSent(today time.Time) (*sentDays, error) {
-	var saved map[string]string
-	text, err := os.ReadFile(w.path(layout.SentReports))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	if err == nil && json.Unmarshal(text, &saved) != nil {
+	saved, err := sentFile.LoadFrom(w.Home)
+	if errors.Is(err, statefile.ErrDamaged) {
 		w.Log.Warn("The list of sent reports is damaged; reports begin again with the current day.", "path", layout.SentReports)
+	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
 	}
 	sent := &sentDays{last: map[string]string{}, failing: map[string]bool{}}
 	yesterday := today.AddDate(0, 0, -1).Format(time.DateOnly)
@@ -95,11 +94,7 @@ func (w *worker) loadSent(today time.Time) (*sentDays, error) {
 }
 
 func (w *worker) saveSent(sent *sentDays) error {
-	text, err := json.Marshal(sent.last)
-	if err != nil {
-		return err
-	}
-	return w.write(layout.SentReports, bytes.NewReader(text))
+	return saveState(w.Home, sentFile, sent.last)
 }
 
 // sendReport sends w.Reports[i] for one day to the recipients that haven't received it yet.

@@ -1,20 +1,18 @@
 package daily
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/statefile"
 	"testudo/internal/platform/status"
 )
 
@@ -64,6 +62,8 @@ type savedNotices struct {
 	Due     map[string]time.Time `json:"due"` // by file
 }
 
+var noticeFile = statefile.File[savedNotices]{Name: layout.RetentionNotices, Mode: fileMode, Version: noticeVersion}
+
 // notices lists the unfinished files that retention will delete soon.
 type notices struct {
 	due   map[string]time.Time // by file
@@ -95,11 +95,10 @@ func (w *worker) beginNotices(ctx context.Context) {
 			break
 		}
 	}
-	var saved savedNotices
-	switch text, err := os.ReadFile(w.path(layout.RetentionNotices)); {
+	switch saved, err := noticeFile.LoadFrom(w.Home); {
 	case errors.Is(err, fs.ErrNotExist):
-	case err != nil || json.Unmarshal(text, &saved) != nil || saved.Version != noticeVersion:
-		w.Log.Warn("The list of announced deletions can't be used; they are announced again.", "path", layout.RetentionNotices)
+	case err != nil:
+		w.Log.Warn("The list of announced deletions can't be used; they are announced again.", "error", err)
 	default:
 		r.saved, r.last.due = saved.Due, saved.Due
 	}
@@ -216,10 +215,7 @@ func (w *worker) endNotices() error {
 	if r.last = r.next; maps.EqualFunc(r.last.due, r.saved, time.Time.Equal) {
 		return nil
 	}
-	text, err := json.Marshal(savedNotices{noticeVersion, r.last.due})
-	if err == nil {
-		err = w.write(layout.RetentionNotices, bytes.NewReader(text))
-	}
+	err := saveState(w.Home, noticeFile, savedNotices{noticeVersion, r.last.due})
 	if err == nil {
 		r.saved = r.last.due
 	}

@@ -215,7 +215,7 @@ func (r *runner) fallBack(cause error) bool {
 	if r.failure != nil {
 		return false
 	}
-	cfg := restart.LastGood(r.cfg)
+	cfg := restart.LastGood(r.cfg, r.log.Logger())
 	if cfg == nil || !r.restarted && !cfg.Follows() {
 		return false
 	}

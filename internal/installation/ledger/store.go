@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,8 +11,8 @@ import (
 	"sync"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/statefile"
 )
 
 const storeVersion = 1
@@ -42,6 +41,11 @@ type storeFile struct {
 	// Base is set in a file of changes, whose records may be null. It is the SHA-256 of the file
 	// that they apply to.
 	Base []byte `json:"base,omitempty"`
+}
+
+// fileAt describes the file of a table, or of its changes.
+func fileAt(name string) statefile.File[storeFile] {
+	return statefile.File[storeFile]{Name: name, Mode: 0o600, Version: storeVersion}
 }
 
 const (
@@ -106,11 +110,11 @@ func (s *Store) readFile(name string) (file storeFile, text []byte, err error) {
 	} else if err != nil {
 		return file, nil, err
 	}
-	if err := json.Unmarshal(text, &file); err != nil {
-		return file, nil, fmt.Errorf("%s is damaged; restore it from a backup: %w", name, err)
-	}
-	if file.Version != storeVersion {
-		return file, nil, fmt.Errorf("%s has format %d; upgrade this node", name, file.Version)
+	file, err = fileAt(name).Decode(text)
+	if errors.Is(err, statefile.ErrTooNew) {
+		return file, nil, fmt.Errorf("%w; upgrade this node", err)
+	} else if err != nil {
+		return file, nil, fmt.Errorf("%w; restore it from a backup", err)
 	}
 	return file, text, nil
 }
@@ -151,10 +155,10 @@ func (s *Store) write(records map[string][]byte) (err error) {
 }
 
 func (s *Store) writeFile(name string, file storeFile) (text []byte, err error) {
-	if text, err = json.Marshal(file); err != nil {
+	if text, err = fileAt(name).Encode(file); err != nil {
 		return nil, err
 	}
-	return text, atomicfile.Write(s.home, name, text, atomicfile.Options{Mode: 0o600, Sync: true})
+	return text, fileAt(name).Write(s.home, text)
 }
 
 // save writes changes that s.records doesn't have yet.

@@ -2,17 +2,15 @@ package release
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/statefile"
 )
 
 // Auto is the value of the setting "version" that makes a node follow its cluster's version
@@ -83,12 +81,12 @@ func Choose(home, setting string) (Choice, error) {
 		if installed.IsSupported() {
 			c.Presented, c.Source = installed, FromInstallation
 		}
-	} else if first, err := load(home, FirstPath); first.Version.IsSupported() {
+	} else if first, err := firstFile.LoadFrom(home); first.Version.IsSupported() {
 		c.Presented, c.Source = first.Version, FromNewHome
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		c.badFirst = cmp.Or(err, errors.New("it names no supported version"))
 	}
-	last, err := load(home, SavedPath)
+	last, err := savedFile.LoadFrom(home)
 	switch {
 	case !errors.Is(err, fs.ErrNotExist):
 		c.damage = err
@@ -139,8 +137,8 @@ func First(home string) []byte {
 	if _, ok := Installed(home); ok || hasRun(home) || exists(home, SavedPath) || exists(home, layout.GlobalDB) {
 		return nil
 	}
-	data, _ := json.Marshal(saved{Format: savedFormat, Version: Newest}) // all its fields can be encoded
-	return append(data, '\n')
+	data, _ := firstFile.Encode(saved{Format: savedFormat, Version: Newest}) // all its fields can be encoded
+	return data
 }
 
 // IsInitial reports whether the release is still the default, chosen neither by the
@@ -166,9 +164,11 @@ func (c Choice) Stored() Release {
 // SavedPath is the file in a home that keeps a node's release for its next start.
 const SavedPath = layout.SavedVersion
 
-const (
-	savedFormat   = 1
-	maxSavedBytes = 4 << 20
+const savedFormat = 1
+
+var (
+	savedFile = statefile.File[saved]{Name: SavedPath, Mode: 0o640, Version: savedFormat, VersionKey: "format", Newline: true}
+	firstFile = statefile.File[saved]{Name: FirstPath, Version: savedFormat, VersionKey: "format", Newline: true}
 )
 
 // saved is the content of SavedPath and FirstPath.
@@ -181,21 +181,4 @@ type saved struct {
 
 	RefusedName string    `json:"refused_name,omitempty"`
 	Created     time.Time `json:"created,omitzero"`
-}
-
-// load reads a saved release. On error it returns the zero value.
-func load(home, path string) (saved, error) {
-	file, _, err := openfile.Regular(os.OpenFile, filepath.Join(home, path))
-	if err != nil {
-		return saved{}, err
-	}
-	defer func() { _ = file.Close() }()
-	var s saved
-	if err := json.NewDecoder(io.LimitReader(file, maxSavedBytes)).Decode(&s); err != nil {
-		return saved{}, err
-	}
-	if s.Format != savedFormat {
-		return saved{}, fmt.Errorf("it has format %d, which this Testudo can't read", s.Format)
-	}
-	return s, nil
 }

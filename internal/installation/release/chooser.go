@@ -2,13 +2,11 @@ package release
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
 
-	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
@@ -45,8 +43,8 @@ func NewChooser(cfg ChooserConfig) (*Chooser, error) {
 	c := &Chooser{Presented: NewCurrent(choice.Presented), Stored: NewCurrent(choice.Stored()), cfg: cfg, choice: choice}
 	c.announceLocked("")
 	c.choice.damage = nil
-	if last, err := load(cfg.Home, SavedPath); err == nil {
-		c.written, _ = json.Marshal(last) // can't fail: last was just parsed from JSON
+	if last, err := savedFile.LoadFrom(cfg.Home); err == nil {
+		c.written, _ = savedFile.Encode(last) // can't fail: last was just parsed from JSON
 	}
 	c.saveLocked()
 	return c, nil
@@ -153,9 +151,9 @@ func (c *Chooser) saveLocked() {
 	if c.choice.Refused {
 		s.RefusedBy = c.choice.Master
 	}
-	data, err := json.Marshal(s)
+	data, err := savedFile.Encode(s)
 	if err == nil && !bytes.Equal(data, c.written) {
-		err = c.write(append(data, '\n'))
+		err = c.write(data)
 	}
 	if err != nil {
 		c.written = nil
@@ -173,5 +171,5 @@ func (c *Chooser) write(data []byte) error {
 		return err
 	}
 	defer func() { _ = home.Close() }()
-	return atomicfile.Write(home, SavedPath, data, atomicfile.Options{Mode: 0o640, Sync: true})
+	return savedFile.Write(home, data)
 }

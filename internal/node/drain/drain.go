@@ -5,7 +5,6 @@ package drain
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,9 +15,9 @@ import (
 
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/statefile"
 	"testudo/internal/platform/status"
 )
 
@@ -50,6 +49,8 @@ type saved struct {
 	Drained bool `json:"drained"`
 	Agents  int  `json:"agents"` // roughly, when the node last had all its agents
 }
+
+var stateFile = statefile.File[saved]{Name: layout.Drain, Mode: 0o640, Version: stateVersion}
 
 // Port is the agents' port; see listener.Listener.
 type Port interface {
@@ -83,14 +84,7 @@ type Keeper struct {
 // New returns the Keeper of a node that doesn't serve its port yet. It resumes a drain.
 func New(cfg Config) *Keeper {
 	k := &Keeper{cfg: cfg, state: saved{Version: stateVersion}, isOwed: true}
-	var old saved
-	text, err := cfg.Home.ReadFile(layout.Drain)
-	if err == nil {
-		err = json.Unmarshal(text, &old)
-	}
-	if err == nil && old.Version != stateVersion {
-		err = fmt.Errorf("its version is %d", old.Version)
-	}
+	old, err := stateFile.Load(cfg.Home)
 	if err == nil {
 		k.state = old
 	} else if !errors.Is(err, fs.ErrNotExist) {
@@ -113,8 +107,7 @@ func (k *Keeper) enforceLocked() {
 }
 
 func (k *Keeper) saveLocked() {
-	text, _ := json.Marshal(k.state) // can't fail
-	err := atomicfile.Write(k.cfg.Home, layout.Drain, text, atomicfile.Options{Mode: 0o640, Sync: true})
+	err := stateFile.Save(k.cfg.Home, k.state)
 	if err != nil && k.unsaved == nil {
 		k.cfg.Log.Warn("Can't save whether the node is drained, and how many agents it has; retrying every second.", "error", err)
 	}

@@ -3,21 +3,19 @@ package restart
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/confine"
+	"testudo/internal/platform/statefile"
 )
-
-const lastGoodVersion = 1
 
 // Files maps the paths of the files that config.Load reads to their contents, like
 // config.LoadOptions.Files.
@@ -27,6 +25,8 @@ type lastGood struct {
 	Version int   `json:"version"`
 	Files   Files `json:"files"`
 }
+
+var lastGoodFile = statefile.File[lastGood]{Name: layout.LastGoodSettings, Mode: 0o600, Version: 1}
 
 // Read returns the present contents of cfg's files. It omits unreadable files; a missing file is
 // nil.
@@ -51,35 +51,34 @@ func (f Files) changed(other Files) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(f)), func(name string) bool { return bytes.Equal(f[name], other[name]) })
 }
 
-// readLastGood returns the saved files, or nil if there are none that this release can read.
-func readLastGood(home string) Files {
-	var saved lastGood
-	text, err := os.ReadFile(filepath.Join(home, layout.LastGoodSettings))
-	if err != nil || json.Unmarshal(text, &saved) != nil || saved.Version != lastGoodVersion {
-		return nil
+// readLastGood returns the saved files, or nil if there are none. It warns about a file that it
+// can't use.
+func readLastGood(dir string, log *slog.Logger) Files {
+	saved, err := lastGoodFile.LoadFrom(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		log.Warn("Can't read the last good settings, so the node can't return to them. It saves them again once it has started.", "error", err)
 	}
 	return saved.Files
 }
 
 func saveLastGood(dir string, files Files) error {
-	if len(files.changed(readLastGood(dir))) == 0 {
+	if old, err := lastGoodFile.LoadFrom(dir); err == nil && len(files.changed(old.Files)) == 0 {
 		return nil
 	}
-	home, err := confine.Open(dir)
+	root, err := home.Open(dir)
 	if err != nil {
 		return err
 	}
-	defer home.Close()
-	text, _ := json.Marshal(lastGood{lastGoodVersion, files}) // can't fail
-	return atomicfile.Write(home, layout.LastGoodSettings, text, atomicfile.Options{Mode: 0o600, Sync: true})
+	defer root.Close()
+	return lastGoodFile.Save(root, lastGood{lastGoodFile.Version, files})
 }
 
 // LastGood returns the configuration with which the node last ran, for a node that can't start with
 // the configuration failed. It returns nil if none is saved, or if the files haven't changed since.
 // It changes no file.
-func LastGood(failed *config.Config) *config.Config {
+func LastGood(failed *config.Config, log *slog.Logger) *config.Config {
 	o := failed.ReloadOptions()
-	if o.Files = readLastGood(o.Home); o.Files == nil || len(Read(failed).changed(o.Files)) == 0 {
+	if o.Files = readLastGood(o.Home, log); o.Files == nil || len(Read(failed).changed(o.Files)) == 0 {
 		return nil
 	}
 	o.ConfText = o.Files[config.ConfPath] // also if the node reads another file than etc/ossec.conf

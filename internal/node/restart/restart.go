@@ -155,7 +155,7 @@ func (r *Restarter) saveLocked() {
 // Run saves the node's settings once they have proved good, and serves requests for a restart
 // until ctx ends. It needs Config.Rebuild.
 func (r *Restarter) Run(ctx context.Context) error {
-	if readLastGood(r.cfg.Config().Home) != nil { // without older settings, there is nothing to protect by waiting
+	if readLastGood(r.cfg.Config().Home, r.cfg.Log) != nil { // without older settings, there is nothing to protect by waiting
 		for end := time.Now().Add(trialTime); !r.cfg.IsReady() && time.Now().Before(end) && len(r.requests) == 0; {
 			if !lifecycle.Sleep(ctx, trialStep) {
 				return nil

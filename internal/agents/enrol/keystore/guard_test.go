@@ -3,13 +3,17 @@ package keystore
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
 
+	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/confine"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
 
@@ -77,14 +81,11 @@ func TestLock_BesideAStore(t *testing.T) {
 	}
 }
 
-// Lock files that root creates get the owner of the etc directory, so that a node
+// Lock files that root creates get the owner of the home, so that a node
 // running as that user can open them later.
 func TestLock_OwnerOfNewFiles(t *testing.T) {
 	need.Root.Require(t)
-	root, dir := newHome(t)
-	if err := os.Chown(filepath.Join(dir, "etc"), 1234, 2345); err != nil {
-		t.Fatal(err)
-	}
+	root, dir := newUsersHome(t)
 	g, err := Lock(t.Context(), root)
 	if err != nil {
 		t.Fatal(err)
@@ -99,4 +100,17 @@ func TestLock_OwnerOfNewFiles(t *testing.T) {
 			t.Errorf("%s belongs to %d:%d", name, o.Uid, o.Gid)
 		}
 	}
+}
+
+// newUsersHome is like newHome, for a home of the user 1234 and the group 2345.
+func newUsersHome(t *testing.T) (confine.Dir, string) {
+	t.Helper()
+	_, dir := newHome(t)
+	check.Must(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+		return errors.Join(err, os.Lchown(path, 1234, 2345))
+	}))
+	root, err := home.Open(dir)
+	check.Must(t, err)
+	t.Cleanup(func() { root.Close() })
+	return root, dir
 }

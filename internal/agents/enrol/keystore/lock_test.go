@@ -69,7 +69,7 @@ func TestAdd_WaitsForTheLock(t *testing.T) {
 
 func TestStore_OwnerOfNewFiles(t *testing.T) {
 	need.Root.Require(t)
-	root, dir := newHome(t)
+	root, dir := newUsersHome(t)
 	s, stop := start(t, root, Options{})
 	e := mustAdd(t, s, newcomer("a", "any"))
 	if _, err := s.Remove(t.Context(), e.ID, false); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/confine"
 )
 
 // newHome creates an installation directory without a client.keys.
@@ -45,7 +46,7 @@ func homeAt(t testing.TB, dir string) (*os.Root, string) {
 }
 
 // start opens a store and runs it until stop is called or the test ends.
-func start(t testing.TB, root *os.Root, o Options) (s *Store, stop func()) {
+func start(t testing.TB, root confine.Dir, o Options) (s *Store, stop func()) {
 	t.Helper()
 	if o.CheckInterval == 0 {
 		o.CheckInterval = -1

@@ -1,7 +1,6 @@
 package registrar
 
 import (
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"log/slog"
@@ -9,8 +8,8 @@ import (
 
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/statefile"
 )
 
 const (
@@ -31,6 +30,8 @@ type savedHold struct {
 	ID    string    `json:"id"`
 	Since time.Time `json:"since"`
 }
+
+var heldFile = statefile.File[[]savedHold]{Name: layout.UnconfirmedKeys, Mode: heldMode, Newline: true}
 
 // loadHolds restores the unconfirmed registrations that the previous process saved.
 // They keep their original expiry time. It leaves the file in place in case this
@@ -73,15 +74,11 @@ func (m *Master) holdAfterCrash() {
 }
 
 // readHolds reads layout.UnconfirmedKeys. A missing file counts as an empty list.
-func readHolds(home confine.Dir) (left []savedHold, err error) {
-	data, err := home.ReadFile(layout.UnconfirmedKeys)
+func readHolds(home confine.Dir) ([]savedHold, error) {
+	left, err := heldFile.Load(home)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	err = json.Unmarshal(data, &left)
 	return left, err
 }
 
@@ -95,11 +92,7 @@ func (m *Master) saveHolds() {
 		}
 		return
 	}
-	data, err := json.Marshal(left)
-	if err == nil {
-		err = atomicfile.Write(m.cfg.Home, layout.UnconfirmedKeys, append(data, '\n'), atomicfile.Options{Mode: heldMode, Sync: true})
-	}
-	if err != nil {
+	if err := heldFile.Save(m.cfg.Home, left); err != nil {
 		m.log.Warn("Can't save the list of unconfirmed registrations; their agents may be refused after the next start.", slog.Any("err", err))
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/removal"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/owned"
 )
 
 type tree map[string]string
@@ -92,7 +93,7 @@ var settings = ruleset.Settings{RuleDirs: []ruleset.Dir{{Path: layout.RulesDir}}
 func newHome(t *testing.T, files tree) confine.Dir {
 	t.Helper()
 	files["queue/db/file"] = ""
-	home := must(confine.Open(files.dir(t)))
+	home := confine.With(must(confine.Open(files.dir(t))), owned.By(owned.Owner{UID: 4711, GID: 4711}))
 	t.Cleanup(func() { home.Close() })
 	return home
 }

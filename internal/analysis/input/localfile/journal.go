@@ -59,12 +59,12 @@ func newJournal(c *Collector, keepUnknown bool) *journal {
 	if spooled != "" {
 		at = &cursor{Version: formatVersion, Cursor: spooled, spooled: spooled}
 		j.save(at)
-	} else if !c.load(layout.JournaldCursor, at) {
+	} else if !load(c, cursorFile, at) {
 		at = &cursor{Version: formatVersion, Since: c.started.UnixMicro()}
 		if !c.files.hasRun && slices.ContainsFunc(j.sections, func(s *section) bool { return s.ReadsPast }) {
 			at.Since = 0
 		}
-		c.save(layout.JournaldCursor, at)
+		save(c, cursorFile, *at)
 	}
 	j.at.Store(at)
 	j.out = c.outlet(config.FormatJournal)
@@ -74,7 +74,7 @@ func newJournal(c *Collector, keepUnknown bool) *journal {
 // save writes a cursor, and reports whether it could. It replaces the cursor in the spool,
 // unless that may be a later one.
 func (j *journal) save(at *cursor) bool {
-	ok := j.c.save(layout.JournaldCursor, at)
+	ok := save(j.c, cursorFile, *at)
 	if ok {
 		j.forget(at.spooled)
 	}

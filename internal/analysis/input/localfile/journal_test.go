@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
@@ -74,10 +73,10 @@ func TestJournal_StartsAtItsEnd(t *testing.T) {
 	useJournal(t, r)("MESSAGE=old", "MESSAGE=new")
 	r.start()
 	var saved cursor
-	if !r.c.load(layout.JournaldCursor, &saved) || saved.Since != r.c.started.UnixMicro() {
+	if !load(r.c, cursorFile, &saved) || saved.Since != r.c.started.UnixMicro() {
 		t.Fatalf("saved %v", saved)
 	}
-	r.c.save(layout.JournaldCursor, cursor{Version: formatVersion, Since: time.Unix(1709296774, 2000).UnixMicro()})
+	save(r.c, cursorFile, cursor{Version: formatVersion, Since: time.Unix(1709296774, 2000).UnixMicro()})
 	r.run()
 	r.await(entryHeader + "unknown: new")
 }

@@ -2,7 +2,6 @@ package localfile
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,11 +11,10 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/statefile"
 	"testudo/internal/platform/status"
 )
 
-// The saved positions (docs/reference/inputs.md#saved-positions).
 const formatVersion = 1
 
 // positionsUnsaved means that a restart would repeat or miss lines of this machine's logs.
@@ -32,6 +30,12 @@ var cursorUnsaved = status.Declaration{
 	Severity: status.Warning,
 	Title:    "The position in the system's journal can't be saved",
 }
+
+// The saved positions (docs/reference/inputs.md#saved-positions).
+var (
+	positionsFile = statefile.File[positions]{Name: layout.LogPositions, Mode: 0o640, Version: formatVersion}
+	cursorFile    = statefile.File[cursor]{Name: layout.JournaldCursor, Mode: 0o640, Version: formatVersion}
+)
 
 // positions is the content of layout.LogPositions.
 type positions struct {
@@ -49,7 +53,7 @@ type positions struct {
 // no section, because an error in the configuration may have disabled those sections.
 func newFollower(c *Collector, keepUnknown bool) *follower {
 	f := &follower{c: c, now: c.started, isStarting: true}
-	if !c.load(layout.LogPositions, &f.positions) || f.Hidden == nil {
+	if !load(c, positionsFile, &f.positions) || f.Hidden == nil {
 		_, err := c.o.Home.Lstat(layout.AlertsLog)
 		f.positions, f.hasRun = positions{Version: formatVersion, Scanned: f.now, Hidden: map[string][]string{}}, err == nil
 	}
@@ -95,7 +99,7 @@ func (f *follower) checkpoint() {
 	next := f.positions
 	next.Saves++
 	next.Files = slices.DeleteFunc(slices.Clone(f.Files), func(t *tail) bool { return t.isDone })
-	if f.isDirty = !f.c.save(layout.LogPositions, &next); f.isDirty {
+	if f.isDirty = !save(f.c, positionsFile, next); f.isDirty {
 		return
 	}
 	f.Saves = next.Saves
@@ -149,37 +153,26 @@ func parsePosition(text string) (p position, ok bool) {
 }
 
 // load reads saved positions, and reports whether there are any.
-func (c *Collector) load(name string, into any) bool {
-	var header struct {
-		Version int `json:"version"`
-	}
-	text, err := c.o.Home.ReadFile(name)
-	if err == nil {
-		err = json.Unmarshal(text, &header)
-	}
-	if err == nil && header.Version != formatVersion {
-		err = fmt.Errorf("the format has version %d, but this release reads version %d", header.Version, formatVersion)
-	}
-	if err == nil {
-		err = json.Unmarshal(text, into)
-	}
+func load[T any](c *Collector, file statefile.File[T], into *T) bool {
+	var err error
+	*into, err = file.Load(c.o.Home)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		c.o.Metrics.Inc(flawsTotal, notFound.reason)
-		c.o.Log.Warn("Can't use the saved positions in this machine's logs; lines written since the node stopped are skipped.", "file", name, "error", err)
+		c.o.Log.Warn("Can't use the saved positions in this machine's logs; lines written since the node stopped are skipped.", "file", file.Name, "error", err)
 	}
 	return err == nil
 }
 
 // save writes positions, and reports whether it could.
-func (c *Collector) save(name string, value any) bool {
-	text, err := json.Marshal(value)
+func save[T any](c *Collector, file statefile.File[T], value T) bool {
+	text, err := file.Encode(value)
 	if err == nil && c.o.Spool != nil {
 		err = c.o.Spool.Sync() // a position must not outlive the events before it in a power failure
 	}
 	if err == nil {
-		err = atomicfile.Write(c.o.Home, name, text, atomicfile.Options{Mode: 0o640, Sync: true})
+		err = file.Write(c.o.Home, text)
 	}
-	condition := map[string]status.Declaration{layout.LogPositions: positionsUnsaved, layout.JournaldCursor: cursorUnsaved}[name]
+	condition := map[string]status.Declaration{layout.LogPositions: positionsUnsaved, layout.JournaldCursor: cursorUnsaved}[file.Name]
 	if err == nil || len(c.sections) == 0 {
 		c.o.Health.Clear(condition)
 		return true

@@ -2,7 +2,6 @@ package forward
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"math"
@@ -99,8 +98,7 @@ func (all forwarders) findOrphans(o Options) (orphans []*orphan, _ error) {
 			continue
 		}
 		old.nameHash, old.source, old.settingsID = splitStateFile(old.path)
-		data, _ := o.Home.ReadFile(old.path)
-		_ = json.Unmarshal(data, &old.state) // an heir of the same name reports a damaged file
+		old.state, _ = savedState(old.path).Load(o.Home) // an heir of the same name reports a damaged file
 		for _, f := range all {
 			if _, err := o.Home.Stat(f.stateFile); isMissing(err) && old.suits(f) {
 				pairs = append(pairs, pair{old, f, old.likeness(f)})

@@ -3,7 +3,6 @@ package forward
 import (
 	"context"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -15,6 +14,7 @@ import (
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/statefile"
 )
 
 const (
@@ -31,6 +31,11 @@ type state struct {
 	Sent  int    `json:"sent,omitempty"`  // number of deliveries in that hour
 
 	UnderWay underWay `json:"under_way,omitzero"`
+}
+
+// savedState describes the file with this path.
+func savedState(name string) statefile.File[state] {
+	return statefile.File[state]{Name: name, Mode: 0o640}
 }
 
 const stateSuffix = ".position"
@@ -102,11 +107,8 @@ func (f *Forwarder) resume() {
 }
 
 // load reads f.state from its file.
-func (f *Forwarder) load() error {
-	data, err := f.o.Home.ReadFile(f.stateFile)
-	if err == nil {
-		err = json.Unmarshal(data, &f.state)
-	}
+func (f *Forwarder) load() (err error) {
+	f.state, err = savedState(f.stateFile).Load(f.o.Home)
 	if err == nil && (!f.state.isValid() || !f.state.UnderWay.End.isValid()) {
 		return errors.New("the position is no place in a day file")
 	}
@@ -131,7 +133,7 @@ func (f *Forwarder) saveIfDue() {
 const stateSize = 512
 
 func (f *Forwarder) encodeState() ([]byte, error) {
-	data, err := json.Marshal(f.state)
+	data, err := savedState(f.stateFile).Encode(f.state)
 	return append(append(data, strings.Repeat(" ", max(0, stateSize-1-len(data)))...), '\n'), err
 }
 
@@ -175,7 +177,7 @@ func (f *Forwarder) save() {
 		err = atomicfile.MakeDirs(f.o.Home, layout.NotifyPositions, 0o750)
 	}
 	if err == nil {
-		err = atomicfile.Write(f.o.Home, f.stateFile, data, atomicfile.Options{Mode: 0o640, Sync: true})
+		err = savedState(f.stateFile).Write(f.o.Home, data)
 	}
 	if err != nil {
 		f.saveLog.Fail(f.log, slog.LevelError, "Can't save which alerts were sent; a restart may repeat or skip some.", slog.Any("error", err))
