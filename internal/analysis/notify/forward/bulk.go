@@ -45,8 +45,14 @@ func (r *Record) skipTornStart() bool {
 // Outcome counts the records that a Flush has finished with.
 type Outcome struct {
 	Delivered int
-	Known     int      // those of Delivered that the destination already had
-	Fallbacks []string // for each of Delivered that was accepted only in a reduced form, the field at fault
+	Known     int // those of Delivered that the destination already had
+	Faults
+	Echoes Faults // those of alerts about a destination's trouble, which raise no condition; see FaultsOf
+}
+
+// Faults lists the records of an Outcome that weren't accepted as they are.
+type Faults struct {
+	Fallbacks []string // for each delivered record that was accepted only in a reduced form, the field at fault
 	Refused   []string // for each record that was accepted in no form, its place and the reason
 }
 

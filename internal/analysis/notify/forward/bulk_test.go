@@ -40,7 +40,8 @@ func (b *fakeBulk) Flush(ctx context.Context) (o Outcome, err error) {
 	if err = b.home.send(ctx, b.waiting); err == nil {
 		for _, a := range b.waiting {
 			if field, ok := strings.CutPrefix(a.Description, "bad "); ok {
-				o.Fallbacks = append(o.Fallbacks, field)
+				faults := o.FaultsOf([]byte(a.Record))
+				faults.Fallbacks = append(faults.Fallbacks, field)
 			}
 		}
 		o.Delivered, b.waiting = len(b.waiting), nil

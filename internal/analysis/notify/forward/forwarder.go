@@ -68,14 +68,16 @@ type Forwarder struct {
 	sendLog, readLog, saveLog, lossLog, cutLog, repeatLog logging.Recurring
 	losses                                                status.Losses
 	lastLoss                                              string // why alerts were lost most recently
+	lostEchoes                                            uint64 // the echoes among the losses in status
 
 	warning sync.Mutex // keeps watch from raising a condition that a delivery has just cleared
 
-	mu     sync.Mutex
-	status Status
-	remedy string    // for status.Error
-	oldest time.Time // the time of the first alert that is waiting for delivery, or zero
-	done   position  // the destination needs nothing before this place
+	mu      sync.Mutex
+	status  Status
+	failure error                // the cause of the condition alertsUndelivered, or nil
+	reduced map[string]time.Time // for each field of the condition alertsReduced, its latest fallback
+	oldest  time.Time            // the time of the first alert that is waiting for delivery, or zero
+	done    position             // the destination needs nothing before this place
 	// isSettled is false from the start until the reader has found a wanted alert, or that
 	// there is none.
 	isSettled bool
@@ -206,7 +208,7 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 func (f *Forwarder) skipIfOld(a *Alert) bool {
 	isOld := time.Since(a.Time) > f.o.MaxAge
 	if isOld {
-		f.lose(&f.status.Skipped, 1, "A destination of alerts is too far behind; its oldest alerts are skipped.",
+		f.loseAlerts(&f.status.Skipped, []*Alert{a}, "A destination of alerts is too far behind; its oldest alerts are skipped.",
 			"older than notifications.max_age")
 	}
 	return isOld
@@ -219,25 +221,36 @@ func (f *Forwarder) gather(ctx context.Context, first *Alert) []*Alert {
 	if f.d.Delay > 0 {
 		f.wait(ctx, min(f.d.Delay, time.Until(first.Time.Add(f.d.Delay))))
 	}
-	f.waitForQuota(ctx)
-	alerts := []*Alert{first}
-	size := len(first.Record)
+	alerts := f.waitForQuota(ctx, []*Alert{first})
+	alerts = f.extend(ctx, alerts)
+	if f.atEnd {
+		f.held = false
+	}
+	return alerts
+}
+
+// extend appends the waiting alerts that fit into the same delivery.
+func (f *Forwarder) extend(ctx context.Context, alerts []*Alert) []*Alert {
+	size := 0
+	for _, a := range alerts {
+		size += len(a.Record)
+	}
 	for (f.d.Group || f.held) && len(alerts) < maxGroupAlerts && size < maxGroupBytes && ctx.Err() == nil {
 		if a := f.next(ctx); a != nil {
 			alerts = append(alerts, a)
 			size = size + len(a.Record)
 		} else if f.atEnd {
-			f.held = false
 			break
 		}
 	}
 	return alerts
 }
 
-// waitForQuota waits until the hourly limit allows another delivery.
-func (f *Forwarder) waitForQuota(ctx context.Context) {
+// waitForQuota waits until the hourly limit allows another delivery. It returns alerts, with those
+// that it has read to find out whether only echoes wait.
+func (f *Forwarder) waitForQuota(ctx context.Context, alerts []*Alert) []*Alert {
 	if f.d.PerHour == 0 {
-		return
+		return alerts
 	}
 	condition := alertsHeld.For(f.d.Name)
 	defer f.o.Health.Clear(condition)
@@ -248,16 +261,22 @@ func (f *Forwarder) waitForQuota(ctx context.Context) {
 			f.state.Sent = 0
 		}
 		if f.state.Sent < f.d.PerHour {
-			return
+			break
 		}
 		if !logged {
 			f.log.Info("The hourly limit is reached; further alerts are sent together in the next hour.", "limit", f.d.PerHour)
+		}
+		f.held = true
+		if areEchoes(alerts) {
+			alerts = f.extend(ctx, alerts)
+		}
+		if !areEchoes(alerts) {
 			f.o.Health.Raise(condition, "Alerts for "+f.d.Name+" wait for the next hour, because the hourly limit is reached.",
 				"If that is too late, raise <email_maxperhour> or <email_alert_level>.")
 		}
-		f.held = true
 		f.wait(ctx, min(time.Until(hour.Add(time.Hour)), maxPause)) // wake up regularly, in case the system clock changes
 	}
+	return alerts
 }
 
 // wait saves the position and sleeps.
@@ -286,7 +305,7 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 		if err != nil && ctx.Err() != nil {
 			break
 		}
-		f.reportSend(len(alerts), err)
+		f.reportAttempt(alerts, err)
 		if err == nil {
 			if pause > firstPause || isOvertaken || len(f.ahead) > 0 { // it has failed before
 				f.evidence = evidence{}
@@ -322,7 +341,7 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 			}
 			continue
 		}
-		f.lose(&f.status.Failed, len(alerts), refusedMessage, err.Error())
+		f.loseAlerts(&f.status.Failed, alerts, refusedMessage, err.Error())
 		return true
 	}
 	return false

@@ -67,7 +67,7 @@ func (f *Forwarder) overtake(ctx, sending context.Context, pause time.Duration) 
 		}
 		a := f.ahead[at].alert
 		err := f.d.Send(sending, []*Alert{a})
-		f.reportSend(1, err)
+		f.reportAttempt([]*Alert{a}, err)
 		if err == nil {
 			f.ahead = slices.Delete(f.ahead, at, at+1)
 			f.aheadBytes = f.aheadBytes - len(a.Record)

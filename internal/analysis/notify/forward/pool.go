@@ -90,6 +90,8 @@ func (f *Forwarder) continueCounts(old *Forwarder) {
 	defer old.mu.Unlock()
 	f.status = old.status
 	f.lastLoss = old.lastLoss
+	f.lostEchoes = old.lostEchoes
+	f.reduced = maps.Clone(old.reduced)
 	f.losses = old.losses
 	f.status.Error = ""
 	f.status.Fallbacks = maps.Clone(old.status.Fallbacks)

@@ -42,7 +42,11 @@ func (f *Forwarder) deliverInParts(ctx, sending context.Context, alerts []*Alert
 			if IsRejected(err) {
 				err = fmt.Errorf("even a notice without any log is refused: %w", err)
 			}
-			f.reportSend(0, err)
+			if split.isInDoubt() {
+				f.reportAttempt(alerts, err)
+			} else {
+				f.reportSend(0, err)
+			}
 			f.wait(ctx, pause)
 			pause = min(2*pause, maxPause)
 		case split.refusals > freeRefusals:
@@ -57,7 +61,7 @@ func (f *Forwarder) deliverInParts(ctx, sending context.Context, alerts []*Alert
 func (f *Forwarder) settle(part []*Alert, cause error) {
 	withheld := countWithheld(part)
 	if withheld > 0 {
-		f.lose(&f.status.Failed, withheld, refusedMessage, cause.Error())
+		f.loseAlerts(&f.status.Failed, part[:withheld], refusedMessage, cause.Error())
 	}
 	f.reportSend(len(part)-withheld, nil)
 	f.reportCuts(part[withheld:])
@@ -114,6 +118,9 @@ func (s *splitter) isRefusal(err error) bool {
 	}
 	return time.Since(s.doubted) >= doubtTime
 }
+
+// isInDoubt reports whether the latest error was Ambiguous, and may yet turn out to be a refusal.
+func (s *splitter) isInDoubt() bool { return !s.doubted.IsZero() }
 
 // refused halves a part that the destination has refused with err, or withholds its only
 // alert. It reports false if the part was a mere notice: then the alerts aren't at fault.

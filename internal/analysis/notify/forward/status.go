@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"slices"
 	"time"
 
 	"testudo/internal/platform/screen"
@@ -111,25 +112,31 @@ func (f *Forwarder) clearOldest() {
 func (f *Forwarder) reportSend(alerts int, err error) {
 	f.mu.Lock()
 	wasFailing := f.status.Error != ""
+	f.failure = err
 	if err == nil {
 		f.status.Delivered += uint64(alerts)
 		f.status.Error = ""
-	} else {
-		f.status.Errors++
-		f.status.Error = err.Error()
-		f.remedy = Remedy(err)
-		f.status.LastError = f.status.Error
-		f.status.LastErrorAt = time.Now()
 	}
 	f.mu.Unlock()
 	switch {
 	case err != nil:
-		f.sendLog.Fail(f.log, slog.LevelError, "Can't deliver alerts.", slog.Any("error", err))
+		f.countError(err)
 		f.warnIfFailing()
 	case wasFailing:
 		f.sendLog.Recovered(f.log, "Alerts are delivered again.")
 		f.warnIfFailing()
 	}
+}
+
+// countError counts and logs a failed attempt.
+func (f *Forwarder) countError(err error) {
+	f.mu.Lock()
+	f.status.Errors++
+	f.status.Error = err.Error()
+	f.status.LastError = f.status.Error
+	f.status.LastErrorAt = time.Now()
+	f.mu.Unlock()
+	f.sendLog.Fail(f.log, slog.LevelError, "Can't deliver alerts.", slog.Any("error", err))
 }
 
 // warnIfFailing shows the latest attempt's error with the current backlog, or clears the condition.
@@ -138,18 +145,19 @@ func (f *Forwarder) warnIfFailing() {
 	defer f.warning.Unlock()
 	condition := alertsUndelivered.For(f.d.Name)
 	s, at := f.snapshot()
-	if s.Error == "" {
+	f.mu.Lock()
+	failure := f.failure
+	f.mu.Unlock()
+	if failure == nil {
 		f.o.Health.Clear(condition)
 		return
 	}
-	detail := fmt.Sprintf("Can't deliver alerts to %s: %s.", s.Name, s.Error)
+	detail := fmt.Sprintf("Can't deliver alerts to %s: %s.", s.Name, failure)
 	if s.Behind > 0 {
 		detail += fmt.Sprintf(" The oldest alert has waited for %s, and the backlog is %s.",
 			time.Duration(s.Behind)*time.Second, screen.Size(backlog(f.in.dir, f.d.Source, at)))
 	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.o.Health.Raise(condition, detail, f.remedy)
+	f.o.Health.Raise(condition, detail, Remedy(failure))
 }
 
 // maxFallbackFields bounds Status.Fallbacks, because agents choose the names of fields.
@@ -157,25 +165,35 @@ const maxFallbackFields = 64
 
 // reportOutcome counts the records that a Bulk has finished with.
 func (f *Forwarder) reportOutcome(o Outcome) {
-	for _, cause := range o.Refused {
+	f.lostEchoes += uint64(len(o.Echoes.Refused))
+	for _, cause := range slices.Concat(o.Echoes.Refused, o.Refused) {
 		f.lose(&f.status.Failed, 1, refusedMessage, cause)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.status.Delivered += uint64(o.Delivered)
 	f.status.Known += uint64(o.Known)
-	if f.status.Fallbacks == nil && len(o.Fallbacks) > 0 {
+	for _, field := range o.Fallbacks {
+		f.reduced[f.countFallback(field)] = time.Now()
+	}
+	for _, field := range o.Echoes.Fallbacks {
+		f.countFallback(field)
+	}
+}
+
+// countFallback counts a reduced alert, and returns its key in Status.Fallbacks. The caller holds f.mu.
+func (f *Forwarder) countFallback(field string) string {
+	if f.status.Fallbacks == nil {
 		f.status.Fallbacks = map[string]uint64{}
 	}
-	for _, field := range o.Fallbacks {
-		if f.status.Fallbacks[field] == 0 && len(f.status.Fallbacks) >= maxFallbackFields {
-			field = "other"
-		}
-		f.status.Fallbacks[field]++
-		if f.status.Fallbacks[field] == 1 {
-			f.log.Warn("A field doesn't fit the index's mapping; such alerts are indexed in a reduced form.", "field", field)
-		}
+	if f.status.Fallbacks[field] == 0 && len(f.status.Fallbacks) >= maxFallbackFields {
+		field = "other"
 	}
+	f.status.Fallbacks[field]++
+	if f.status.Fallbacks[field] == 1 {
+		f.log.Warn("A field doesn't fit the index's mapping; such alerts are indexed in a reduced form.", "field", field)
+	}
+	return field
 }
 
 // reportCuts counts the delivered alerts that the destination had to shorten.
@@ -222,7 +240,7 @@ func (f *Forwarder) lose(counter *uint64, n int, message, cause string) {
 // warnOfLosses keeps a warning raised for some time after alerts were lost.
 func (f *Forwarder) warnOfLosses() {
 	lost := f.status.Failed + f.status.Skipped + f.status.Unreadable // only this goroutine writes them
-	f.losses.Update(time.Now(), lost, func() (detail, remedy string) {
+	f.losses.Update(time.Now(), lost-f.lostEchoes, func() (detail, remedy string) {
 		remedy = "Look them up in logs/alerts. Repair the destination, or select fewer alerts for it."
 		if f.d.Bulk != nil {
 			remedy = "Look them up in " + f.d.Source.dir() + ". After mending the cause, send them again; see 'testudo alerts resend --help'."

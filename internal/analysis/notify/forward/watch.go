@@ -25,24 +25,22 @@ const (
 // watch updates the conditions that change between attempts, until ctx ends. It has a goroutine
 // of its own, because a slow destination blocks the one that delivers.
 func (f *Forwarder) watch(ctx context.Context) {
-	var (
-		behindLog logging.Recurring
-		counted   map[string]uint64
-		grown     = map[string]time.Time{} // by field
-	)
+	var behindLog logging.Recurring
 	for lifecycle.Sleep(ctx, watchInterval) {
+		reduced := f.recentlyReduced()
 		s, _ := f.snapshot()
 		f.warnIfFailing()
 		f.warnIfBehind(&s, &behindLog)
-		for field, n := range s.Fallbacks {
-			if n > counted[field] {
-				grown[field] = time.Now()
-			}
-		}
-		maps.DeleteFunc(grown, func(_ string, at time.Time) bool { return time.Since(at) > recentTime })
-		counted = s.Fallbacks
-		f.warnOfFallbacks(slices.Collect(maps.Keys(grown)), counted)
+		f.warnOfFallbacks(reduced, s.Fallbacks)
 	}
+}
+
+// recentlyReduced returns the fields that have caused a fallback within recentTime.
+func (f *Forwarder) recentlyReduced() []string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	maps.DeleteFunc(f.reduced, func(_ string, at time.Time) bool { return time.Since(at) > recentTime })
+	return slices.Collect(maps.Keys(f.reduced))
 }
 
 // warnIfBehind explains a backlog that neither a failure nor the hourly limit explains.

@@ -135,7 +135,8 @@ func (e *entry) settle(item opensearch.Item, outcome *forward.Outcome) (isFinish
 	case item.Status/100 == 2 && refusal == nil:
 		outcome.Delivered++
 		if e.form != whole {
-			outcome.Fallbacks = append(outcome.Fallbacks, fieldAtFault(e.refusal))
+			faults := outcome.FaultsOf(e.document)
+			faults.Fallbacks = append(faults.Fallbacks, fieldAtFault(e.refusal))
 		}
 		return true, nil
 	case refusal == nil:
@@ -157,7 +158,8 @@ func (e *entry) settle(item opensearch.Item, outcome *forward.Outcome) (isFinish
 		e.form, e.refusal, e.doubts = whole, nil, 0
 		return false, refusal
 	default:
-		outcome.Refused = append(outcome.Refused, fmt.Sprintf("%s at byte %d: %v", e.file, e.offset, refusal))
+		faults := outcome.FaultsOf(e.document)
+		faults.Refused = append(faults.Refused, fmt.Sprintf("%s at byte %d: %v", e.file, e.offset, refusal))
 		return true, nil
 	}
 }

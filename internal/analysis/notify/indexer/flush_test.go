@@ -333,3 +333,16 @@ func TestSetup_MissingPermissions(t *testing.T) {
 		}
 	}
 }
+
+func TestSettle_AlertAboutADestination(t *testing.T) {
+	s, _ := connect(t, indexertest.NewMock(t).URL)
+	add(t, s, `{"timestamp":"2026-01-02T03:04:05.000+0000","rule":{"level":8,"id":"184"},"agent":{"id":"000"},`+
+		`"data":{"cluster_health":{"condition":"alerts-reduced:indexer"}},"location":"testudo-health"}`)
+	var outcome forward.Outcome
+	refusal := &opensearch.Error{Status: http.StatusBadRequest, Type: "mapper_parsing_exception"}
+	_, _ = s.waiting[0].settle(opensearch.Item{Status: refusal.Status, Err: refusal}, &outcome)
+	_, _ = s.waiting[0].settle(opensearch.Item{Status: http.StatusCreated}, &outcome)
+	if outcome.Fallbacks != nil || len(outcome.Echoes.Fallbacks) != 1 {
+		t.Errorf("%+v", outcome)
+	}
+}

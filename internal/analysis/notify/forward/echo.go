@@ -1,0 +1,82 @@
+package forward
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/platform/status"
+)
+
+// An echo is a health alert about the delivery of alerts. It is delivered, counted and logged like
+// any alert, but its own refusal, expiry or delay raises no condition. Otherwise each echo could
+// cause the next one, at the same destination or at another.
+
+// echoed lists the conditions that an attempt to deliver an alert can raise.
+var echoed = []status.Declaration{alertsUndelivered, alertsBehind, alertsHeld, alertsReduced, alertsLost}
+
+// isEcho reports whether a is an echo. It ignores the rule and the decoder, because those differ
+// with users' rules and with wazuh-analysisd.
+func (a *Alert) isEcho() bool {
+	if a.Location != event.HealthSource {
+		return false
+	}
+	condition := a.healthCondition()
+	return slices.ContainsFunc(echoed, func(d status.Declaration) bool { return strings.HasPrefix(condition, d.Name) })
+}
+
+// healthCondition returns the condition that the alert names, or "" if an agent has sent the event.
+func (a *Alert) healthCondition() string {
+	if strings.HasPrefix(a.Record, textStart) {
+		if strings.HasPrefix(a.Origin, "(") {
+			return ""
+		}
+		return lastLine(a.Details, "\ncluster_health.condition: ")
+	}
+	root := a.Tree()
+	if root.Get("agent").Get("id").Text() != event.NodeID {
+		return ""
+	}
+	return root.Get("data").Get("cluster_health").Get("condition").Text()
+}
+
+func countEchoes(alerts []*Alert) (n int) {
+	for _, a := range alerts {
+		if a.isEcho() {
+			n++
+		}
+	}
+	return n
+}
+
+func areEchoes(alerts []*Alert) bool { return countEchoes(alerts) == len(alerts) }
+
+// reportAttempt is reportSend, except that the refusal of echoes raises no condition. An
+// unavailable destination always does, because other alerts wait behind the echoes.
+func (f *Forwarder) reportAttempt(alerts []*Alert, err error) {
+	_, isDown := errors.AsType[*unavailableError](err)
+	if err != nil && !isDown && areEchoes(alerts) {
+		f.countError(err)
+		return
+	}
+	f.reportSend(len(alerts), err)
+}
+
+// loseAlerts is lose for alerts that may be echoes.
+func (f *Forwarder) loseAlerts(counter *uint64, alerts []*Alert, message, cause string) {
+	f.lostEchoes += uint64(countEchoes(alerts))
+	f.lose(counter, len(alerts), message, cause)
+}
+
+// FaultsOf returns the lists in which a Bulk notes a fault of the given JSON record.
+func (o *Outcome) FaultsOf(record []byte) *Faults {
+	if !bytes.Contains(record, []byte(event.HealthSource)) { // spares a flood of faults the parsing
+		return &o.Faults
+	}
+	if a, ok := JSON.Parse(string(record)); ok && a.isEcho() {
+		return &o.Echoes
+	}
+	return &o.Faults
+}
