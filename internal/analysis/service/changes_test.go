@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/long"
 )
@@ -124,7 +124,7 @@ func TestLoader_StartsWithLastGoodRuleset(t *testing.T) {
 			return errors.Join(os.Remove(filepath.Join(home, extra)), os.Mkdir(filepath.Join(home, extra), 0o750))
 		}, 6, status.Warning},
 		{"the saved ruleset is damaged too", func(home string) error {
-			return errors.Join(os.WriteFile(filepath.Join(home, extra), []byte(broken), 0o640), os.Truncate(filepath.Join(home, ruleset.SavedFile), 500))
+			return errors.Join(os.WriteFile(filepath.Join(home, extra), []byte(broken), 0o640), os.Truncate(filepath.Join(home, layout.LastGoodRuleset), 500))
 		}, 0, status.Critical},
 	}
 	for _, test := range tests {

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/owned"
 )
 
 // Enrol asks a server for a key, as an agent does.
@@ -181,7 +182,7 @@ func checkWritable(path string) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return errors.New("not a regular file")
 	}
-	probe, err := os.CreateTemp(filepath.Dir(path), ".enrol-*.tmp")
+	probe, err := owned.CreateTemp(filepath.Dir(path), ".enrol-*.tmp")
 	if err != nil {
 		return err
 	}

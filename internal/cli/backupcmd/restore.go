@@ -16,7 +16,6 @@ import (
 	"testudo/internal/cli/clustercmd"
 	"testudo/internal/cli/command"
 	"testudo/internal/cli/nodecmd"
-	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -166,7 +165,7 @@ func (c *Restore) target(dir string, b *backup.Contents) (t backup.Target, err e
 		}
 	}
 	if isSame && now.Kind != backup.Master || hasElection {
-		t.Keep = append(t.Keep, findmaster.ListPath)
+		t.Keep = append(t.Keep, layout.KnownMasters)
 	}
 	if b.Address != "" && !hasElection {
 		name, text := replica.EmptyState(b.Cluster, b.Node)

@@ -6,7 +6,6 @@ import (
 	"syscall"
 	"testing"
 
-	"testudo/internal/installation/home"
 	"testudo/internal/platform/owned"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
@@ -31,7 +30,7 @@ func TestHandOver(t *testing.T) {
 	write(elsewhere)
 	mine := write(filepath.Join(dir, "queue/db/cluster.db"))
 	wal := write(filepath.Join(dir, "queue/db/cluster.db-wal"))
-	lock := write(filepath.Join(dir, home.LockPath))
+	lock := write(filepath.Join(dir, LockPath))
 	other := write(filepath.Join(dir, "queue/db/mitre.db"))
 	if err := os.Link(elsewhere, filepath.Join(dir, "queue/db/testudo-linked")); err != nil {
 		t.Fatal(err)

@@ -68,7 +68,7 @@ type Choice struct {
 	Created time.Time
 
 	followers []string // see Chooser.Followers
-	damage    error    // why SavedPath was ignored
+	damage    error    // why layout.SavedVersion was ignored
 	badFirst  error    // why FirstPath was ignored
 }
 
@@ -126,7 +126,7 @@ func exists(home, path string) bool {
 }
 
 // FirstPath is the file in a master's home that names the release with which the home was
-// created. It is kept apart from SavedPath, so that a home that loses its databases still
+// created. It is kept apart from layout.SavedVersion, so that a home that loses its databases still
 // admits its agents.
 const FirstPath = "etc/testudo-version.json"
 
@@ -134,7 +134,7 @@ const FirstPath = "etc/testudo-version.json"
 // directory already has a Wazuh installation or a node's data, because their release must
 // not change.
 func First(home string) []byte {
-	if _, ok := Installed(home); ok || hasRun(home) || exists(home, SavedPath) || exists(home, layout.GlobalDB) {
+	if _, ok := Installed(home); ok || hasRun(home) || exists(home, layout.SavedVersion) || exists(home, layout.GlobalDB) {
 		return nil
 	}
 	data, _ := firstFile.Encode(saved{Format: savedFormat, Version: Newest}) // all its fields can be encoded
@@ -161,17 +161,14 @@ func (c Choice) Stored() Release {
 	return Min(c.Presented, c.Installed)
 }
 
-// SavedPath is the file in a home that keeps a node's release for its next start.
-const SavedPath = layout.SavedVersion
-
 const savedFormat = 1
 
 var (
-	savedFile = statefile.File[saved]{Name: SavedPath, Mode: 0o640, Version: savedFormat, VersionKey: "format", Newline: true}
+	savedFile = statefile.File[saved]{Name: layout.SavedVersion, Mode: 0o640, Version: savedFormat, VersionKey: "format", Newline: true}
 	firstFile = statefile.File[saved]{Name: FirstPath, Version: savedFormat, VersionKey: "format", Newline: true}
 )
 
-// saved is the content of SavedPath and FirstPath.
+// saved is the content of layout.SavedVersion and FirstPath.
 type saved struct {
 	Format    int      `json:"format"`
 	Version   Release  `json:"version,omitzero"`

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
@@ -30,7 +31,7 @@ type Chooser struct {
 
 	mu      sync.Mutex
 	choice  Choice
-	written []byte // the content of SavedPath; nil if unknown
+	written []byte // the content of layout.SavedVersion; nil if unknown
 }
 
 // NewChooser chooses the release with which a node starts, and logs it.
@@ -137,7 +138,7 @@ func (c *Chooser) announceLocked(instead string) {
 	}
 }
 
-// saveLocked writes SavedPath if its content changes. It logs a failure, after which the
+// saveLocked writes layout.SavedVersion if its content changes. It logs a failure, after which the
 // next start has to learn the release again. A fixed version is saved too, so that the node
 // keeps it if the setting is changed to Auto.
 func (c *Chooser) saveLocked() {
@@ -158,7 +159,7 @@ func (c *Chooser) saveLocked() {
 	if err != nil {
 		c.written = nil
 		c.failures.Fail(c.cfg.Log, slog.LevelWarn, "Can't save the node's version; after a restart it may present an earlier one for a while",
-			slog.String("file", SavedPath), slog.Any("error", err))
+			slog.String("file", layout.SavedVersion), slog.Any("error", err))
 		return
 	}
 	c.written = data

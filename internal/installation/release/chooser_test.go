@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"testudo/internal/installation/layout"
 )
 
 type testHome struct {
@@ -135,9 +137,9 @@ func TestChoice_DottedName(t *testing.T) {
 func TestChooser_DamagedFile(t *testing.T) {
 	for _, text := range []string{"", `{"format":1,"version":"4.14`, `{"format":1,"version":"x"}`, `{"format":2,"version":"4.14.7"}`} {
 		h := newHome(t)
-		h.write(SavedPath, text)
+		h.write(layout.SavedVersion, text)
 		h.start(Auto, "4.7.5 4.7.5 default")
-		h.logged("level=WARN msg=\"Check the version: "+SavedPath+" is ignored", 1)
+		h.logged("level=WARN msg=\"Check the version: "+layout.SavedVersion+" is ignored", 1)
 		h.start(Auto, "4.7.5 4.7.5 default")
 		h.logged("level=WARN", 0)
 	}
@@ -168,7 +170,7 @@ func TestChoice_Misfits(t *testing.T) {
 			h.install(tt.installed)
 		}
 		if tt.refusedBy != "" {
-			h.write(SavedPath, `{"format":1,"refused_by":"`+tt.refusedBy+`"}`)
+			h.write(layout.SavedVersion, `{"format":1,"refused_by":"`+tt.refusedBy+`"}`)
 		}
 		c, err := Choose(h.dir, tt.setting)
 		list := c.Misfits()
@@ -195,7 +197,7 @@ func TestChooser_NewHome(t *testing.T) {
 	h.start(Auto, "4.13.1 4.13.1 init").Learn(Baseline, FromMaster)
 	h.start(Auto, "4.7.5 4.7.5 saved")
 	h.start("4.9.2", "4.9.2 4.9.2 setting")
-	if err := os.Remove(filepath.Join(h.dir, SavedPath)); err != nil {
+	if err := os.Remove(filepath.Join(h.dir, layout.SavedVersion)); err != nil {
 		t.Fatal(err)
 	}
 	h.start(Auto, "4.13.1 4.13.1 init")

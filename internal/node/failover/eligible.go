@@ -40,7 +40,7 @@ func (c *Controller) joinSeeds() (seeds []findmaster.Master) {
 	own, _ := c.cfg.Identity.Identity()
 	self, _ := c.cfg.Identity.Self()
 	others := slices.DeleteFunc(slices.Clone(own.Trust.Voters), func(key identity.Fingerprint) bool { return key == self.Key })
-	if _, err := os.Lstat(c.path(findmaster.ListPath)); err == nil || len(others) < 2 || len(own.Masters) < 2 {
+	if _, err := os.Lstat(c.path(layout.KnownMasters)); err == nil || len(others) < 2 || len(own.Masters) < 2 {
 		return nil
 	}
 	for _, address := range own.Masters {

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
 )
 
@@ -31,7 +31,7 @@ func TestJoinSeeds(t *testing.T) {
 	}
 	expect(0, "a")
 	expect(2, "a", "b")
-	list := c.path(findmaster.ListPath)
+	list := c.path(layout.KnownMasters)
 	check.Must(t, os.MkdirAll(filepath.Dir(list), 0o750), os.WriteFile(list, nil, 0o600))
 	expect(0, "a", "b")
 }

@@ -66,14 +66,14 @@ func analysisPaths(a *config.Analysis) []string {
 	return paths
 }
 
-// isHandedOver reports whether a node that starts as root will change this file's owner
-// to the wazuh account. It does so for regular files owned by root, except those with
-// several hard links and those in [analysisPaths].
+// isHandedOver reports whether the node will give a regular file to the home's owner before it
+// gives up root; see home.HandOver.
 func (c *check) isHandedOver(name string) bool {
 	var stat unix.Stat_t
-	return c.dropsRoot && unix.Lstat(filepath.Join(c.cfg.Home, name), &stat) == nil &&
-		stat.Uid == 0 && stat.Nlink == 1 && stat.Mode&unix.S_IFMT == unix.S_IFREG &&
-		!strings.HasSuffix(name, "/") && !slices.Contains(analysisPaths(&c.cfg.Analysis), name)
+	row, _ := layout.Find(name)
+	return c.dropsRoot && row.Handover != layout.Stays && !strings.HasSuffix(name, "/") &&
+		unix.Lstat(filepath.Join(c.cfg.Home, name), &stat) == nil &&
+		stat.Uid == 0 && stat.Nlink == 1 && stat.Mode&unix.S_IFMT == unix.S_IFREG
 }
 
 // files reports an error for each required path that the node can't write. For the

@@ -10,17 +10,21 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/need"
 )
 
 func TestIsHandedOver_NotWithHardLinks(t *testing.T) {
 	need.Root.Require(t)
 	c := &check{cfg: config.Default(t.TempDir()), dropsRoot: true}
-	key := filepath.Join(c.cfg.Home, "key")
-	if err := os.WriteFile(key, nil, 0o600); err != nil || !c.isHandedOver("key") {
+	key := filepath.Join(c.cfg.Home, layout.Keys)
+	if err := os.MkdirAll(filepath.Dir(key), 0o750); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(key, nil, 0o600); err != nil || !c.isHandedOver(layout.Keys) {
 		t.Fatal("a plain file isn't handed over:", err)
 	}
-	if err := os.Link(key, key+".link"); err != nil || c.isHandedOver("key") {
+	if err := os.Link(key, key+".link"); err != nil || c.isHandedOver(layout.Keys) {
 		t.Error("a file with two links is handed over:", err)
 	}
 }

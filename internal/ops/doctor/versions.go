@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/buildinfo"
 )
@@ -26,7 +27,7 @@ func (x *exam) versions(ctx context.Context) {
 	if len(x.Findings) == n {
 		source := choice.Source.Phrase()
 		if choice.Source == release.FromLastRun {
-			source = release.SavedPath
+			source = layout.SavedVersion
 		}
 		x.fine("Testudo %s presents version %s, from %s.", buildinfo.Version(), choice.Presented, source)
 	}

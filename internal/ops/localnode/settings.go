@@ -41,7 +41,7 @@ func effectiveSettings(cfg *config.Config) []config.Setting {
 	presented := config.Setting{Path: "version.presented", Value: choice.Presented.String(), Source: choice.Source.Phrase()}
 	stored := config.Setting{Path: "version.stored", Value: choice.Stored().String(), Source: presented.Source}
 	if choice.Source == release.FromLastRun {
-		presented.Source, stored.Source = release.SavedPath, release.SavedPath
+		presented.Source, stored.Source = layout.SavedVersion, layout.SavedVersion
 	}
 	if choice.Stored() != choice.Presented {
 		stored.Source = release.FromInstallation.Phrase()

@@ -130,7 +130,7 @@ var (
 		find:   noPath(hasAccount),
 	})
 	// Mount is the right to mount a tmpfs.
-	Mount            = row(Need{tests: "full disks", remedy: "run the tests with CAP_SYS_ADMIN", find: noPath(mayMount)})
+	Mount            = row(Need{tests: "full disks, and root's commands in a user's home", remedy: "run the tests with CAP_SYS_ADMIN", find: noPath(mayMount)})
 	NetworkNamespace = row(Need{tests: "listening at every address, and blocking addresses", remedy: "run the tests with CAP_SYS_ADMIN", find: noPath(mayUnshareNetwork)})
 	// UserNamespace is the right to create a user namespace and to mount in it.
 	UserNamespace = row(Need{tests: "files that are mount points", remedy: "allow user namespaces", find: noPath(mayUnshareUser)})

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"testudo/internal/api/access/userdb"
-	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
@@ -26,7 +26,7 @@ func TestAdd_AFailedImportKeepsTheFixedMaster(t *testing.T) {
 	users := master.Read(userdb.File)
 	master.Write(userdb.File, strings.Repeat("damaged ", 1000))
 	// Simulate a crash during "disable", which can leave the saved list of masters behind.
-	master.Write(findmaster.ListPath, `{"masters": [{"name": "`+master.Name+`", "address": "`+master.ClusterAddress+`"}]}`)
+	master.Write(layout.KnownMasters, `{"masters": [{"name": "`+master.Name+`", "address": "`+master.ClusterAddress+`"}]}`)
 	master.Start()
 	c.waitMode(master, failover.ModeSingle)
 	c.refuse(master, add, "rbac.db")
@@ -91,5 +91,5 @@ func (c electionCluster) wantNoElection(n *apitest.Node) {
 	if left, err := os.ReadDir(n.Path(home.MastersDir)); err != nil || len(left) > 0 {
 		c.t.Errorf("%s of %s has %v, error %v; want it empty", home.MastersDir, n.Name, left, err)
 	}
-	c.waitContent(findmaster.ListPath, "address", false, n)
+	c.waitContent(layout.KnownMasters, "address", false, n)
 }

@@ -28,7 +28,7 @@ func TestFailover_KeepsTheVersion(t *testing.T) {
 		n.Stop()
 	}
 	for _, n := range rest {
-		if err := os.Remove(n.Path(release.SavedPath)); err != nil {
+		if err := os.Remove(n.Path(layout.SavedVersion)); err != nil {
 			t.Fatal(err)
 		}
 		n.Start()

@@ -161,7 +161,7 @@ func (o *Options) saveUndone(root confine.Dir, text []byte) (name string, err er
 	const unique = 4 // number of random characters that distinguish copies made in the same second
 	name = path.Join(layout.UndoneDir, undonePrefix+o.Now().UTC().Format("20060102-150405")+"-"+rand.Text()[:unique])
 	if err = root.MkdirAll(layout.UndoneDir, 0o750); err == nil {
-		_, err = o.replace(root, name, bytes.NewReader(text), true)
+		_, err = replaceFile(root, name, bytes.NewReader(text), true)
 	}
 	if err != nil {
 		return "", fmt.Errorf("save a copy of %s: %w", layout.Keys, err)
@@ -175,7 +175,7 @@ func (o *Options) saveUndone(root confine.Dir, text []byte) (name string, err er
 	return name, nil
 }
 
-// replace writes a file atomically. An existing file keeps its mode and owner.
-func (o *Options) replace(root confine.Dir, name string, r io.Reader, sync bool) (int64, error) {
+// replaceFile writes a file atomically. An existing file keeps its mode and owner.
+func replaceFile(root confine.Dir, name string, r io.Reader, sync bool) (int64, error) {
 	return (&keytable.File{Home: root}).ReplaceOther(name, r, sync)
 }

@@ -24,11 +24,11 @@ type Guard struct {
 // programs hold it only briefly; Lock returns ErrLocked after waiting ten seconds.
 func Lock(ctx context.Context, root confine.Dir) (*Guard, error) {
 	o := Options{}.withDefaults()
-	release, err := o.lock(ctx, root)
+	release, err := lockKeys(ctx, root)
 	if err != nil {
 		return nil, err
 	}
-	p, alone, err := o.openPresence(root)
+	p, alone, err := openPresence(root)
 	if err != nil {
 		release()
 		return nil, err

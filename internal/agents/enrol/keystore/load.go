@@ -253,7 +253,7 @@ func (s *Store) noteCheck(ctx context.Context, err error) {
 
 // withLock calls do while holding the lock on client.keys, and publishes the result.
 func (s *Store) withLock(ctx context.Context, do func(context.Context) error) error {
-	release, err := s.o.lock(ctx, s.root)
+	release, err := lockKeys(ctx, s.root)
 	if err != nil {
 		return err
 	}
@@ -300,7 +300,7 @@ func (s *Store) writeMark(highest int) error {
 // unmark records a clean shutdown in the state file, unless another process has a Store
 // open.
 func (s *Store) unmark() error {
-	release, err := s.o.lock(context.Background(), s.root)
+	release, err := lockKeys(context.Background(), s.root)
 	if err != nil {
 		return err
 	}

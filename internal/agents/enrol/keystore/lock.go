@@ -43,8 +43,8 @@ func flock(f *os.File, how int) (bool, error) {
 	}
 }
 
-// lock acquires the lock on client.keys in the installation directory root.
-func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), err error) {
+// lockKeys acquires the lock on client.keys in the installation directory root.
+func lockKeys(ctx context.Context, root confine.Dir) (release func(), err error) {
 	f, err := lockFile(root, layout.KeysLock)
 	if err != nil {
 		return nil, fmt.Errorf("lock client.keys: %w", err)
@@ -75,7 +75,7 @@ func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), e
 // Hold the lock on client.keys when calling it.
 type presence struct{ f *os.File }
 
-func (o *Options) openPresence(root confine.Dir) (p presence, alone bool, err error) {
+func openPresence(root confine.Dir) (p presence, alone bool, err error) {
 	f, err := lockFile(root, layout.KeysOpenLock)
 	if err != nil {
 		return p, false, fmt.Errorf("open client.keys: %w", err)

@@ -24,7 +24,7 @@ func TestAdd_WaitsForTheLock(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error)
 	go func() { ended <- s.Run(ctx) }()
-	release, err := s.o.lock(t.Context(), root)
+	release, err := lockKeys(t.Context(), root)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ func TestAdd_WaitsForTheLock(t *testing.T) {
 		t.Error(first.result, err)
 	}
 
-	if release, err = s.o.lock(t.Context(), root); err != nil {
+	if release, err = lockKeys(t.Context(), root); err != nil {
 		t.Fatal(err)
 	}
 	submit(second, "b")

@@ -85,7 +85,7 @@ func (o *Options) writeMark(root confine.Dir, m mark) error {
 	if err != nil {
 		return err
 	}
-	if _, err := o.replace(root, layout.KeysMark, bytes.NewReader(append(data, '\n')), !o.NoSync); err != nil {
+	if _, err := replaceFile(root, layout.KeysMark, bytes.NewReader(append(data, '\n')), !o.NoSync); err != nil {
 		return fmt.Errorf("write the state file of client.keys: %w", err)
 	}
 	return nil

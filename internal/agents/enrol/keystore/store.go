@@ -109,12 +109,12 @@ func Open(root confine.Dir, o Options) (*Store, error) {
 		s.errClosed = errTermOver
 	}
 	s.ops = commit.New[*op](o.MaxQueued, s.errClosed, ErrBusy)
-	release, err := o.lock(context.Background(), root)
+	release, err := lockKeys(context.Background(), root)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
-	p, alone, err := o.openPresence(root)
+	p, alone, err := openPresence(root)
 	if err != nil {
 		return nil, err
 	}

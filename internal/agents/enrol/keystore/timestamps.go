@@ -91,7 +91,7 @@ func (s *Store) appendTimes(added []*line) (undo func()) {
 func (s *Store) rewriteTimes() {
 	s.unstamped = 0
 	data := s.nextTimes()
-	_, err := s.o.replace(s.root, layout.AgentTimestamps, bytes.NewReader(data), false)
+	_, err := replaceFile(s.root, layout.AgentTimestamps, bytes.NewReader(data), false)
 	if errors.Is(err, fs.ErrPermission) { // only root may write to the directory
 		err = overwrite(s.root, layout.AgentTimestamps, bytes.NewReader(data))
 	}

@@ -55,7 +55,7 @@ func (s *Store) writeLoop(ctx context.Context) {
 // commit executes a batch of operations with one write and completes them.
 func (s *Store) commit(ctx context.Context, batch []*op) {
 	batch = begin(batch)
-	release, err := s.o.lock(ctx, s.root)
+	release, err := lockKeys(ctx, s.root)
 	if err != nil {
 		if ctx.Err() != nil {
 			err = s.errClosed

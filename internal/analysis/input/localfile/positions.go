@@ -119,7 +119,7 @@ const (
 	journalSource = "journald"
 )
 
-// sourceName returns the name of a tail in the spool, given its index in a version of layout.LogPositions.
+// sourceName returns the name of a tail in the spool, given its index in a version of positionsFile.
 func sourceName(version uint64, index int) string {
 	return fmt.Sprintf("%s%d/%d", fileSource, version, index)
 }

@@ -14,11 +14,6 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// SavedFile is the file, relative to the installation directory, that holds the last
-// ruleset that loaded successfully. It is a zip archive, so that an operator can
-// extract single files. Members are named KIND/NAME and stored in load order.
-const SavedFile = layout.LastGoodRuleset
-
 // savedComment is the Printf format of the zip archive's comment. The comment holds the
 // version of the file format and the Source's options.
 const savedComment = "testudo ruleset %d, default_timeframe %d, decoder_order_size %d"
@@ -30,13 +25,15 @@ func (s *Source) kinds() map[string]*[]File {
 	return map[string]*[]File{"decoders": &s.Decoders, "lists": &s.Lists, "rules": &s.Rules, "sigma": &s.Sigma}
 }
 
-// Save writes s to SavedFile below directory home, replacing the old one.
+// Save writes s to layout.LastGoodRuleset below directory home, replacing the old one. The file is
+// a zip archive, so that an operator can extract single files. Members are named KIND/NAME and
+// stored in load order.
 func (s *Source) Save(home string) error {
 	var archive bytes.Buffer
 	if err := s.pack(&archive); err != nil {
 		return err
 	}
-	dir, name := filepath.Split(filepath.Join(home, SavedFile))
+	dir, name := filepath.Split(filepath.Join(home, layout.LastGoodRuleset))
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
@@ -67,21 +64,21 @@ func (s *Source) pack(to io.Writer) error {
 	return archive.Close()
 }
 
-// ReadSaved reads SavedFile below directory home. If the file doesn't exist, the error
+// ReadSaved reads layout.LastGoodRuleset below directory home. If the file doesn't exist, the error
 // matches fs.ErrNotExist.
 func ReadSaved(home string) (*Source, error) {
-	archive, err := zip.OpenReader(filepath.Join(home, SavedFile))
+	archive, err := zip.OpenReader(filepath.Join(home, layout.LastGoodRuleset))
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", SavedFile, err)
+		return nil, fmt.Errorf("%s: %w", layout.LastGoodRuleset, err)
 	}
 	defer archive.Close()
 	s, version := new(Source), 0
 	if _, err := fmt.Sscanf(archive.Comment, savedComment, &version, &s.DefaultTimeframe, &s.DecoderOrderSize); err != nil || version > savedVersion {
-		return nil, fmt.Errorf("%s has the unknown format %q", SavedFile, archive.Comment)
+		return nil, fmt.Errorf("%s has the unknown format %q", layout.LastGoodRuleset, archive.Comment)
 	}
 	for _, member := range archive.File {
 		if err := s.unpack(member); err != nil {
-			return nil, fmt.Errorf("%s, member %s: %w", SavedFile, member.Name, err)
+			return nil, fmt.Errorf("%s, member %s: %w", layout.LastGoodRuleset, member.Name, err)
 		}
 	}
 	return s, nil

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
 )
 
@@ -72,7 +73,7 @@ func TestReadSaved_Version1(t *testing.T) {
 	check.Must(t, err)
 	_, err = member.Write([]byte("<group/>"))
 	check.Must(t, err, archive.SetComment("testudo ruleset 1, default_timeframe 360, decoder_order_size 256"), archive.Close())
-	s, err := ReadSaved(newHome(t, map[string]string{SavedFile: text.String()}))
+	s, err := ReadSaved(newHome(t, map[string]string{layout.LastGoodRuleset: text.String()}))
 	if err != nil || len(s.Rules) != 1 || string(s.Rules[0].Text) != "<group/>" || s.DefaultTimeframe != 360 {
 		t.Errorf("got %+v, %v", s, err)
 	}

@@ -23,9 +23,6 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// ListPath is the path of a worker's saved list, relative to the home.
-const ListPath = layout.KnownMasters
-
 // Invitation asks a worker to become a master-eligible node.
 type Invitation struct {
 	Address string   // where the other masters will reach the worker, as given to Invite
@@ -34,7 +31,7 @@ type Invitation struct {
 
 // WorkerConfig configures a Worker.
 type WorkerConfig struct {
-	Home    confine.Dir // ListPath is relative to it; if nil, the list isn't saved
+	Home    confine.Dir // layout.KnownMasters is relative to it; if nil, the list isn't saved
 	Cluster string      // the cluster's name
 	Name    string      // this node's name; the worker doesn't probe itself
 	Seeds   []Master    // nodes to probe in addition to the list
@@ -87,13 +84,13 @@ func NewWorker(cfg WorkerConfig) *Worker {
 	var err error
 	if w.list, err = load(cfg.Home); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		w.unsaved = true
-		cfg.Log.Warn("Ignoring the saved list of masters; the master will send it again", "file", ListPath, "error", err)
+		cfg.Log.Warn("Ignoring the saved list of masters; the master will send it again", "file", layout.KnownMasters, "error", err)
 	}
 	return w
 }
 
 func load(home confine.Dir) ([]Master, error) {
-	f, err := home.Open(ListPath)
+	f, err := home.Open(layout.KnownMasters)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +127,7 @@ func (w *Worker) Set(list []Master) {
 	}
 	if err := save(w.cfg.Home, list); err != nil {
 		w.failures.Fail(w.cfg.Log, slog.LevelWarn, "Can't save the list of masters; after a restart this node may not find the master",
-			slog.String("file", ListPath), slog.Any("error", err))
+			slog.String("file", layout.KnownMasters), slog.Any("error", err))
 		return
 	}
 	w.unsaved = false
@@ -140,9 +137,9 @@ func (w *Worker) Set(list []Master) {
 func save(home confine.Dir, list []Master) error {
 	if len(list) > 0 {
 		options := atomicfile.Options{Mode: 0o640, Sync: true}
-		return atomicfile.Write(home, ListPath, append(message{Masters: list}.encode(), '\n'), options)
+		return atomicfile.Write(home, layout.KnownMasters, append(message{Masters: list}.encode(), '\n'), options)
 	}
-	if err := home.Remove(ListPath); !errors.Is(err, fs.ErrNotExist) {
+	if err := home.Remove(layout.KnownMasters); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

@@ -48,7 +48,7 @@ var filesWithOwnValues = append(splice.Files(), layout.Overrides)
 
 // ownFiles never leave a node and are never replaced, even if a setting names one as a credential.
 var ownFiles = []string{
-	layout.Overrides, layout.Identity, layout.Keys, layout.EnrolCertificate, layout.EnrolPrivateKey, "etc/masters.key",
+	layout.Overrides, layout.Identity, layout.Keys, layout.EnrolCertificate, layout.EnrolPrivateKey, layout.MastersKey,
 	config.OwnJSONPath, release.FirstPath, config.APITLSDir + "/server.key", config.APITLSDir + "/server.crt",
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/peertest"
 )
@@ -23,7 +24,7 @@ import (
 // newChooser returns the Chooser of a node that starts in dir.
 func newChooser(t *testing.T, dir, setting string) *release.Chooser {
 	t.Helper()
-	if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(release.SavedPath)), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(layout.SavedVersion)), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	c, err := release.NewChooser(release.ChooserConfig{Home: dir, Setting: setting, Log: slog.New(slog.DiscardHandler)})
