@@ -92,9 +92,3 @@ func TestComplete(t *testing.T) {
 		}
 	}
 }
-
-func TestPeers_NamesMustDiffer(t *testing.T) {
-	if got := output(t, "node", "--peers=n.east,n1,n.west", "--secrets=s"); !strings.Contains(got, "two nodes would be named n;") {
-		t.Error(got)
-	}
-}

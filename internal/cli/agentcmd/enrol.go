@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -14,9 +13,7 @@ import (
 	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/confine"
-	"testudo/internal/platform/owned"
+	"testudo/internal/ops/agentadmin"
 )
 
 // Enrol asks a server for a key, as an agent does.
@@ -70,7 +67,7 @@ func (c *Enrol) Run(e *command.Env) error {
 		}
 	}
 	if c.Out != "" && c.Out != "-" {
-		if err := checkWritable(c.Out); err != nil {
+		if err := agentadmin.CheckKeyFile(c.Out); err != nil {
 			return fmt.Errorf("can't write the key to %s: %w", c.Out, err)
 		}
 	}
@@ -89,7 +86,7 @@ func (c *Enrol) Run(e *command.Env) error {
 		return err
 	}
 	if c.Out != "" {
-		if err := writeKeyFile(c.Out, key); err != nil {
+		if err := agentadmin.WriteKeyFile(c.Out, key); err != nil {
 			return fmt.Errorf("agent %s was enrolled, but saving its key failed: %w", key.Text, err)
 		}
 	}
@@ -127,10 +124,10 @@ func (c *Enrol) request() (enrolment.Request, error) {
 		if err != nil {
 			return r, fmt.Errorf("get the name of this machine: %w", err)
 		}
-		r.Name = agentNameFromHost(host)
+		r.Name = agentadmin.NameFromHost(host)
 	}
 	if c.Present != "" {
-		hash, err := currentKeyHash(c.Present)
+		hash, err := agentadmin.KeyFileHash(c.Present)
 		if err != nil {
 			return r, fmt.Errorf("read the agent's current key: %w", err)
 		}
@@ -143,58 +140,4 @@ func (c *Enrol) request() (enrolment.Request, error) {
 		return r, command.UsageError{Text: err.Error()}
 	}
 	return r, nil
-}
-
-// agentNameFromHost removes the characters that agent names don't allow from a host
-// name.
-func agentNameFromHost(host string) string {
-	return strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_.", r) {
-			return r
-		}
-		return -1
-	}, host)
-}
-
-// currentKeyHash returns the hash of the key in an agent's client.keys. The server
-// receives only this hash, never the key.
-func currentKeyHash(path string) (string, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer file.Close()
-	hash := ""
-	if _, err := agent.ReadKeys(file, agent.KeyLimits{Keys: 1}, func(k agent.Key) {
-		hash = enrolment.KeyHash(k.Text, k.Name, k.Secret)
-	}); err != nil {
-		return "", err
-	}
-	if hash == "" {
-		return "", fmt.Errorf("there is no key in %s", path)
-	}
-	return hash, nil
-}
-
-// checkWritable checks that a key file can be written at path. It runs before
-// enrolment, so that a new key isn't lost.
-func checkWritable(path string) error {
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return errors.New("not a regular file")
-	}
-	probe, err := owned.CreateTemp(filepath.Dir(path), ".enrol-*.tmp")
-	if err != nil {
-		return err
-	}
-	return errors.Join(probe.Close(), os.Remove(probe.Name()))
-}
-
-// writeKeyFile replaces an agent's client.keys.
-func writeKeyFile(path string, key agent.Key) error {
-	root, err := confine.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	defer root.Close()
-	return atomicfile.Write(root, filepath.Base(path), []byte(key.Line()+"\n"), atomicfile.Options{Mode: 0o640, Sync: true})
 }

@@ -34,7 +34,7 @@ type agentJSON struct {
 	State   string `json:"state,omitempty"`
 }
 
-// command.WriteJSON streams the agents and their total as one JSON object. If the limit was
+// writeJSON streams the agents and their total as one JSON object. If the limit was
 // reached, next_after holds the ID from which to continue.
 func (v *agentView) writeJSON(ctx context.Context, w io.Writer, r *agentreader.Reader) error {
 	out := bufio.NewWriter(w)

@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/analysis/daily"
 	"testudo/internal/cli/command"
+	"testudo/internal/ops/delivery"
 	"testudo/internal/platform/screen"
 )
 
@@ -86,4 +87,19 @@ func (r *verifyReport) write(e *command.Env) {
 			fmt.Fprintf(e.Out, "  %s\n", problem)
 		}
 	}
+}
+
+// senderFlags are the flags of the commands that send alerts in the node's place.
+type senderFlags struct {
+	command.HomeFlag
+	Root bool `short:"r" help:"Stay root, as a stopped node would with --root. By default alerts are sent as the node's user."`
+}
+
+// open becomes the node's user. The caller closes the sender.
+func (f *senderFlags) open(e *command.Env) (*delivery.Sender, error) {
+	dir, err := f.Locate("")
+	if err != nil {
+		return nil, err
+	}
+	return delivery.Open(e.Ctx, dir, f.Root)
 }

@@ -11,12 +11,9 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/analysis/notify/forward"
-	"testudo/internal/analysis/notify/indexer"
 	"testudo/internal/cli/command"
-	"testudo/internal/installation/layout"
+	"testudo/internal/ops/delivery"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/opensearch"
 	"testudo/internal/platform/screen"
 )
 
@@ -30,16 +27,6 @@ type alertsResendCmd struct {
 	JSON     bool   `name:"json" help:"Write JSON."`
 
 	since, until time.Time
-}
-
-// resendReport is the JSON output of "testudo alerts resend".
-type resendReport struct {
-	OK         bool              `json:"ok"`
-	Added      uint64            `json:"added"`
-	Known      uint64            `json:"known"` // the indexer had these already
-	Failed     uint64            `json:"failed"`
-	Unreadable uint64            `json:"unreadable"`
-	Fallbacks  map[string]uint64 `json:"fallbacks,omitempty"`
 }
 
 // Validate reads the two times.
@@ -60,44 +47,18 @@ func (c *alertsResendCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	defer s.home.Close()
-	name, noun := indexer.AlertsName, "alerts"
-	if c.Archives {
-		name, noun = indexer.ArchivesName, "archives"
+	defer s.Close()
+	o := delivery.ResendOptions{
+		Since: c.since, Until: c.until, Archives: c.Archives, Force: c.Force, Log: slog.New(logging.NewHandler(e.Err, slog.LevelInfo, false)),
 	}
-	log := slog.New(logging.NewHandler(e.Err, slog.LevelInfo, false))
-	o := indexer.Options{Settings: &s.cfg.Indexer, Node: s.cfg.Cluster.NodeName, Log: log}
-	all := indexer.Destinations(o)
-	at := slices.IndexFunc(all, func(d forward.Destination) bool { return d.Name == name })
-	if at < 0 {
-		return fmt.Errorf("the node sends no %s to an indexer; set indexer.%s to true in %s", noun, noun, layout.Settings)
+	report, err := s.Resend(e.Ctx, o)
+	if err != nil {
+		return err
 	}
-	if !c.Force {
-		if sign, err := indexer.FindCopies(e.Ctx, o, noun, c.since, c.until); err != nil {
-			return fmt.Errorf("check the indexer as user %s: %w. %s", s.user, err, opensearch.Remedy(err))
-		} else if sign != "" {
-			return fmt.Errorf("nothing was sent, because %s could be added twice: %s. To send them anyway, add --force", noun, sign)
-		}
-	}
-	got, err := forward.Resend(e.Ctx, forward.Options{Home: s.home, Log: log}, all[at], c.since, c.until)
-	if e.Ctx.Err() != nil {
-		return fmt.Errorf("stopped after %d %s; repeat the command to send the rest", got.Delivered, noun)
-	} else if err != nil {
-		return fmt.Errorf("send the %s as user %s: %w. %s", noun, s.user, err, forward.Remedy(err))
-	}
-	report := resendReport{got.Failed+got.Unreadable == 0, got.Delivered - got.Known, got.Known, got.Failed, got.Unreadable, got.Fallbacks}
-	if c.JSON {
-		err = command.WriteJSON(e.Out, report)
-	} else {
-		err = e.Print(report.text(noun))
-	}
-	if err == nil && !report.OK {
-		return command.CodeError(command.ExitFailed)
-	}
-	return err
+	return e.Report(c.JSON, report, resendText(report, o.Noun()), report.OK)
 }
 
-func (r *resendReport) text(noun string) string {
+func resendText(r *delivery.ResendReport, noun string) string {
 	if r.OK && r.Added+r.Known == 0 {
 		return "This node has no " + noun + " of that time.\n"
 	}

@@ -117,7 +117,10 @@ func (c *usersShowCmd) Run(e *command.Env) error {
 		if err := e.Print(text); err != nil || len(rows) == 0 {
 			return err
 		}
-		return errors.Join(e.Print("\n"), printUserTable(e, [3]string{"effect", "actions", "resources"}, rows))
+		if err := e.Print("\n"); err != nil {
+			return err
+		}
+		return printUserTable(e, [3]string{"effect", "actions", "resources"}, rows)
 	})
 }
 

@@ -38,8 +38,8 @@ func (f *remoteMastersFlags) masters() *mastersFlags {
 	return &mastersFlags{f.NodeFlags, f.RemoteFlags}
 }
 
-// Ask sends a request to the node.
-func (f *mastersFlags) Ask(e *command.Env, request failover.Request) (failover.Report, error) {
+// ask sends a request to the node.
+func (f *mastersFlags) ask(e *command.Env, request failover.Request) (failover.Report, error) {
 	client, dir, err := f.via.Reach(e, f.HomeFlag)
 	if err != nil {
 		return failover.Report{}, err
@@ -50,7 +50,7 @@ func (f *mastersFlags) Ask(e *command.Env, request failover.Request) (failover.R
 
 // run sends a request, and prints its outcome and the resulting members.
 func (f *mastersFlags) run(e *command.Env, request failover.Request) error {
-	report, err := f.Ask(e, request)
+	report, err := f.ask(e, request)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ type mastersStatusCmd struct{ remoteMastersFlags }
 
 // Run shows the election as the node sees it.
 func (c *mastersStatusCmd) Run(e *command.Env) error {
-	report, err := c.masters().Ask(e, failover.Request{Op: failover.OpStatus})
+	report, err := c.masters().ask(e, failover.Request{Op: failover.OpStatus})
 	if err == nil {
 		err = c.masters().print(e, report)
 	}
@@ -132,7 +132,7 @@ func (*mastersPromoteCmd) Help() string {
 
 // Run explains the risks, asks for confirmation and promotes the node.
 func (c *mastersPromoteCmd) Run(e *command.Env) error {
-	report, err := c.Ask(e, failover.Request{Op: failover.OpStatus})
+	report, err := c.ask(e, failover.Request{Op: failover.OpStatus})
 	if err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func (c *mastersBackupCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	report, err := c.Ask(e, failover.Request{Op: failover.OpBackup, File: path})
+	report, err := c.ask(e, failover.Request{Op: failover.OpBackup, File: path})
 	switch {
 	case err != nil:
 		return err
@@ -194,6 +194,7 @@ func (c *mastersBackupCmd) Run(e *command.Env) error {
 	return e.Print(screen.Printable(report.Message) + "\n")
 }
 
+// MastersRestore implements "testudo ctl masters restore".
 type MastersRestore struct {
 	mastersFlags
 	File string `arg:"" placeholder:"FILE" help:"The backup. The node reads it, so its account needs access."`
@@ -218,7 +219,7 @@ func (c *MastersRestore) Run(e *command.Env) error {
 
 // ConfirmRestore checks that the node may replace the replicated state, and asks the operator.
 func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.Time) error {
-	report, err := c.Ask(e, failover.Request{Op: failover.OpStatus})
+	report, err := c.ask(e, failover.Request{Op: failover.OpStatus})
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/platform/screen"
 )
 
+// Rollout implements "testudo ctl restart", which restarts nodes one at a time.
 type Rollout struct {
 	command.ClusterFlags
 	All     bool          `help:"Restart all nodes, also those that don't need it."`

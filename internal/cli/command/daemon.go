@@ -90,4 +90,5 @@ func (r *DaemonReport) Up() {
 	r.Close()
 }
 
+// Close closes the pipe, which ends the parent's wait.
 func (r *DaemonReport) Close() { _ = r.pipe.Close() }

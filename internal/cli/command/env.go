@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 
+	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/screen"
 )
 
@@ -23,6 +24,7 @@ type Env struct {
 	remoteArgs *string // the flags that select the node, for hints; nil unless the node is remote
 }
 
+// Print writes text to standard output.
 func (e *Env) Print(text string) error {
 	if _, err := fmt.Fprint(e.Out, text); err != nil {
 		return fmt.Errorf("write the answer: %w", err)
@@ -47,3 +49,6 @@ func (e *Env) Report(asJSON bool, report any, text string, ok bool) (err error) 
 	}
 	return err
 }
+
+// Caller describes this command to a function that may start a node.
+func (e *Env) Caller() localnode.Caller { return localnode.Caller{Program: e.Args[0], Stderr: e.Err} }

@@ -52,7 +52,7 @@ func (e *Env) CompleteHints(run *kong.Context) {
 	}
 	dir, _ := home.Locate(given)
 	e.Hints = &Hints{root: run.Model.Node, remote: e.remoteArgs, program: programName(e.Args[0]), isWorker: sync.OnceValue(func() bool {
-		return e.remoteArgs != nil || run.Selected().Name == "join" || localnode.IsWitness(dir) || mayBeWorker(dir)
+		return e.remoteArgs != nil || run.Selected().Name == "join" || localnode.IsWitness(dir) || localnode.MayBeWorker(dir)
 	})}
 	e.Hints.SetHome(dir)
 	e.Err = HintWriter{e.Err, e.Hints.Completer(false)}

@@ -95,6 +95,7 @@ func OrEmpty[T any](list []T) []T {
 	return list
 }
 
+// OptionalTime returns t in UTC, or nil if t is zero.
 func OptionalTime(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil

@@ -4,11 +4,15 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/spelling"
 )
+
+// StatusTimeout is the timeout for one request to the node.
+const StatusTimeout = 3 * time.Second
 
 // NodeNames returns the names of the connected nodes and of all nodes recorded in a node's
 // file state database.

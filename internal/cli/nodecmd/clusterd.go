@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/services"
 	"testudo/internal/ops/localnode"
+	"testudo/internal/ops/serve"
 )
 
 // clusterdName is the name of Wazuh's cluster daemon. Under this name the program uses
@@ -38,6 +39,7 @@ type Clusterd struct {
 	SSL        bool   `name:"ssl" hidden:""`
 }
 
+// RunClusterd runs the node as the Wazuh daemon with the given name.
 func RunClusterd(e *command.Env, name string, c Clusterd) error {
 	dir, err := command.HomeFlag{}.Locate(c.Conf)
 	if err != nil {
@@ -58,12 +60,13 @@ func RunClusterd(e *command.Env, name string, c Clusterd) error {
 	isMinor := ok && !service.IsMain()
 	replaced := isMinor && cfg.Runs(service) || !isMinor && slices.Contains(services.NewPlan(cfg).Daemons(), name)
 	_, running := home.LockHolder(dir)
-	r := &runner{
-		Env: e, cfg: cfg, problems: slices.Concat(warnings, problems), debug: c.Debug, stayRoot: c.Root, original: true, stderr: c.Foreground,
+	n := &serve.Node{
+		Console: console{e}, IsDaemon: e.Daemon != nil, Config: cfg, Problems: slices.Concat(warnings, problems),
+		Debug: c.Debug, StayRoot: c.Root, AsClusterd: true, LogToStderr: c.Foreground,
 	}
 	switch {
 	case config.HasErrors(problems):
-		return r.refuse()
+		return refuse(e, n)
 	case name != clusterdName && (cfg.Cluster.Disabled || !replaced):
 		return fmt.Errorf("the node doesn't do the work of %s; enable the cluster and set the service to embedded in %s, or restore Wazuh's program",
 			name, layout.Settings)
@@ -72,7 +75,7 @@ func RunClusterd(e *command.Env, name string, c Clusterd) error {
 	case c.Test && name != clusterdName: // wazuh-control tests every daemon; print the warnings only for wazuh-clusterd
 		return nil
 	case c.Test:
-		return r.reportProblems()
+		return reportProblems(e, n)
 	case isMinor && running: // the node is already up; this service has no pid file only because it is idle
 		return nil
 	case !c.Foreground && e.Daemon == nil:
@@ -80,7 +83,7 @@ func RunClusterd(e *command.Env, name string, c Clusterd) error {
 	case c.Foreground:
 		fmt.Fprintf(e.Out, "%s runs in the foreground (pid: %d)\n", name, os.Getpid())
 	}
-	err = r.run()
+	err = run(e, n)
 	if s := e.Signal(); s == syscall.SIGTERM && err == nil {
 		return command.EndBySignal(s)
 	}

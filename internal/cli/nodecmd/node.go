@@ -1,5 +1,5 @@
-// Package nodecmd has the commands that run a node: node, reload, restart, stop and
-// wazuh-clusterd.
+// Package nodecmd has the commands that run a node or a witness: node, witness, reload, restart,
+// stop and wazuh-clusterd.
 package nodecmd
 
 import (
@@ -10,17 +10,14 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/cli/setupcmd"
-	"testudo/internal/cli/witnesscmd"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
-	"testudo/internal/installation/layout"
 	"testudo/internal/node/mounted"
 	"testudo/internal/node/preflight"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/logging"
-	"testudo/internal/platform/owned"
+	"testudo/internal/ops/serve"
 )
 
 // Node implements "testudo node".
@@ -81,15 +78,17 @@ func (c *Node) Run(e *command.Env) error {
 	if c.Test {
 		return checkNode(e, cfg, append(warnings, preflight.StartProblems(e.Ctx, cfg, problems, c.Root)...), c.Verbose, c.JSON)
 	}
-	r := &runner{Env: e, cfg: cfg, problems: slices.Concat(warnings, problems), debug: c.Debug, stayRoot: c.Root, mounted: dirs, standing: standing}
-	r.stderr = !c.Quiet && e.Daemon == nil
+	n := &serve.Node{
+		Console: console{e}, IsDaemon: e.Daemon != nil, Config: cfg, Problems: slices.Concat(warnings, problems),
+		Debug: c.Debug, StayRoot: c.Root, Mounted: dirs, Standing: standing, LogToStderr: !c.Quiet && e.Daemon == nil,
+	}
 	switch {
 	case config.HasErrors(problems):
-		return r.refuse()
+		return refuse(e, n)
 	case cfg.Cluster.Disabled:
 		return fmt.Errorf("the cluster is disabled in %s; %s", confName(dir, conf), preflight.EnableHint(cfg))
 	}
-	return r.run()
+	return run(e, n)
 }
 
 // prepare returns the mounted directories. With --peers, it also creates a missing home.
@@ -109,34 +108,4 @@ func confName(dir, conf string) string {
 		return conf
 	}
 	return filepath.Join(dir, config.ConfPath)
-}
-
-// runWitness implements "testudo node" in the directory of a witness that has joined.
-func (c *Node) runWitness(e *command.Env, dir string) error {
-	w := localnode.Witness{Dir: dir, ElectionTimeout: localnode.DefaultElectionTimeout, Debug: c.Debug}
-	if err := w.UseIdentity(); err != nil {
-		return err
-	}
-	if _, err := w.Settings(); err != nil {
-		return fmt.Errorf("the witness in %s: %w; start it with the command witness", dir, err)
-	}
-	switch {
-	case c.Test && c.JSON:
-		return command.WriteJSON(e.Out, checkReport{OK: true, Home: dir, Problems: []checkProblem{}})
-	case c.Test:
-		return e.Print(fmt.Sprintf("Witness %s in %s can start.\n", w.Name, dir))
-	case c.Daemon && e.Daemon == nil:
-		return e.BecomeDaemon()
-	}
-	if !c.Root {
-		if err := home.Become(home.Owner(dir)); err != nil {
-			return err
-		}
-	}
-	if err := owned.MkdirAll(filepath.Join(dir, layout.ClusterLogDir), 0o750); err != nil {
-		return err
-	}
-	return (*witnesscmd.Witness)(&w).Serve(e, logging.Options{
-		Path: filepath.Join(dir, layout.ClusterLog), Archive: filepath.Join(dir, layout.ClusterLogDir), Stderr: !c.Quiet && e.Daemon == nil,
-	})
 }

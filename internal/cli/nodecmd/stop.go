@@ -1,16 +1,12 @@
 package nodecmd
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"syscall"
 	"time"
 
 	"testudo/internal/cli/command"
-	"testudo/internal/installation/layout"
-	"testudo/internal/ops/ctl"
+	"testudo/internal/ops/localnode"
 )
 
 // Stop implements "testudo stop", which stops a running node.
@@ -33,16 +29,11 @@ func (c *Stop) Validate() error {
 	return nil
 }
 
-// killTimeout bounds the wait after SIGKILL. A process blocked on a hung disk may not
-// exit.
-const killTimeout = 10 * time.Second
-
 // stopReport is the JSON output of "testudo stop".
 type stopReport struct {
-	Home   string `json:"home"`
-	State  string `json:"state"`
-	PID    int    `json:"pid,omitempty"` // absent if no node was running
-	Killed bool   `json:"killed"`
+	Home  string `json:"home"`
+	State string `json:"state"`
+	localnode.Stopped
 }
 
 // Run stops the node and waits for its process to exit.
@@ -51,25 +42,11 @@ func (c *Stop) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	stop := func(signal syscall.Signal, timeout time.Duration) (int, error) {
-		ctx, cancel := context.WithTimeout(e.Ctx, timeout)
-		defer cancel()
-		return ctl.Stop(ctx, dir, signal)
-	}
 	r := stopReport{Home: dir, State: "stopped"}
-	r.PID, err = stop(syscall.SIGTERM, c.Timeout)
-	if errors.Is(err, context.DeadlineExceeded) {
-		if !c.Kill {
-			return fmt.Errorf("process %d hasn't exited within %s; see %s, or kill it with 'testudo stop --kill'", r.PID, c.Timeout, layout.ClusterLog)
-		}
-		r.Killed = true
-		_, err = stop(syscall.SIGKILL, killTimeout)
-	}
+	r.Stopped, err = localnode.Stop(e.Ctx, dir, c.Timeout, c.Kill)
 	switch {
-	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("stop the node in %s: %w; run this as root, or as the account that runs the node", dir, err)
 	case err != nil:
-		return fmt.Errorf("stop the node in %s: %w", dir, err)
+		return err
 	case c.JSON:
 		return command.WriteJSON(e.Out, r)
 	case r.PID == 0:

@@ -2,21 +2,14 @@ package rulecmd
 
 import (
 	"errors"
-	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/analysis/author/sigmaimport"
 	"testudo/internal/analysis/rules/sigma"
-	"testudo/internal/analysis/service"
 	"testudo/internal/cli/command"
-	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
-	"testudo/internal/ops/ctl"
-	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/confine"
+	"testudo/internal/ops/authoring"
 )
 
 // rulesetImportCmd installs or updates a release of Sigma rules.
@@ -53,52 +46,14 @@ func (c *rulesetImportCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	cfg, err := localnode.LoadWithAnalysis(dir)
+	report, err := authoring.ImportSigma(e.Ctx, dir, authoring.ImportOptions{
+		Source: c.Source, Name: c.Name, Choice: sigmaimport.Choice{Level: c.Level, Statuses: c.Status}, Replace: c.Replace, DryRun: c.DryRun,
+	})
 	if err != nil {
 		return err
-	}
-	if !c.DryRun {
-		if err := command.RequireMaster(e.Ctx, dir, "the rules"); err != nil {
-			return err
-		}
-	}
-	root, err := home.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer root.Close()
-	report, err := c.plan(root, cfg)
-	if err != nil {
-		return err
-	}
-	report.DryRun = c.DryRun
-	if !c.DryRun {
-		if err := report.Apply(e.Ctx, ctl.New(dir).Writing); errors.Is(err, os.ErrPermission) {
-			return fmt.Errorf("install the rules: %w; run this as root or as the node's user", err)
-		} else if err != nil {
-			return fmt.Errorf("install the rules: %w", err)
-		}
 	}
 	if c.JSON {
 		return command.WriteJSON(e.Out, report)
 	}
 	return e.Print(report.String())
-}
-
-func (c *rulesetImportCmd) plan(root confine.Dir, cfg *config.Config) (*sigmaimport.Report, error) {
-	release, err := sigmaimport.Read(c.Source)
-	if err != nil {
-		return nil, err
-	}
-	update, err := release.Plan(sigmaimport.Options{Choice: sigmaimport.Choice{Level: c.Level, Statuses: c.Status}, Home: root, Name: c.Name, Replace: c.Replace})
-	if errors.Is(err, sigmaimport.ErrUnrelated) {
-		return nil, fmt.Errorf("%w, so nothing was changed; give another --name to keep both, or --replace to remove them", err)
-	} else if err != nil {
-		return nil, err
-	}
-	report, err := update.Report(cfg.Home, service.RulesetSettings(&cfg.Analysis))
-	if err == nil && !cfg.Runs(config.AnalysisService) {
-		report.Warnings = append(report.Warnings, "This node doesn't run Testudo's analysis. The rules are active only on nodes that do.")
-	}
-	return report, err
 }

@@ -2,12 +2,10 @@ package rulecmd
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"testudo/internal/cli/command"
-	"testudo/internal/installation/home"
-	"testudo/internal/ops/ctl"
+	"testudo/internal/ops/authoring"
 )
 
 // rulesetInstallCmd installs or updates the bundled ruleset (docs/ruleset.md).
@@ -22,11 +20,9 @@ func (c *rulesetInstallCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	done := ctl.New(dir).Writing(e.Ctx)
-	report, err := home.InstallRuleset(dir)
-	done(slices.Concat(report.Written, report.Removed)...)
+	report, err := authoring.InstallShipped(e.Ctx, dir)
 	if err != nil {
-		return fmt.Errorf("install the ruleset in %s: %w", dir, err)
+		return err
 	}
 	if c.JSON {
 		return command.WriteJSON(e.Out, report)

@@ -5,18 +5,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
-	"testudo/internal/ops/localnode"
+	"testudo/internal/ops/setup"
 )
 
 // Init implements "testudo init", which creates a node's home directory.
@@ -42,21 +37,6 @@ type Init struct {
 type newNodeFlags struct {
 	Name string `help:"Name of the node, unique in its cluster. Default: the machine's name."`
 	Logs bool   `name:"local-logs" default:"true" negatable:"" env:"TESTUDO_LOCAL_LOGS" help:"Let the node read this machine's logs. On by default."`
-}
-
-// nodeName returns --name, or else a name after this machine.
-func (f *newNodeFlags) nodeName(role config.Role) (string, error) {
-	if f.Name != "" {
-		return f.Name, nil
-	}
-	host, err := os.Hostname()
-	if err != nil {
-		return "", fmt.Errorf("name the node after this machine: %w; give --name", err)
-	}
-	if role == config.Worker { // newer Wazuh masters reject worker names that contain dots
-		host = strings.ReplaceAll(host, ".", "-")
-	}
-	return host, nil
 }
 
 // initReport is the JSON output of "testudo init".
@@ -97,99 +77,48 @@ func apiURL(cfg *config.Config) string {
 
 // Run creates the node's home directory and prints a summary.
 func (c *Init) Run(e *command.Env) error {
+	masters, err := c.list()
+	if err != nil {
+		return err
+	}
+	o := setup.Init{
+		Role: c.Role, Name: c.Name, Cluster: c.Cluster, Master: c.Master, Version: c.Version, Logs: c.Logs, Force: c.Force,
+		Masters: masters, MastersKeyFile: c.MastersKeyFile, Ports: setup.Ports(c.initPortFlags), Secrets: setup.Secrets(c.initSecretFlags),
+	}
 	dir, _ := home.Locate(c.Home)
 	if c.Unattended {
-		return c.runUnattended(e, dir)
+		return runUnattended(e, &o, dir)
 	}
 	if !c.Force {
 		dir = home.LocateNew(c.Home)
 	}
-	if home.IsAgent(dir) {
-		return fmt.Errorf("%s holds a Wazuh agent; give the node another --home, such as %s", dir, home.BesideAgent)
-	}
-	made, err := c.create(dir, c.Force)
-	switch {
-	case errors.Is(err, home.ErrNotEmpty):
-		return fmt.Errorf("%w; nothing was changed; --force adds missing files and keeps existing ones", err)
-	case err != nil:
-		return err
-	}
-	if made.users, err = createUsers(e.Ctx, made.cfg, &made.Report); err != nil {
-		return err
+	made, err := o.Create(e.Ctx, dir)
+	if err != nil {
+		return asUsage(err)
 	}
 	if c.JSON {
 		return command.WriteJSON(e.Out, initReport{
 			Home: dir, Created: command.OrEmpty(made.Created), Kept: command.OrEmpty(made.Kept), Key: made.Key, Fingerprint: made.Fingerprint,
-			API: apiURL(made.cfg), Users: made.users, EnrolPassword: made.password.Reveal(), OpenEnrolment: made.cfg.IsEnrolmentOpen(),
+			API: apiURL(made.Config), Users: made.Users, EnrolPassword: made.EnrolPassword.Reveal(), OpenEnrolment: made.Config.IsEnrolmentOpen(),
 		})
 	}
 	e.Hints.SetHome(dir) // check again whether hints need --home: the new home may now be the default
-	return e.Print(made.summary(c.Verbose))
+	return e.Print(madeHome{Home: made}.summary(c.Verbose))
 }
 
-// create creates the home directory as the flags specify.
-func (c *Init) create(dir string, force bool) (made *madeHome, err error) {
-	made = &madeHome{isNew: !localnode.HasConf(dir)}
-	spec := home.Spec{Role: c.Role, Cluster: c.Cluster, Master: c.Master, Version: c.Version}
-	switch flag := c.newHomeFlag(); {
-	case made.isNew:
-		err = c.identify(&spec, dir)
-	case force && flag != "":
-		err = fmt.Errorf("%s is only for a new home; edit %s instead", flag, filepath.Join(dir, config.ConfPath))
+// runUnattended creates the home if there is none. It prints no secret.
+func runUnattended(e *command.Env, o *setup.Init, dir string) error {
+	made, err := o.Ensure(e.Ctx, dir)
+	if made == nil {
+		return asUsage(err)
 	}
-	if err != nil {
-		return nil, err
-	}
-	if made.isNew && c.Logs {
-		var hasLogins bool
-		spec.Logs, hasLogins = home.FindLogs()
-		made.logs, made.lacksLogins = spec.Logs, !hasLogins
-	}
-	if err := cmp.Or(c.addSecrets(&spec), c.addPorts(&spec, made.isNew), c.addMasters(&spec, made.isNew)); err != nil {
-		return nil, err
-	}
-	if made.Report, err = home.Init(dir, spec, force); errors.Is(err, home.ErrSpec) {
-		return nil, command.UsageError{Text: err.Error()}
-	} else if err != nil {
-		return nil, err
-	}
-	if c.Password && slices.Contains(made.Created, layout.EnrolPassword) {
-		made.password = spec.EnrolPassword
-	}
-	made.cfg, _ = config.Load(config.LoadOptions{Home: dir}) // ignore problems here: "testudo node -t" reports them
-	return made, nil
+	return errors.Join(err, e.Print(madeHome{Home: made}.unattendedSummary()))
 }
 
-// newHomeFlag returns the name of a given flag that is valid only when ossec.conf is newly
-// created, or "" if there is none.
-func (c *Init) newHomeFlag() string {
-	switch {
-	case c.Listen != "":
-		return "--listen"
-	case len(c.SyslogFrom) > 0:
-		return "--syslog-from"
-	case c.Password:
-		return "--enrol-password"
-	case c.PasswordFile != "":
-		return "--enrol-password-file"
+// asUsage turns an error about the options into a usage error, and returns others unchanged.
+func asUsage(err error) error {
+	if wrong, ok := errors.AsType[setup.OptionError](err); ok {
+		return command.UsageError{Text: wrong.Error()}
 	}
-	return ""
-}
-
-// identify fills in a new node's default role and name. It requires --role in the cases
-// where defaulting to master could create a second cluster.
-func (c *Init) identify(spec *home.Spec, dir string) (err error) {
-	switch {
-	case spec.Role != "":
-	case c.Master != "":
-		return command.UsageError{Text: "--master needs --role"}
-	case len(c.Masters) > 0 && !c.Unattended:
-		return command.UsageError{Text: "--masters needs --role: master on the node that founds the cluster, worker on the others"}
-	case c.Force && home.CheckUnused(dir) != nil:
-		return command.UsageError{Text: fmt.Sprintf("%s has files but no %s; give the node's --role", dir, config.ConfPath)}
-	default:
-		spec.Role = string(config.Master)
-	}
-	spec.Name, err = c.nodeName(config.Role(spec.Role))
 	return err
 }

@@ -3,53 +3,58 @@ package setupcmd
 import (
 	"fmt"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
-	"testudo/internal/api/access/userdb"
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/preflight"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/ops/setup"
 )
 
-// madeHome describes the home directory that "testudo init" has created or completed.
+// madeHome renders a home that has been created or completed.
 type madeHome struct {
-	home.Report
-	isNew    bool // the directory had no ossec.conf
-	votes    bool // the node has joined as master-eligible
-	cfg      *config.Config
-	users    []userdb.Credential // the API users, only if they are new
-	password config.Secret       // the enrolment password, only if it is new
-
-	logs        []home.LocalLog
-	lacksLogins bool // init found no system log that records logins
+	*setup.Home
+	votes bool // the node has joined as master-eligible
 }
 
 // summary returns the output of "testudo init": at most 20 lines, plus the list of files if
 // verbose is set.
-func (m *madeHome) summary(verbose bool) string {
-	title := fmt.Sprintf("Home of %s %s: %s", ctl.ConfiguredRole(m.cfg), m.cfg.Cluster.NodeName, m.cfg.Home)
+func (m madeHome) summary(verbose bool) string {
+	title := fmt.Sprintf("Home of %s %s: %s", ctl.ConfiguredRole(m.Config), m.Config.Cluster.NodeName, m.Config.Home)
 	paragraphs := []string{
-		lines(title, m.files(verbose)) + m.ports() + lines(m.localLogs(), mastersSummary(m.cfg)),
+		lines(title, m.files(verbose)) + m.ports() + lines(m.localLogs(), mastersSummary(m.Config)),
 		m.secrets(),
 		m.next(),
 	}
 	return strings.Join(slices.DeleteFunc(paragraphs, func(text string) bool { return text == "" }), "\n")
 }
 
+// unattendedSummary returns the output of "testudo init --unattended".
+func (m madeHome) unattendedSummary() string {
+	cluster := &m.Config.Cluster
+	title := fmt.Sprintf("Created %s for %s %s. The cluster's key is in its %s.", m.Config.Home, cluster.Role, cluster.NodeName, config.ConfPath)
+	var passwords string
+	if m.PasswordsFile != "" {
+		passwords = "The passwords of the API's users are in " + m.PasswordsFile + "."
+	}
+	return lines(title, m.enrolment(), m.localLogs(), passwords)
+}
+
 // ports returns the lines about the node's ports.
-func (m *madeHome) ports() string {
+func (m madeHome) ports() string {
 	var agents, api string
-	if port := m.cfg.Remote.Secure; port != nil {
+	if port := m.Config.Remote.Secure; port != nil {
 		agents = fmt.Sprintf("Agents connect to port %d.", port.Port)
 	}
-	if url := apiURL(m.cfg); url != "" {
-		api = fmt.Sprintf("The API and the page listen on %s: %s", m.cfg.API.Address(), url)
+	if url := apiURL(m.Config); url != "" {
+		api = fmt.Sprintf("The API and the page listen on %s: %s", m.Config.API.Address(), url)
 	}
 	return lines(agents, m.enrolment(), api, m.otherPorts())
 }
@@ -67,11 +72,11 @@ func lines(texts ...string) string {
 
 // files returns the list of created and kept files if verbose is set. Otherwise it
 // summarises the files added to an existing home, and returns "" for a new home.
-func (m *madeHome) files(verbose bool) string {
+func (m madeHome) files(verbose bool) string {
 	const most = 5
 	switch {
 	case verbose:
-	case m.isNew:
+	case m.IsNew:
 		return ""
 	case len(m.Created) == 0:
 		return "Nothing was missing."
@@ -99,15 +104,15 @@ func (m *madeHome) files(verbose bool) string {
 }
 
 // enrolment returns the summary text that says who can enrol, and at which address.
-func (m *madeHome) enrolment() string {
-	auth, address := &m.cfg.Auth, m.cfg.EnrolmentAddress()
+func (m madeHome) enrolment() string {
+	auth, address := &m.Config.Auth, m.Config.EnrolmentAddress()
 	switch {
-	case !m.cfg.Enrols() || !auth.RemoteEnrollment:
+	case !m.Config.Enrols() || !auth.RemoteEnrollment:
 		return ""
-	case m.cfg.IsEnrolmentOpen():
+	case m.Config.IsEnrolmentOpen():
 		return "Enrolment is open to everyone who reaches " + address + ". To require a password, set <use_password> in " + config.ConfPath + "."
-	case m.password != "":
-		return fmt.Sprintf("Agents enrol at %s with the password in %s: %s", address, layout.EnrolPassword, m.password.Reveal())
+	case m.EnrolPassword != "":
+		return fmt.Sprintf("Agents enrol at %s with the password in %s: %s", address, layout.EnrolPassword, m.EnrolPassword.Reveal())
 	case auth.UsePassword:
 		return fmt.Sprintf("Agents enrol at %s with the password in %s.", address, layout.EnrolPassword)
 	}
@@ -115,23 +120,23 @@ func (m *madeHome) enrolment() string {
 }
 
 // otherPorts returns the summary text about the cluster, syslog and metrics ports.
-func (m *madeHome) otherPorts() string {
+func (m madeHome) otherPorts() string {
 	var ports []string
-	if c := &m.cfg.Cluster; c.Role == config.Master || m.votes || ctl.IsEligible(m.cfg) {
+	if c := &m.Config.Cluster; c.Role == config.Master || m.votes || ctl.IsEligible(m.Config) {
 		address := strconv.Itoa(c.Port)
 		if !net.ParseIP(c.BindAddr).IsUnspecified() { // omit a wildcard address: "0.0.0.0" would hide that IPv6 works too
 			address = net.JoinHostPort(c.BindAddr, address)
 		}
 		ports = append(ports, address+" for workers")
 	}
-	for i := range m.cfg.Remote.Syslog {
-		port, protocol := &m.cfg.Remote.Syslog[i], "TCP"
+	for i := range m.Config.Remote.Syslog {
+		port, protocol := &m.Config.Remote.Syslog[i], "TCP"
 		if port.UDP {
 			protocol = "UDP"
 		}
 		ports = append(ports, strings.TrimPrefix(port.Address(), ":")+" for syslog over "+protocol)
 	}
-	if address := m.cfg.Testudo.Metrics.Address; address != "" {
+	if address := m.Config.Testudo.Metrics.Address; address != "" {
 		ports = append(ports, address+" for metrics")
 	}
 	if len(ports) == 0 {
@@ -142,9 +147,9 @@ func (m *madeHome) otherPorts() string {
 
 // localLogs lists the logs that a new node will read, and the first problem with reading
 // them.
-func (m *madeHome) localLogs() string {
-	names := make([]string, len(m.logs))
-	for i, log := range m.logs {
+func (m madeHome) localLogs() string {
+	names := make([]string, len(m.Logs))
+	for i, log := range m.Logs {
 		names[i] = log.Location
 		if log == home.Journal {
 			names[i] = "the journal"
@@ -153,11 +158,11 @@ func (m *madeHome) localLogs() string {
 	var text string
 	if len(names) > 0 {
 		text = "The node reads " + strings.Join(names, ", ") + ". "
-		if problems := preflight.LocalLogs(m.cfg, false); len(problems) > 0 {
+		if problems := preflight.LocalLogs(m.Config, false); len(problems) > 0 {
 			text = "WARNING: the node can't read all logs yet. " + problems[0].Text + " "
 		}
 	}
-	if m.lacksLogins {
+	if m.LacksLogins {
 		text += "This machine has no journal and no syslog file, so its logins raise no alerts (docs/get-logs-in.md)."
 	}
 	return strings.TrimSpace(text)
@@ -165,16 +170,16 @@ func (m *madeHome) localLogs() string {
 
 // secrets returns the summary text with the newly generated secrets. Scripts parse its
 // indented lines, so keep their format.
-func (m *madeHome) secrets() string {
+func (m madeHome) secrets() string {
 	var b strings.Builder
-	if len(m.users) > 0 {
+	if len(m.Users) > 0 {
 		b.WriteString("Users of the API and their passwords, shown only once ('testudo users password USER' sets another):\n")
 	}
-	for _, c := range m.users {
+	for _, c := range m.Users {
 		fmt.Fprintf(&b, "  %-9s  %s\n", c.User, c.Password)
 	}
 	if m.Key != "" {
-		fmt.Fprintf(&b, "New key of cluster %s, shown only once (it is stored in etc/ossec.conf); only workers that can't join need it:\n  %s\n", m.cfg.Cluster.Name, m.Key)
+		fmt.Fprintf(&b, "New key of cluster %s, shown only once (it is stored in etc/ossec.conf); only workers that can't join need it:\n  %s\n", m.Config.Cluster.Name, m.Key)
 	}
 	if m.Fingerprint != "" {
 		fmt.Fprintf(&b, "SHA-256 fingerprint of the new certificate for agents, etc/sslmanager.cert:\n  %s\n", m.Fingerprint)
@@ -191,15 +196,31 @@ func homeArgument(dir string) string {
 }
 
 // next returns the commands to run next.
-func (m *madeHome) next() string {
-	flag, invite := homeArgument(m.cfg.Home), ""
-	if m.cfg.Cluster.Role == config.Master && !ctl.IsEligible(m.cfg) {
+func (m madeHome) next() string {
+	flag, invite := homeArgument(m.Config.Home), ""
+	if m.Config.Cluster.Role == config.Master && !ctl.IsEligible(m.Config) {
 		invite = "  testudo ctl invite" + flag + "       # print a token with which another node joins"
 	}
 	second := "  testudo doctor" + flag + "           # check it"
-	if m.cfg.Remote.Secure != nil && m.enrolment() != "" {
+	if m.Config.Remote.Secure != nil && m.enrolment() != "" {
 		second = "  testudo agents setup" + flag + "     # show how to connect an agent"
 	}
 	return lines("Next:", "  testudo node"+flag+" --daemon    # start the node", second, invite,
-		"  tail -F "+command.QuoteArg(filepath.Join(m.cfg.Home, layout.AlertsLog)))
+		"  tail -F "+command.QuoteArg(filepath.Join(m.Config.Home, layout.AlertsLog)))
+}
+
+// mastersSummary returns the line of init's output about the election, or "".
+func mastersSummary(cfg *config.Config) string {
+	if _, listed := cfg.OwnMasterEntry(); !listed {
+		return ""
+	}
+	path := filepath.Join(cfg.Home, home.MastersKeyPath)
+	if _, err := os.Lstat(path); err != nil {
+		return fmt.Sprintf("Before this node starts, copy %s from the first master to %s.", home.MastersKeyPath, path)
+	}
+	if cfg.Cluster.Role != config.Master {
+		return "This node joins the other master-eligible nodes when it starts."
+	}
+	return "This node founds the cluster once a majority of --masters runs; if that cluster exists, it joins, and the cluster's passwords apply. " +
+		"Create the others with --role worker, the same --masters, and --masters-key-file with a copy of " + home.MastersKeyPath + "."
 }

@@ -1,12 +1,9 @@
 package setupcmd
 
 import (
-	"cmp"
 	"fmt"
-	"net"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 
 	"golang.org/x/term"
@@ -18,8 +15,8 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/preflight"
 	"testudo/internal/ops/localnode"
+	"testudo/internal/ops/setup"
 	"testudo/internal/platform/screen"
-	"testudo/internal/platform/tcpport"
 	"testudo/internal/platform/textfile"
 )
 
@@ -33,10 +30,6 @@ type Join struct {
 	Unattended bool   `xor:"mode" help:"For services and containers: do nothing if the home has joined."`
 	JSON       bool   `name:"json" help:"Write JSON."`
 	initPortFlags
-
-	holds   identity.Fingerprint // see identity.JoinRequest.Holds
-	savedIn string               // the directory with the settings that --again has replaced
-	secrets []string             // the files in which a former voter, now a plain worker, has the master's secrets
 }
 
 // tokenVariable names the environment variable that may hold the token.
@@ -88,25 +81,11 @@ func (c *Join) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	return c.join(e, dir, token)
-}
-
-func (c *Join) join(e *command.Env, dir string, token identity.Token) error {
-	plan, err := c.plan(dir, token)
+	o := setup.Join{Name: c.Name, Address: c.Address, Logs: c.Logs, Again: c.Again, Ports: setup.Ports(c.initPortFlags)}
+	joined, err := o.Run(e.Ctx, dir, token)
 	if err != nil {
-		return err
+		return asUsage(err)
 	}
-	defer plan.release()
-	var joined identity.Joined
-	err = identity.Join(e.Ctx, token, identity.JoinRequest{Name: plan.name, Again: localnode.HasConf(dir), Holds: c.holds}, func(j identity.Joined) error {
-		joined = j
-		return plan.save(j)
-	})
-	if err != nil {
-		return err
-	}
-	plan.release()
-	e.Hints.SetHome(dir)
 	return c.report(e, dir, joined)
 }
 
@@ -127,41 +106,6 @@ func (c *Join) token(e *command.Env) (_ identity.Token, err error) {
 	return identity.ParseToken(text)
 }
 
-// clusterPort returns the port of a new node, from --port or --address. The default is the
-// master's port, or a free port if that is in use, as on the master's machine.
-func (c *Join) clusterPort(token identity.Token) (int, error) {
-	port := cmp.Or(c.Port, portOf(c.Address))
-	if port != 0 {
-		return port, nil
-	}
-	port = cmp.Or(portOf(token.Addresses[0]), localnode.DefaultClusterPort)
-	if listener, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(c.Bind, c.Listen), strconv.Itoa(port))); err == nil { //nolint:noctx // it doesn't block
-		return port, listener.Close()
-	}
-	free, release, err := tcpport.Reserve(1)
-	if err != nil {
-		return 0, fmt.Errorf("%w; give --port", err)
-	}
-	release()
-	return free[0], nil
-}
-
-// portOf returns the port of an address if a node can listen on it, and otherwise 0.
-func portOf(address string) int {
-	_, text, _ := net.SplitHostPort(address)
-	if port, _ := strconv.Atoi(text); port > 1024 && port < 65535 {
-		return port
-	}
-	return 0
-}
-
-// ownAddress returns the HOST:PORT at which other voters reach a node that listens on bind
-// and port. It returns "" if the master must take the address from the connection.
-func (c *Join) ownAddress(bind string, port int) string {
-	address, _ := config.MasterAddress(cmp.Or(c.Address, bind), port) // fails for "" and 0.0.0.0
-	return address
-}
-
 // reportJoined is the output for a home that had joined before.
 func (c *Join) reportJoined(e *command.Env, dir string) error {
 	holder, err := identity.Open(dir)
@@ -173,20 +117,21 @@ func (c *Join) reportJoined(e *command.Env, dir string) error {
 }
 
 // report prints the summary, and warns about anything that keeps the node from starting.
-func (c *Join) report(e *command.Env, dir string, j identity.Joined) error {
+func (c *Join) report(e *command.Env, dir string, j *setup.Joined) error {
+	e.Hints.SetHome(dir)
 	kind := map[identity.Role]string{identity.Worker: "worker", identity.Eligible: "master-eligible node", identity.Witness: "witness"}[j.Self.Role]
 	text := fmt.Sprintf("Joined cluster %s, whose master is %s, through %s.\nHome of %s %s: %s\n",
 		screen.Printable(j.Identity.Cluster), screen.Printable(j.Master), screen.Printable(j.Via), kind, screen.Printable(j.Self.Name), dir)
 	report, next := joinReport{Home: dir, Peer: j.Self, Master: j.Master}, "# start the witness"
 	if j.Self.Role != identity.Witness {
 		cfg, problems := config.Load(config.LoadOptions{Home: dir})
-		made := &madeHome{cfg: cfg, votes: j.Self.Role.Votes()}
+		made := madeHome{Home: &setup.Home{Config: cfg}, votes: j.Self.Role.Votes()}
 		text += made.ports()
 		if cfg.Follows() {
 			text += "Its settings follow the master's; put its own values into " + layout.Overrides + ".\n"
 		}
-		if c.savedIn != "" {
-			text += "Its previous settings are in " + c.savedIn + ".\n"
+		if j.SavedIn != "" {
+			text += "Its previous settings are in " + j.SavedIn + ".\n"
 		}
 		report.API, next = apiURL(cfg), "# start the node"
 		problems = slices.DeleteFunc(preflight.StartProblems(e.Ctx, cfg, problems, false), func(p config.Problem) bool { return p.Severity != config.SeverityError })
@@ -194,9 +139,9 @@ func (c *Join) report(e *command.Env, dir string, j identity.Joined) error {
 			fmt.Fprintln(e.Err, p)
 		}
 	}
-	if len(c.secrets) > 0 {
+	if len(j.Secrets) > 0 {
 		fmt.Fprintf(e.Err, "This plain worker still has a master's secrets, in %s.\nDelete them once you are sure that the cluster has all its data. "+
-			"If others may have read them, run 'testudo ctl rotate authority' on the master, and revoke all tokens.\n", strings.Join(c.secrets, ", "))
+			"If others may have read them, run 'testudo ctl rotate authority' on the master, and revoke all tokens.\n", strings.Join(j.Secrets, ", "))
 	}
 	flag := homeArgument(dir)
 	switch {

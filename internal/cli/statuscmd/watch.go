@@ -13,6 +13,7 @@ import (
 	"testudo/internal/platform/screen"
 )
 
+// Watch implements "testudo ctl watch".
 type Watch struct {
 	command.ClusterFlags
 	Every time.Duration `default:"2s" help:"Refresh interval, at least 100ms."`

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
+// Why implements "testudo ctl why".
 type Why struct {
 	command.ClusterFlags
 	Node string `arg:"" optional:"" name:"node" help:"Name of the node. Default: the node that is asked."`
@@ -62,13 +63,13 @@ func (c *Why) explain(e *command.Env) ([]why.Report, error) {
 		all, _ := client.Why(e.Ctx, "") // ignore the error: the report on this node shows a missing master
 		others = ctl.OthersText(all, name)
 	case fault.Has(err, fault.NotRunning):
-		reports, err = stoppedReport(dir, name), nil
+		reports, err = ctl.StoppedReport(dir, name), nil
 		if name == cfg.Cluster.NodeName {
 			cfg, problems = preflight.ReadAgain(e.Ctx, cfg, problems)
-			reports[0].Findings = append(reports[0].Findings, startErrors(preflight.StartProblems(e.Ctx, cfg, problems, false))...)
+			reports[0].Findings = append(reports[0].Findings, ctl.StartErrors(preflight.StartProblems(e.Ctx, cfg, problems, false))...)
 		}
 	case errors.Is(err, ctl.ErrSilent):
-		reports, err = silentReport(dir, name), nil
+		reports, err = ctl.SilentReport(dir, name), nil
 	}
 	if err != nil {
 		return nil, command.WithRemedy(err, dir)
@@ -88,46 +89,6 @@ func (c *Why) explain(e *command.Env) ([]why.Report, error) {
 		return reports, command.WriteJSON(e.Out, map[string]any{"reports": command.OrEmpty(reports)})
 	}
 	return reports, e.Print(ctl.WhyText(reports, time.Now()) + others)
-}
-
-// stoppedReport returns the report to show for the named node when the local node in dir
-// isn't running.
-func stoppedReport(dir, name string) []why.Report {
-	return []why.Report{localReport(name, fmt.Sprintf("No node is running in %s, so the state of %s is unknown.", dir, name), why.Finding{
-		Severity: why.Critical, Text: "The local node isn't running.", Code: fault.NotRunning,
-		Remedy: "Start it. 'testudo doctor' checks for problems that would prevent that; logs/cluster.log shows why it stopped.",
-	})}
-}
-
-// maxStartErrors is the maximum number of configuration errors in a report.
-const maxStartErrors = 5
-
-// startErrors converts the errors among problems to findings. It skips warnings.
-func startErrors(problems []config.Problem) (findings []why.Finding) {
-	for _, p := range problems {
-		if p.Severity != config.SeverityError {
-			continue
-		}
-		if len(findings) == maxStartErrors {
-			return append(findings, why.Finding{Severity: why.Critical, Text: "There are more errors.", Remedy: "'testudo node -t' lists them."})
-		}
-		findings = append(findings, why.Finding{Severity: why.Critical, Text: "Prevents the start: " + p.String()})
-	}
-	return findings
-}
-
-// silentReport returns the report to show for the named node when the local node in dir
-// accepts our request but doesn't answer it.
-func silentReport(dir, name string) []why.Report {
-	return []why.Report{localReport(name, fmt.Sprintf("The node in %s doesn't answer, so the state of %s is unknown.", dir, name), why.Finding{
-		Severity: why.Critical, Text: "The local node accepts requests but doesn't answer them.", Code: fault.RequestTimeout,
-		Remedy: "'testudo doctor' shows whether it is suspended; also check the machine's load and logs/cluster.log.",
-	})}
-}
-
-// localReport builds a report with a single finding, for use when no node has answered.
-func localReport(name, summary string, f why.Finding) why.Report {
-	return why.Report{Node: name, ToldBy: "this program", State: why.Unknown, Summary: summary, Findings: []why.Finding{f}}
 }
 
 // describeWitness replaces the report on an unknown node, and returns true, if that node is a witness.

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
+// HasConf reports whether dir has an etc/ossec.conf.
 func HasConf(dir string) bool {
 	_, err := os.Lstat(filepath.Join(dir, config.ConfPath))
 	return err == nil
@@ -92,3 +93,10 @@ const DefaultClusterPort = 1516
 
 // HowToStart tells the operator how to start a stopped node.
 const HowToStart = "start it with 'testudo node --daemon', or with systemctl if it is a service"
+
+// MayBeWorker reports whether the node in dir is a worker or can become one. It reads only
+// the configuration, so the node's own process may call it.
+func MayBeWorker(dir string) bool {
+	cfg, _ := config.Load(config.LoadOptions{Home: dir})
+	return !cfg.Cluster.Disabled && cfg.Cluster.Role == config.Worker || ctl.IsEligible(cfg)
+}

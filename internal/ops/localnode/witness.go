@@ -46,11 +46,14 @@ func (w *Witness) UseIdentity() error {
 	if self.Role != identity.Witness {
 		return fmt.Errorf("%s is the home of node %s, not a witness's directory; start it with 'testudo node'", w.Dir, self.Name)
 	}
-	w.Name, w.Cluster, w.Address = cmp.Or(w.Name, self.Name), cmp.Or(w.Cluster, own.Cluster), cmp.Or(w.Address, own.Address)
+	w.Name = cmp.Or(w.Name, self.Name)
+	w.Cluster = cmp.Or(w.Cluster, own.Cluster)
+	w.Address = cmp.Or(w.Address, own.Address)
 	if len(w.Join) == 0 {
 		w.Join = own.Masters
 	}
-	w.Listen, w.Metrics = cmp.Or(w.Listen, own.Listen), cmp.Or(w.Metrics, own.Metrics)
+	w.Listen = cmp.Or(w.Listen, own.Listen)
+	w.Metrics = cmp.Or(w.Metrics, own.Metrics)
 	return nil
 }
 

@@ -19,6 +19,7 @@ func Printable(text string) string {
 	}, text)
 }
 
+// PrintableLines makes each line [Printable], in place, and returns the lines as one text.
 func PrintableLines(lines []string) string {
 	for i := range lines {
 		lines[i] = Printable(lines[i])
@@ -32,6 +33,7 @@ func OneLine(text string) string {
 	return Printable(strings.ReplaceAll(strings.TrimSpace(text), "\n", "; "))
 }
 
+// Plural returns a number with its noun, such as "1 file" or "2 files".
 func Plural(n int, word string) string {
 	if n == 1 {
 		return "1 " + word
@@ -39,6 +41,7 @@ func Plural(n int, word string) string {
 	return fmt.Sprintf("%d %ss", n, word)
 }
 
+// OrDash returns text, or "-" if it is empty.
 func OrDash(text string) string { return cmp.Or(text, "-") }
 
 // FormatTime formats t as local time, or as "-" if t is nil or zero.

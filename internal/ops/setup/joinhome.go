@@ -1,7 +1,6 @@
-package setupcmd
+package setup
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"testudo/internal/api/access/userdb"
-	"testudo/internal/cli/command"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/installation/config"
@@ -31,14 +29,14 @@ type joinPlan struct {
 	release func()                      // unlocks the directory; may be called twice
 }
 
-func (c *Join) plan(dir string, token identity.Token) (joinPlan, error) {
+func (o *Join) plan(dir string, token identity.Token) (joinPlan, error) {
 	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // the checks below cover the problems that matter
 	forWitness, exists := token.Role == identity.Witness, localnode.HasConf(dir) || identity.Exists(dir)
 	interrupted := localnode.HasConf(dir) && !cfg.HasIdentity && cfg.Cluster.Role == config.Worker && cfg.Cluster.Key == ""
 	switch {
 	case home.IsAgent(dir):
 		return joinPlan{}, fmt.Errorf("%s holds a Wazuh agent; give the node another --home, such as %s", dir, home.BesideAgent)
-	case exists && !c.Again && !interrupted:
+	case exists && !o.Again && !interrupted:
 		return joinPlan{}, fmt.Errorf("%s is already a home; give another --home, or --again to give its node a new identity", dir)
 	case !home.CanCreate(dir):
 		return joinPlan{}, fmt.Errorf("can't write to %s; run this as root or as its owner, or give another --home", dir)
@@ -47,39 +45,39 @@ func (c *Join) plan(dir string, token identity.Token) (joinPlan, error) {
 	case !forWitness && localnode.IsWitness(dir):
 		return joinPlan{}, fmt.Errorf("%s holds a witness; give another --home, or a token of 'testudo ctl invite --witness' on the master", dir)
 	case forWitness:
-		return c.planWitness(dir, token)
+		return o.planWitness(dir, token)
 	case localnode.HasConf(dir):
-		return c.planAgain(cfg, token)
-	case c.Again:
+		return o.planAgain(cfg, token)
+	case o.Again:
 		return joinPlan{}, fmt.Errorf("%s has no %s; for a new node, leave out --again", dir, config.ConfPath)
 	}
-	return c.planNew(dir, token)
+	return o.planNew(dir, token)
 }
 
-func (c *Join) planNew(dir string, token identity.Token) (plan joinPlan, err error) {
+func (o *Join) planNew(dir string, token identity.Token) (plan joinPlan, err error) {
 	if err := home.CheckUnused(dir); err != nil {
 		return plan, fmt.Errorf("can't make a home in %s: the %w", dir, err)
 	}
-	spec := home.Spec{Joins: true, Role: string(config.Worker), Cluster: token.Cluster, NoLogs: !c.Logs}
-	spec.Master, _, _ = net.SplitHostPort(token.Addresses[0]) // addPorts needs only the host
-	if spec.Name, err = c.nodeName(config.Worker); err != nil {
+	spec := home.Spec{Joins: true, Role: string(config.Worker), Cluster: token.Cluster, NoLogs: !o.Logs}
+	spec.Master, _, _ = net.SplitHostPort(token.Addresses[0]) // addTo needs only the host
+	if spec.Name, err = nodeName(o.Name, config.Worker); err != nil {
 		return plan, err
 	}
-	if err := c.addPorts(&spec, true); err != nil {
+	if err := o.addTo(&spec, true); err != nil {
 		return plan, err
 	}
-	if spec.Port, err = c.clusterPort(token); err != nil {
+	if spec.Port, err = o.clusterPort(token); err != nil {
 		return plan, err
 	}
 	spec.Master = nodeAddress(token.Addresses[0])
 	if err := spec.Check(dir); err != nil {
-		return plan, command.UsageError{Text: err.Error()}
+		return plan, OptionError(err.Error())
 	}
 	return joinPlan{spec.Name, func(j identity.Joined) error {
 		spec.Master = nodeAddress(j.Via)
 		made, err := home.Init(dir, spec, true)
 		if err == nil {
-			err = c.finish(dir, j)
+			err = o.finish(dir, j)
 		}
 		if err != nil {
 			return errors.Join(err, made.Undo(dir))
@@ -97,13 +95,13 @@ func nodeAddress(address string) string {
 }
 
 // planAgain plans for an existing home, or the remains of an interrupted join.
-func (c *Join) planAgain(cfg *config.Config, token identity.Token) (plan joinPlan, err error) {
+func (o *Join) planAgain(cfg *config.Config, token identity.Token) (plan joinPlan, err error) {
 	dir, name, path := cfg.Home, cfg.Cluster.NodeName, filepath.Join(cfg.Home, config.ConfPath)
 	_, listed := cfg.OwnMasterEntry()
 	switch {
-	case c.Again && (!c.Logs && os.Getenv("TESTUDO_LOCAL_LOGS") == "" || !reflect.DeepEqual(c.initPortFlags, initPortFlags{Enrol: defaultEnrolPort})):
-		return plan, command.UsageError{Text: "the flags for ports and logs are only for a new home; edit " + path + " instead"}
-	case c.Name != "" && c.Name != name:
+	case o.Again && (!o.Logs && os.Getenv("TESTUDO_LOCAL_LOGS") == "" || !reflect.DeepEqual(o.Ports, Ports{Enrol: defaultEnrolPort})):
+		return plan, OptionError("the flags for ports and logs are only for a new home; edit " + path + " instead")
+	case o.Name != "" && o.Name != name:
 		return plan, fmt.Errorf("the node in %s is named %s; leave out --name, or change <node_name> in %s", dir, name, path)
 	case cfg.Cluster.Name != token.Cluster:
 		return plan, fmt.Errorf("the token is for cluster %s, but %s belongs to %s; give another --home", token.Cluster, dir, cfg.Cluster.Name)
@@ -126,9 +124,9 @@ func (c *Join) planAgain(cfg *config.Config, token identity.Token) (plan joinPla
 				return err
 			}
 			if !j.Self.Role.Votes() {
-				c.secrets = mastersSecrets(dir, cfg.Cluster.Role != config.Worker)
+				o.result.Secrets = mastersSecrets(dir, cfg.Cluster.Role != config.Worker)
 			}
-			return c.finish(dir, j)
+			return o.finish(dir, j)
 		})
 	}
 	plan.release, err = localnode.Reserve(dir)
@@ -162,22 +160,31 @@ func setAsideElection(dir string) error {
 		return nil
 	}
 	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
 	aside := filepath.Join(dir, beforeJoin, time.Now().Format("20060102-150405"))
-	err = cmp.Or(err, owned.MkdirAll(aside, 0o750))
+	if err := owned.MkdirAll(aside, 0o750); err != nil {
+		return err
+	}
 	for _, entry := range entries {
-		if name := entry.Name(); err == nil && !slices.Contains([]string{beforeJoin, "etc", "logs", "var", "lost+found"}, name) {
-			err = os.Rename(filepath.Join(dir, name), filepath.Join(aside, name))
+		name := entry.Name()
+		if slices.Contains([]string{beforeJoin, "etc", "logs", "var", "lost+found"}, name) {
+			continue
+		}
+		if err := os.Rename(filepath.Join(dir, name), filepath.Join(aside, name)); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // finish writes the cluster's settings and then the identity into a node's home.
-func (c *Join) finish(dir string, j identity.Joined) (err error) {
+func (o *Join) finish(dir string, j identity.Joined) (err error) {
 	cfg, _ := config.Load(config.LoadOptions{Home: dir, Joining: true}) // settings.Join checks the result
-	j.Identity.Address = c.ownAddress(cfg.Cluster.BindAddr, cfg.Cluster.Port)
+	j.Identity.Address = o.ownAddress(cfg.Cluster.BindAddr, cfg.Cluster.Port)
 	if cfg.Follows() && len(j.Settings) > 0 {
-		if c.savedIn, err = settings.Join(dir, j.Settings, c.Again); err != nil {
+		if o.result.SavedIn, err = settings.Join(dir, j.Settings, o.Again); err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,4 @@
-package backupcmd
+package globaldb
 
 import (
 	"context"
@@ -112,7 +112,7 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 // After a failed restore, it tells the caller whether the database or the backup is to
 // blame.
 func isUnusable(ctx context.Context, path string) bool {
-	report := dbReport{File: path}
+	report := Report{File: path}
 	err := report.read(ctx)
 	return sqlitedb.IsBroken(err) || err == nil && len(report.Problems) > 0
 }

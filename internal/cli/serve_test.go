@@ -1,4 +1,4 @@
-package nodecmd
+package cli
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 	"testudo/internal/cli/setupcmd"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/ops/serve"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
@@ -44,9 +45,8 @@ func TestServe_KeepsExternalServicesAfterSteppingAside(t *testing.T) {
 		_, _, _ = systemd.ReadFrom(make([]byte, 64)) // wait until the second node reports that it is ready
 		stop()
 	}()
-	r := &runner{Env: &command.Env{Ctx: ctx}, cfg: cfg}
-	check.Must(t, r.openLog())
-	check.Must(t, r.serve(nil), r.log.Close())
+	n := serve.Node{Config: cfg, StayRoot: true, Console: silentConsole{}}
+	check.Must(t, n.Run(ctx))
 	log, err := os.ReadFile(in(layout.ClusterLog))
 	for _, text := range []string{"such as the wazuh-analysisd", "has left the work of wazuh-monitord"} {
 		if count := strings.Count(string(log), text); count != 1 {
@@ -75,7 +75,14 @@ func TestServe_NotifiesSystemdOnceItAcceptsEvents(t *testing.T) {
 		socketErr <- err
 		stop()
 	}()
-	r := &runner{Env: &command.Env{Ctx: ctx}, cfg: cfg}
-	check.Must(t, r.openLog())
-	check.Must(t, r.serve(nil), r.log.Close(), <-socketErr)
+	n := serve.Node{Config: cfg, StayRoot: true, Console: silentConsole{}}
+	check.Must(t, n.Run(ctx))
+	check.Must(t, <-socketErr)
 }
+
+type silentConsole struct{}
+
+func (silentConsole) Notice(string)                        {}
+func (silentConsole) Started()                             {}
+func (silentConsole) StopReason() string                   { return "" }
+func (silentConsole) LogRewriter(bool) func(string) string { return nil }

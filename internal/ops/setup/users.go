@@ -1,4 +1,4 @@
-package setupcmd
+package setup
 
 import (
 	"context"
@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 
 	"testudo/internal/api/access/userdb"
-	"testudo/internal/cli/command"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node"
@@ -37,18 +36,18 @@ func createUsers(ctx context.Context, cfg *config.Config, report *home.Report) (
 	return credentials, nil
 }
 
-// createUsersUnattended is like createUsers, but writes the passwords to a file and prints
-// only its name.
-func createUsersUnattended(e *command.Env, cfg *config.Config) error {
+// createUsersUnattended is like createUsers, but writes the passwords to a file and returns
+// its path, or "" if it has created no users.
+func createUsersUnattended(ctx context.Context, cfg *config.Config) (string, error) {
 	if !needsUsers(cfg) {
-		return nil
+		return "", nil
 	}
-	created, err := userdb.CreateWithFile(e.Ctx, node.UsersConfig(cfg, node.NewHasher(cfg)))
+	created, err := userdb.CreateWithFile(ctx, node.UsersConfig(cfg, node.NewHasher(cfg)))
 	if err != nil {
-		return fmt.Errorf("create the API's users: %w", err)
+		return "", fmt.Errorf("create the API's users: %w", err)
 	}
-	if created {
-		_, err = fmt.Fprintf(e.Out, "The passwords of the API's users are in %s.\n", filepath.Join(cfg.Home, userdb.PasswordsFile))
+	if !created {
+		return "", nil
 	}
-	return err
+	return filepath.Join(cfg.Home, userdb.PasswordsFile), nil
 }

@@ -1,4 +1,4 @@
-package setupcmd
+package setup
 
 import (
 	"cmp"
@@ -8,52 +8,54 @@ import (
 	"reflect"
 	"strconv"
 
-	"testudo/internal/cli/command"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/ops/localnode"
 )
 
-func (c *Join) planWitness(dir string, token identity.Token) (plan joinPlan, err error) {
-	bind, old := cmp.Or(c.Bind, c.Listen, "0.0.0.0"), localnode.Witness{Dir: dir}
+func (o *Join) planWitness(dir string, token identity.Token) (plan joinPlan, err error) {
+	bind := cmp.Or(o.Bind, o.Listen, "0.0.0.0")
+	old := localnode.Witness{Dir: dir}
 	_ = old.UseIdentity() // --again replaces a damaged identity
-	if !reflect.DeepEqual(c.initPortFlags, initPortFlags{Listen: c.Listen, Bind: c.Bind, Port: c.Port, Metrics: c.Metrics, Enrol: defaultEnrolPort}) {
-		return plan, command.UsageError{Text: "the token is for a witness, which has no ports for agents, syslog or the API"}
+	if !reflect.DeepEqual(o.Ports, Ports{Listen: o.Listen, Bind: o.Bind, Port: o.Port, Metrics: o.Metrics, Enrol: defaultEnrolPort}) {
+		return plan, OptionError("the token is for a witness, which has no ports for agents, syslog or the API")
 	}
-	if err := home.CheckUnused(dir); err != nil && !c.Again {
+	if err := home.CheckUnused(dir); err != nil && !o.Again {
 		return plan, fmt.Errorf("can't keep a witness in %s: the %w; give another --home, or --again if that is a witness's directory", dir, err)
 	}
-	c.Name, c.Address, c.Port = cmp.Or(c.Name, old.Name), cmp.Or(c.Address, old.Address), cmp.Or(c.Port, portOf(old.Listen))
-	if plan.name, err = c.nodeName(config.Worker); err != nil {
+	o.Name = cmp.Or(o.Name, old.Name)
+	o.Address = cmp.Or(o.Address, old.Address)
+	o.Port = cmp.Or(o.Port, portOf(old.Listen))
+	if plan.name, err = nodeName(o.Name, config.Worker); err != nil {
 		return plan, err
 	}
-	port, err := c.clusterPort(token)
+	port, err := o.clusterPort(token)
 	if err != nil {
 		return plan, err
 	}
 	host, _, _ := net.SplitHostPort(old.Listen)
-	if c.Bind+c.Listen == "" {
+	if o.Bind+o.Listen == "" {
 		bind = cmp.Or(host, bind)
 	}
-	listen, metrics := net.JoinHostPort(bind, strconv.Itoa(port)), cmp.Or(c.Metrics, old.Metrics)
+	listen, metrics := net.JoinHostPort(bind, strconv.Itoa(port)), cmp.Or(o.Metrics, old.Metrics)
 	if metrics == "off" {
 		metrics = ""
 	}
 	check := localnode.Witness{Dir: dir, Name: plan.name, Address: token.Addresses[0], Join: token.Addresses, Listen: listen, Metrics: metrics, ElectionTimeout: localnode.DefaultElectionTimeout}
 	if _, err := check.Settings(); err != nil {
-		return plan, command.UsageError{Text: err.Error()}
+		return plan, OptionError(err.Error())
 	}
 	plan.release, plan.save = func() {}, func(j identity.Joined) error {
 		// A witness has no session, from which the master could take its address.
-		j.Identity.Address = cmp.Or(c.ownAddress(bind, port), net.JoinHostPort(sourceAddress(j.Via), strconv.Itoa(port)))
+		j.Identity.Address = cmp.Or(o.ownAddress(bind, port), net.JoinHostPort(sourceAddress(j.Via), strconv.Itoa(port)))
 		j.Identity.Listen, j.Identity.Metrics = listen, metrics
 		if err := setAsideElection(dir); err != nil {
 			return err
 		}
 		return home.WriteIdentity(dir, j.Identity.Text())
 	}
-	if c.Again {
+	if o.Again {
 		plan.release, err = localnode.Reserve(dir)
 	}
 	return plan, err

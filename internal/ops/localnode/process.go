@@ -1,8 +1,9 @@
-package nodecmd
+package localnode
 
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path"
@@ -13,7 +14,6 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/cli/command"
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/ctl"
 )
@@ -24,19 +24,27 @@ type Process struct {
 	pid      int // 0 if it isn't visible here
 	UID, gid int
 	unit     string // the systemd service whose main process it is, or ""
-	isDaemon bool   // "testudo node --daemon" has started it, with flags that start can do without
+	isDaemon bool   // "testudo node --daemon" has started it, with flags that Start can do without
 	isStale  bool   // its program has been replaced since, as by an upgrade
+	caller   Caller
+}
+
+// Caller is the command that may start a node again.
+type Caller struct {
+	Program string    // the name under which it was called
+	Stderr  io.Writer // for the new process's messages while it starts
 }
 
 var plainNodeFlag = regexp.MustCompile(`^(-[dqr]+|--(daemon|debug|quiet|root|home(=.*)?))$`)
 
 // FindProcess returns the process of the node in dir, or nil if the node is stopped.
-func FindProcess(ctx context.Context, dir string) (*Process, error) {
+func FindProcess(ctx context.Context, dir string, caller Caller) (*Process, error) {
 	pid, running, err := ctl.FindProcess(ctx, dir)
 	if err != nil || !running {
-		return nil, command.WithRemedy(err, dir)
+		return nil, ctl.WithRemedy(err, dir)
 	}
-	p, proc := &Process{dir: dir, pid: pid}, "/proc/"+strconv.Itoa(pid)
+	p := &Process{dir: dir, pid: pid, caller: caller}
+	proc := "/proc/" + strconv.Itoa(pid)
 	var owner syscall.Stat_t
 	if syscall.Stat(proc, &owner) != nil {
 		p.UID, p.gid, _ = home.NodeIdentity(dir)
@@ -48,7 +56,8 @@ func FindProcess(ctx context.Context, dir string) (*Process, error) {
 	groups, _ := os.ReadFile(proc + "/cgroup")
 	args := strings.Split(string(line), "\x00")
 	hasOwnFlags := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-") && !plainNodeFlag.MatchString(arg) })
-	p.isStale, p.isDaemon = strings.HasSuffix(program, " (deleted)"), slices.Contains(args, "--daemon") && !hasOwnFlags
+	p.isStale = strings.HasSuffix(program, " (deleted)")
+	p.isDaemon = slices.Contains(args, "--daemon") && !hasOwnFlags
 	if unit := path.Base(strings.TrimSpace(string(groups))); strings.HasSuffix(unit, ".service") {
 		if main, _ := systemctl(ctx, "show", "--property=MainPID", "--", unit); main == "MainPID="+strconv.Itoa(pid) {
 			p.unit = unit
@@ -66,9 +75,10 @@ func systemctl(ctx context.Context, args ...string) (string, error) {
 	return text, nil
 }
 
-// CanStart reports whether start works. It doesn't for a node in the foreground or in a container.
+// CanStart reports whether Start works. It doesn't for a node in the foreground or in a container.
 func (p *Process) CanStart() bool { return p.unit != "" || p.isDaemon }
 
+// Stop stops the node, through systemd if that manages it, and waits until it has exited.
 func (p *Process) Stop(ctx context.Context) (err error) {
 	if p.unit != "" {
 		_, err = systemctl(ctx, "stop", "--", p.unit)
@@ -84,17 +94,17 @@ func (p *Process) Stop(ctx context.Context) (err error) {
 
 // Start starts the stopped node under the same account. A daemon gets this command's program and
 // environment: root must not run what the node's account could have chosen.
-func (p *Process) Start(e *command.Env) error {
+func (p *Process) Start(ctx context.Context) error {
 	if p.unit != "" {
-		_, err := systemctl(e.Ctx, "start", "--", p.unit)
+		_, err := systemctl(ctx, "start", "--", p.unit)
 		return err
 	}
 	program, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(e.Ctx, program, "node", "--daemon", "--home", p.dir) //nolint:gosec // this very program
-	cmd.Args[0], cmd.Stderr = e.Args[0], e.Err
+	cmd := exec.CommandContext(ctx, program, "node", "--daemon", "--home", p.dir) //nolint:gosec // this very program
+	cmd.Args[0], cmd.Stderr = p.caller.Program, p.caller.Stderr
 	if p.UID == 0 {
 		cmd.Args = append(cmd.Args, "--root")
 	} else if os.Geteuid() == 0 && home.Owner(p.dir).UID != p.UID { // a node switches only to its home's owner by itself

@@ -1,0 +1,162 @@
+package delivery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/analysis/notify/indexer"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node"
+)
+
+// SampleRule is the rule id of the sample alert. No shipped rule has it.
+const SampleRule = 999999
+
+// SampleReport says how each destination has taken the sample.
+type SampleReport struct {
+	OK           bool            `json:"ok"`
+	User         string          `json:"user"` // the account that has sent the sample
+	Destinations []forward.Trial `json:"destinations"`
+	Off          []string        `json:"off,omitempty"` // the mistakes that turn sections off, with their lines
+	Notes        []string        `json:"notes,omitempty"`
+}
+
+// SendSample sends a sample alert of the given level to the destinations whose names have all the
+// words in asked. It fails if there is no such destination.
+func (s *Sender) SendSample(ctx context.Context, asked string, level int) (*SampleReport, error) {
+	cfg := s.cfg
+	report := &SampleReport{User: s.user}
+	all, err := node.Destinations(cfg, s.home)
+	if err != nil {
+		return nil, err
+	}
+	chosen, names := choose(asked, forward.Numbered(all))
+	report.addUntested(cfg, asked, len(chosen) > 0)
+	if asked == "" || strings.HasPrefix(asked, indexer.AlertsName) || asked == "archives" {
+		report.addIndexer(cfg, s.problems, asked != "")
+	}
+	if len(chosen) == 0 && (asked != "" || report.Off == nil) {
+		lines := slices.Concat(report.Off, report.Notes) // the causes come first
+		if len(names) > 0 {
+			lines = append(lines, fmt.Sprintf("no destination is named %q; the names are: %s", asked, strings.Join(names, ", ")))
+		} else if report.Off == nil {
+			lines = append(lines, "the node has no destination of alerts; add one to "+config.ConfPath+", or an indexer to "+layout.Settings)
+		}
+		return nil, errors.New(strings.ReplaceAll(strings.Join(lines, "\n"), ".\n", "\n")) // the lines are printed as one
+	}
+	report.Notes = append(report.Notes, s.notes...)
+	sample, err := sampleAlert(cfg, level)
+	if err != nil {
+		return nil, err
+	}
+	report.Destinations = forward.Try(ctx, forEachHost(cfg, chosen), sample)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	report.OK = report.Off == nil && !slices.ContainsFunc(report.Destinations, func(t forward.Trial) bool { return !t.OK })
+	return report, nil
+}
+
+// choose returns the destination with the given name, or else those whose names have all the
+// given words. It also returns the names of all.
+func choose(asked string, all []forward.Destination) (chosen []forward.Destination, names []string) {
+	words := strings.Fields(asked)
+	for _, d := range all {
+		own := strings.Fields(d.Name)
+		if slices.Equal(own, words) {
+			return []forward.Destination{d}, nil
+		}
+		names = append(names, d.Name)
+		if !slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(own, word) }) {
+			chosen = append(chosen, d)
+		}
+	}
+	return chosen, names
+}
+
+// forEachHost replaces each destination of the indexer with one for each of its hosts.
+// Otherwise a working host would hide a dead one.
+func forEachHost(cfg *config.Config, chosen []forward.Destination) (all []forward.Destination) {
+	for _, d := range chosen {
+		if d.Bulk == nil || len(cfg.Indexer.Client.Hosts) < 2 {
+			all = append(all, d)
+			continue
+		}
+		for _, host := range cfg.Indexer.Client.Hosts {
+			set := cfg.Indexer
+			set.Client.Hosts, set.Alerts, set.Archives = []string{host}, d.Name == indexer.AlertsName, d.Name == indexer.ArchivesName
+			// With the host as Node, each sample has its own id and isn't taken for a repetition.
+			one := indexer.Destinations(indexer.Options{Settings: &set, Node: host, Log: slog.New(slog.DiscardHandler)})[0]
+			answer := one.Answer
+			one.Answer = func() string { return host + ": " + answer() }
+			all = append(all, one)
+		}
+	}
+	return all
+}
+
+// addIndexer lists the configuration's warnings about the indexer, and says if it gets no alerts.
+func (r *SampleReport) addIndexer(cfg *config.Config, problems []config.Problem, isAsked bool) {
+	for _, p := range problems {
+		if p.Path == "indexer.alerts" || p.Path == "indexer.archives" {
+			r.Off = append(r.Off, p.String())
+		} else if strings.HasPrefix(p.Path, "indexer.") {
+			r.Notes = append(r.Notes, p.String())
+		}
+	}
+	if set := &cfg.Indexer; !set.Alerts && (set.IsUsed() || isAsked && len(set.Client.Hosts) == 0) {
+		r.Notes = append(r.Notes, "The node sends no alerts to the indexer, because indexer.alerts isn't true in "+layout.Settings+".")
+	}
+}
+
+// addUntested lists the sections that the node has no destination for. If the name that was
+// asked for is found, it lists only the sections of that kind, such as "syslog".
+func (r *SampleReport) addUntested(cfg *config.Config, asked string, isFound bool) {
+	for _, p := range cfg.Notifications.Unusable {
+		if !isFound || strings.HasPrefix(p.Path, asked) {
+			r.Off = append(r.Off, p.String())
+		}
+	}
+	if isFound && asked != "" {
+		return
+	}
+	for _, s := range []config.Service{config.MailService, config.IntegrationService, config.SyslogOutputService} {
+		if !cfg.Runs(s) {
+			r.Notes = append(r.Notes, fmt.Sprintf("The destinations of %s aren't tested, because %s is external.", s.Daemon(), s.Setting()))
+		}
+	}
+}
+
+// sampleAlert renders an alert of this node that says that it is a test.
+func sampleAlert(cfg *config.Config, level int) (forward.Sample, error) {
+	host, err := os.Hostname()
+	if err != nil {
+		return forward.Sample{}, err
+	}
+	var e event.Event
+	text := "This is a test of node " + cfg.Cluster.NodeName + ", sent with 'testudo alerts test'. Nothing has happened."
+	if err := e.Parse("1:testudo-alerts-test:"+text, time.Now(), host); err != nil {
+		return forward.Sample{}, err
+	}
+	rule := &event.Rule{ID: SampleRule, Level: level, Description: "TEST: sample alert from Testudo. No action is needed.", Groups: "testudo_test,"}
+	verdict := &event.Verdict{Rule: rule, Description: rule.Description, Fired: 1}
+	r := alert.New(alert.Options{
+		Manager: host, Cluster: &alert.Cluster{Name: cfg.Cluster.Name, Node: cfg.Cluster.NodeName}, MailLevel: cfg.Analysis.EmailAlertLevel,
+	})
+	object, objectGap := r.AppendJSON(nil, &e, verdict, nil, alert.Alert)
+	lines, linesGap := r.AppendText(nil, &e, verdict, nil)
+	return forward.Sample{
+		JSON: string(alert.InsertPosition(object, objectGap, 0)),
+		Text: strings.TrimSuffix(string(alert.InsertPosition(lines, linesGap, 0)), "\n"),
+	}, nil
+}

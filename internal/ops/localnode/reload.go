@@ -1,0 +1,52 @@
+package localnode
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"syscall"
+	"time"
+
+	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/ops/ctl"
+)
+
+// reloadTimeout is how long the node may take to apply its settings.
+const reloadTimeout = time.Minute
+
+// Reload checks the settings of the node in dir, signals the node, and waits until it has read
+// them. It fails if a change isn't in force afterwards.
+func Reload(ctx context.Context, dir string) error {
+	pid, running, err := ctl.FindProcess(ctx, dir)
+	switch {
+	case err != nil:
+		return ctl.WithRemedy(err, dir)
+	case !running:
+		return fmt.Errorf("no node is running in %s; %s", dir, HowToStart)
+	case pid == 0:
+		return errors.New("the node's process isn't visible here; run this command in its container")
+	}
+	if _, problems := home.ReadConfig(dir, home.StartedAs(dir)); config.HasErrors(problems) {
+		return fmt.Errorf("the running settings stay in force: %w", config.Error(problems))
+	}
+	if _, err := ownState(ctx, dir, ""); err != nil { // a node that is still starting may not handle the signal yet
+		return ctl.WithRemedy(err, dir)
+	}
+	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil {
+		return fmt.Errorf("signal process %d: %w", pid, err)
+	}
+	var state rollout.State
+	if !await(ctx, reloadTimeout, func() bool {
+		state, err = ownState(ctx, dir, "")
+		return err == nil && len(state.Unread) == 0
+	}) {
+		return errors.Join(ctx.Err(), errors.New("the node hasn't read its settings; see 'testudo doctor'"))
+	}
+	if len(state.NeedsRestart) > 0 {
+		return fmt.Errorf("these settings aren't in force yet: %s; run 'testudo restart', and 'testudo doctor' if that fails", strings.Join(state.NeedsRestart, ", "))
+	}
+	return nil
+}

@@ -1,0 +1,158 @@
+package localnode
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node/preflight"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/lifecycle"
+)
+
+// masterlessWait is how long Restart waits for a node that had no master to be ready.
+const masterlessWait = 3 * time.Second
+
+// Restart checks the node's settings, restarts it and waits until it is ready. timeout limits
+// each wait. progress receives sentences for the operator.
+func (p *Process) Restart(ctx context.Context, timeout time.Duration, progress func(string)) error {
+	began := time.Now()
+	name := Describe(p.dir).Node
+	_, lost := ctl.New(p.dir).Nodes(ctx, nil)
+	if err := p.restart(ctx, timeout, progress); err != nil {
+		return err
+	}
+	wait := timeout
+	hasNoMaster := fault.Has(lost, fault.NotConnected)
+	if hasNoMaster {
+		wait = min(wait, masterlessWait)
+	}
+	switch ready := AwaitReady(ctx, p.dir, wait); {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case ready:
+		progress(fmt.Sprintf("%s is back and ready after %.1fs.", name, time.Since(began).Seconds()))
+	case hasNoMaster:
+		progress(name + " is back, but isn't ready until it reaches its master; see 'testudo doctor'.")
+	default:
+		return fmt.Errorf("%s has restarted, but isn't ready after %s; see 'testudo doctor'", name, wait)
+	}
+	return nil
+}
+
+// restart restarts the node, unless it couldn't start again.
+func (p *Process) restart(ctx context.Context, timeout time.Duration, progress func(string)) error {
+	if !IsWitness(p.dir) {
+		cfg, problems := home.ReadConfig(p.dir, home.StartedAs(p.dir))
+		if p.isStale { // otherwise the node runs the other checks itself
+			problems = preflight.StartProblems(ctx, cfg, problems, p.UID == 0)
+		}
+		if err := config.Error(problems); err != nil {
+			return fmt.Errorf("the node goes on running, because it couldn't start again: %s", strings.TrimPrefix(err.Error(), config.ErrInvalid.Error()+":\n"))
+		}
+	}
+	switch {
+	case p.isStale && !p.CanStart():
+		return errors.New("the node's program has been replaced, and only a new process runs the new one; end it with 'testudo stop', and start it as before")
+	case p.isStale:
+		progress("The node's program has been replaced, so it gets a new process.")
+		if err := p.Stop(ctx); err != nil {
+			return err
+		}
+		return p.Start(ctx)
+	case IsWitness(p.dir):
+		return p.restartWitness(ctx, timeout)
+	}
+	return restartInPlace(ctx, p.dir, timeout)
+}
+
+// restartInPlace makes the node rebuild itself in its process.
+func restartInPlace(ctx context.Context, dir string, timeout time.Duration) error {
+	before, err := ownState(ctx, dir, "")
+	if err == nil && before.Unsupported != "" {
+		err = errors.New("the node can't restart, because " + before.Unsupported)
+	}
+	if err == nil {
+		_, err = ownState(ctx, dir, before.Node)
+	}
+	if err != nil {
+		return ctl.WithRemedy(err, dir)
+	}
+	var after rollout.State
+	switch back := await(ctx, timeout, func() bool {
+		after, err = ownState(ctx, dir, "")
+		return err == nil && !after.Restarting && (after.Run != before.Run || after.Failure != "")
+	}); {
+	case !back:
+		return errors.Join(ctx.Err(), fmt.Errorf("the node hasn't come back; see %s", filepath.Join(dir, layout.ClusterLog)))
+	case after.Failure != "":
+		return fmt.Errorf("the node can't start with its new settings, and runs with its last good ones: %s", strings.TrimSuffix(after.Failure, "."))
+	}
+	return nil
+}
+
+// restartWitness signals the witness, and waits until it has rewritten its lock file.
+func (p *Process) restartWitness(ctx context.Context, timeout time.Duration) error {
+	if p.pid == 0 {
+		return errors.New("the witness's process isn't visible here; run this command in its container")
+	}
+	lock := filepath.Join(p.dir, home.LockPath)
+	before, err := os.Stat(lock)
+	if err == nil {
+		err = syscall.Kill(p.pid, RestartSignal)
+	}
+	if err == nil && !await(ctx, timeout, func() bool {
+		after, err := os.Stat(lock)
+		return err == nil && !after.ModTime().Equal(before.ModTime())
+	}) {
+		err = errors.Join(ctx.Err(), fmt.Errorf("the witness hasn't come back; see %s", filepath.Join(p.dir, layout.ClusterLog)))
+	}
+	return err
+}
+
+// ownState asks the node in dir for its state, without its master. If restart is the node's name,
+// the node also begins a restart.
+func ownState(ctx context.Context, dir, restart string) (rollout.State, error) {
+	report, err := ctl.New(dir).Restart(ctx, rollout.Request{Local: true, Restart: restart})
+	if err == nil && !report.Local || errors.Is(err, ctl.ErrTooOld) {
+		err = errors.New("the node runs an older program, which lacks this command; end it with 'testudo stop', and start it as before")
+	}
+	if err != nil {
+		return rollout.State{}, err
+	}
+	return report.Nodes[0], nil
+}
+
+// AwaitReady waits until the node or witness in dir is ready.
+func AwaitReady(ctx context.Context, dir string, timeout time.Duration) bool {
+	return await(ctx, timeout, func() bool {
+		if IsWitness(dir) {
+			_, running, _ := ctl.FindProcess(ctx, dir)
+			state, _ := replica.WitnessState(dir)
+			return running && state == replica.StateWitness
+		}
+		state, _ := ownState(ctx, dir, "") // a node that doesn't answer isn't ready
+		return state.Ready
+	})
+}
+
+// await polls until holds returns true. It returns false after the timeout, or when ctx ends.
+func await(ctx context.Context, timeout time.Duration, holds func() bool) bool {
+	for deadline := time.Now().Add(timeout); !holds(); {
+		if time.Now().After(deadline) || !lifecycle.Sleep(ctx, 50*time.Millisecond) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,47 @@
+// Package recovery saves a node and takes it back to a backup (docs/backup.md). It deals with the
+// node's process, role and replicated state; package backup writes and reads the archive.
+package recovery
+
+import (
+	"context"
+	"io"
+	"os"
+	"strings"
+
+	"testudo/internal/ops/backup"
+)
+
+// Archive describes an archive that has been verified.
+type Archive struct {
+	File  string `json:"file"`
+	Bytes int64  `json:"bytes"`
+	*backup.Contents
+	LeftOut backup.Omitted `json:"left_out,omitzero"`
+}
+
+// Verify reads an archive from its beginning.
+func Verify(ctx context.Context, f *os.File) (*Archive, error) {
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
+		return nil, err
+	}
+	contents, err := backup.Verify(ctx, io.NewSectionReader(f, 0, size))
+	if err != nil {
+		return nil, err
+	}
+	return &Archive{File: f.Name(), Bytes: size, Contents: contents}, nil
+}
+
+// CountAgents returns the number of agents' keys in the archive.
+func (a *Archive) CountAgents() int { return len(agentsIn(a.Keys)) }
+
+// agentsIn returns the agents in the text of a client.keys, each as its ID and name.
+func agentsIn(keys []byte) map[string]bool {
+	agents := map[string]bool{}
+	for line := range strings.Lines(string(keys)) {
+		if f := strings.Fields(line); len(f) >= 4 && !strings.ContainsAny(f[0][:1]+f[1][:1], "#!") {
+			agents[f[0]+" "+f[1]] = true
+		}
+	}
+	return agents
+}

@@ -1,0 +1,67 @@
+package recovery
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/openfile"
+)
+
+// AddDatabaseBackup copies a backup of the agent database into the home, because the node reads
+// only its own directory. The same backup may be there already.
+func AddDatabaseBackup(dir string, f *os.File) error {
+	name := filepath.Join(layout.DatabaseBackupDir, filepath.Base(f.Name()))
+	err := writeForNode(dir, name, func(w io.Writer) error {
+		_, err := io.Copy(w, f)
+		return err
+	})
+	if err != nil && !errors.Is(err, os.ErrExist) {
+		return err
+	}
+	if own := filepath.Join(dir, name); !haveSameContent(f.Name(), own) {
+		return fmt.Errorf("%s is another backup with the same name; move it away first", own)
+	}
+	return nil
+}
+
+// writeForNode writes a new file that only the node's account can read. name is relative to dir.
+func writeForNode(dir, name string, write func(io.Writer) error) error {
+	root, err := home.Open(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	f, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	if err = errors.Join(write(f), f.Close()); err != nil {
+		return errors.Join(err, root.Remove(name))
+	}
+	return nil
+}
+
+// haveSameContent reports whether two files can be read and are equal.
+func haveSameContent(a, b string) bool {
+	sum := func(name string) []byte {
+		f, _, err := openfile.Regular(os.OpenFile, name)
+		if err != nil {
+			return nil
+		}
+		defer f.Close()
+		hash := sha256.New()
+		if _, err := io.Copy(hash, f); err != nil {
+			return nil
+		}
+		return hash.Sum(nil)
+	}
+	first := sum(a)
+	return first != nil && bytes.Equal(first, sum(b))
+}

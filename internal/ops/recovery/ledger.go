@@ -1,0 +1,90 @@
+package recovery
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node/failover"
+	"testudo/internal/ops/backup"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/ops/localnode"
+	"testudo/internal/platform/screen"
+)
+
+// ledgerTemp returns a new name in the home for a copy of the replicated state.
+func ledgerTemp() string {
+	return filepath.Join(layout.DatabaseBackupDir, backup.TempPrefix+rand.Text())
+}
+
+// saveLedger writes the replicated state to s.Ledger: through the node, or from its files if it is stopped.
+func saveLedger(ctx context.Context, s backup.Source) error {
+	_, running, err := ctl.FindProcess(ctx, s.Dir)
+	if running {
+		_, err = ctl.New(s.Dir).Masters(ctx, failover.Request{Op: failover.OpBackup, File: filepath.Join(s.Dir, s.Ledger)})
+	}
+	if running || err != nil {
+		return err
+	}
+	release, err := localnode.Reserve(s.Dir)
+	if err != nil {
+		return err
+	}
+	defer release()
+	return writeForNode(s.Dir, s.Ledger, func(w io.Writer) error {
+		return replica.BackupStopped(replica.Config{Dir: filepath.Join(s.Dir, home.MastersDir), Cluster: s.Manifest.Cluster, Name: s.Manifest.Node}, w)
+	})
+}
+
+// IsLedger reports whether a file is a backup of only the replicated state.
+func IsLedger(f io.ReaderAt) bool {
+	const firstName = "backup.json\x00" // in that tar archive
+	head := make([]byte, len(firstName))
+	_, _ = f.ReadAt(head, 0) // a short file is reported as an archive that is cut off
+	return string(head) == firstName
+}
+
+// CheckLedger returns an error unless a node of the given cluster runs in dir. cluster is "" if
+// the backup in file doesn't name it.
+func CheckLedger(ctx context.Context, dir, file, cluster string) error {
+	if _, running, err := ctl.FindProcess(ctx, dir); err == nil && !running {
+		return fmt.Errorf("no node is running in %s, and the replicated state needs one; on a new machine, first restore the node without --cluster and start it", dir)
+	}
+	if own := localnode.Describe(dir).Cluster; cluster != "" && own != cluster {
+		return fmt.Errorf("%s is from cluster %s, and this node belongs to %s", file, screen.Printable(cluster), own)
+	}
+	return nil
+}
+
+// RestoreLedger makes the node in dir load the replicated state that write provides. If the
+// cluster has a master, the present state is first saved in the file kept.
+func RestoreLedger(ctx context.Context, dir string, write func(io.Writer) error) (report failover.Report, kept string, err error) {
+	ask := func(request failover.Request) (failover.Report, error) {
+		answer, err := ctl.New(dir).Masters(ctx, request)
+		return answer, ctl.WithRemedy(err, dir)
+	}
+	temp := ledgerTemp()
+	state := filepath.Join(dir, temp)
+	defer os.Remove(state)
+	if err := writeForNode(dir, temp, write); err != nil {
+		return report, "", err
+	}
+	if report, err = ask(failover.Request{Op: failover.OpStatus}); err != nil {
+		return report, "", err
+	}
+	if report.Replica != nil && report.Replica.Master != "" {
+		kept = filepath.Join(dir, layout.DatabaseBackupDir, "before-restore-"+time.Now().Format("20060102-150405.000")+".tar")
+		if _, err := ask(failover.Request{Op: failover.OpBackup, File: kept}); err != nil {
+			return report, "", fmt.Errorf("can't keep the present state, so nothing was changed: %w", err)
+		}
+	}
+	report, err = ask(failover.Request{Op: failover.OpRestore, File: state})
+	return report, kept, err
+}

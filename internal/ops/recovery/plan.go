@@ -1,0 +1,134 @@
+package recovery
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/node/failover"
+	"testudo/internal/ops/agentadmin"
+	"testudo/internal/ops/backup"
+	"testudo/internal/ops/localnode"
+	"testudo/internal/platform/screen"
+)
+
+// Options say where and how to restore a node.
+type Options struct {
+	Dir      string // empty, or the home of the same node
+	KeysFile string // a client.keys that a fixed master gets instead of the archive's, or ""
+	Caller   localnode.Caller
+}
+
+// Plan is a restore that has been checked, and hasn't changed anything yet.
+type Plan struct {
+	Options
+	Replaced, Deleted []string // files of the home
+
+	archive *Archive
+	target  backup.Target
+	process *localnode.Process // nil if the node is stopped
+}
+
+// NewPlan checks that the archive fits the home, and that a running node could be started again.
+func NewPlan(ctx context.Context, archive *Archive, o Options) (p *Plan, err error) {
+	p = &Plan{Options: o, archive: archive}
+	if err := p.renewTarget(); err != nil {
+		return nil, err
+	}
+	if p.process, err = localnode.FindProcess(ctx, o.Dir, o.Caller); err != nil {
+		return nil, err
+	}
+	if p.IsRunning() && !p.process.CanStart() {
+		return nil, fmt.Errorf("the node in %s runs in the foreground, in a container or with flags of its own, so this command couldn't start it again; end it with 'testudo stop' first", o.Dir)
+	}
+	if p.Replaced, p.Deleted, err = archive.Preview(p.target); err != nil {
+		return nil, fmt.Errorf("compare %s with the archive: %w", o.Dir, err)
+	}
+	return p, nil
+}
+
+// IsRunning reports whether the node was running when the plan was made.
+func (p *Plan) IsRunning() bool { return p.process != nil }
+
+// UndoesRevocations reports whether a master's register of nodes and invitations goes back.
+func (p *Plan) UndoesRevocations() bool {
+	return p.archive.Key != "" && !slices.Contains(p.target.Keep, ledger.StorePath(ledger.Identity))
+}
+
+// LostAgents returns the ID and name of each agent whose key the home has now, and won't have
+// afterwards.
+func (p *Plan) LostAgents() []string {
+	keys, _ := os.ReadFile(filepath.Join(p.Dir, layout.Keys)) // an empty directory has none
+	newer, restored := agentsIn(keys), p.archive.Keys
+	if p.KeysFile != "" {
+		restored = p.target.Extra[layout.Keys]
+	}
+	for agent := range agentsIn(restored) {
+		delete(newer, agent)
+	}
+	return slices.Sorted(maps.Keys(newer))
+}
+
+func (p *Plan) renewTarget() (err error) {
+	if p.target, err = targetFor(p.Dir, p.archive.Contents, p.KeysFile); err != nil {
+		return fmt.Errorf("can't restore %s: %w", screen.Printable(p.archive.Node), err)
+	}
+	return nil
+}
+
+// targetFor checks that the archive fits the home, and decides which of the home's files stay.
+func targetFor(dir string, b *backup.Contents, keysFile string) (t backup.Target, err error) {
+	t = backup.Target{Dir: dir, Extra: map[string][]byte{}}
+	now, hasElection := localnode.Describe(dir), replica.HasState(filepath.Join(dir, home.MastersDir))
+	isSame := now.Node == b.Node && (now.Kind == "" || now.Cluster == b.Cluster && (now.Kind == backup.Witness) == (b.Kind == backup.Witness))
+	isUsed := now.Key != "" || hasElection || len(agentadmin.AgentNames(dir)) > 0 // more than a new installation
+	switch {
+	case home.IsAgent(dir):
+		err = fmt.Errorf("%s holds a Wazuh agent; give another --home, such as %s", dir, home.BesideAgent)
+	case !home.CanCreate(dir):
+		err = fmt.Errorf("can't write to %s; run this as root or as its owner, or give another --home", dir)
+	case now.Node != "" && !isSame && (isUsed || b.Kind == backup.Witness):
+		err = fmt.Errorf("%s holds another node, %s of cluster %s; give an empty directory with --home", dir, now.Node, now.Cluster)
+	case b.Kind == backup.Master && (hasElection || isSame && now.Kind != backup.Master && now.Kind != ""):
+		err = errors.New("it was a fixed master then and isn't now, so it would start as a second master; if the whole cluster is lost, give an empty directory with --home")
+	case b.Kind != backup.Master && now.Kind == backup.Master && isUsed:
+		err = fmt.Errorf("it was a %s then and is a fixed master now, so its cluster would lose its master and the newer keys; "+
+			"use a backup that it made as a fixed master, or, to rebuild the earlier cluster, stop it and give an empty directory with --home", b.Kind)
+	case keysFile != "" && b.Kind != backup.Master:
+		err = errors.New("--keys is only for a fixed master")
+	case keysFile != "":
+		if t.Extra[layout.Keys], err = os.ReadFile(keysFile); err == nil && len(agentsIn(t.Extra[layout.Keys])) == 0 {
+			err = fmt.Errorf("%s has no agents' keys", keysFile)
+		}
+	}
+	if err == nil && !localnode.HasConf(dir) && !identity.Exists(dir) {
+		err = b.CheckEmpty(dir)
+	}
+	// The node may have joined again, or got a new certificate. Only a master with another
+	// certificate authority needs the old identity.
+	if now.Key != "" && (now.Key == b.Key || b.Key == "" || now.Kind != backup.Master) {
+		t.Keep = append(t.Keep, identity.Path)
+		if register, _ := os.ReadFile(filepath.Join(dir, ledger.StorePath(ledger.Identity))); json.Valid(register) {
+			t.Keep = append(t.Keep, ledger.StorePath(ledger.Identity))
+		}
+	}
+	if isSame && now.Kind != backup.Master || hasElection {
+		t.Keep = append(t.Keep, layout.KnownMasters)
+	}
+	if b.Address != "" && !hasElection {
+		name, text := replica.EmptyState(b.Cluster, b.Node)
+		t.Extra[path.Join(home.MastersDir, name)], t.Extra[failover.AddressPath] = text, []byte(b.Address+"\n")
+	}
+	return t, err
+}

@@ -1,0 +1,72 @@
+package setup
+
+import (
+	"crypto/rand"
+	"encoding/hex"
+	"fmt"
+	"os"
+	"strings"
+
+	"testudo/internal/cluster/election/masterport"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/textfile"
+)
+
+// Secrets are the sources of a new node's secrets. The file "-" is standard input.
+type Secrets struct {
+	Key          string // the cluster's key; the default is KeyFile, then $TESTUDO_KEY
+	KeyFile      string
+	Password     bool // generate an enrolment password
+	PasswordFile string
+}
+
+// keyVariable names the environment variable that may hold the cluster key.
+const keyVariable = "TESTUDO_KEY"
+
+// addTo adds the cluster's key and the enrolment password to spec, if there are any.
+func (s *Secrets) addTo(spec *home.Spec) (err error) {
+	switch {
+	case s.Key != "":
+		spec.Key = s.Key
+	case s.KeyFile == "":
+		spec.Key = strings.TrimSpace(os.Getenv(keyVariable))
+	default:
+		if spec.Key, err = textfile.ReadSecret(s.KeyFile, "key", textfile.Trimmed); err != nil {
+			return err
+		}
+	}
+	var password string
+	if s.Password {
+		password = rand.Text()
+	} else if s.PasswordFile != "" {
+		password, err = textfile.ReadSecret(s.PasswordFile, "enrolment password", textfile.FirstLine)
+	}
+	spec.EnrolPassword = config.Secret(password)
+	return err
+}
+
+// addMasters adds the list of masters and their key to the settings of a new home.
+func (o *Init) addMasters(spec *home.Spec, isNew bool) (err error) {
+	if len(o.Masters) == 0 {
+		return nil
+	}
+	spec.Masters = o.Masters
+	if !isNew {
+		return fmt.Errorf("--masters is only for a new home; edit %s, or use 'testudo ctl masters add'", layout.Settings)
+	}
+	var key masterport.Key
+	switch {
+	case o.MastersKeyFile != "":
+		if key, err = masterport.ReadKey(o.MastersKeyFile); err != nil {
+			return err
+		}
+	case spec.Role == string(config.Master):
+		_, _ = rand.Read(key[:]) // never fails
+	default:
+		return nil
+	}
+	spec.MastersKey = config.Secret(hex.EncodeToString(key[:]))
+	return nil
+}
