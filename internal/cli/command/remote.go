@@ -146,7 +146,7 @@ func (f *ClusterFlags) Connect(e *Env) (node *ctl.Client, where string, err erro
 	return f.Reach(e, f.HomeFlag)
 }
 
-// Reach is connect for a command without NodeFlags.
+// Reach is Connect for a command without NodeFlags.
 func (f *RemoteFlags) Reach(e *Env, h HomeFlag) (node *ctl.Client, where string, err error) {
 	if !f.IsRemote() {
 		dir, err := h.Locate("")
