@@ -186,7 +186,7 @@ func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 	if err != nil {
 		return fmt.Errorf("can't read the backup: %w", err)
 	}
-	reason := "an operator restored a backup on " + id.Name
+	reason := byOperator + "restored a backup on " + id.Name
 	if lease != nil {
 		return lease.restore(ctx, t, reason)
 	}

@@ -150,7 +150,7 @@ func (l *leadership) transfer(ctx context.Context, name string) error {
 	case name == l.in.id.Name:
 		return l.commit(kindChange)
 	}
-	if err := l.handOver(ctx, name, "an operator transferred the role from "+l.in.id.Name); err != nil {
+	if err := l.handOver(ctx, name, byOperator+"transferred the role from "+l.in.id.Name); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, masterTimeout)

@@ -174,7 +174,7 @@ func (r *Replica) leave(ctx context.Context) {
 	defer cancel()
 	// Stop raft at the timeout, in case the hand-over hangs on this node's disk.
 	defer context.AfterFunc(ctx, func() { in.stop(ErrClosed) })()
-	if err := l.handOver(ctx, "", in.id.Name+" was stopped"); err != nil {
+	if err := l.handOver(ctx, "", in.id.Name+wasStopped); err != nil {
 		r.cfg.Log.Info("Stopping without a hand-over", "reason", err)
 		return
 	}

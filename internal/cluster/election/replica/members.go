@@ -226,7 +226,7 @@ func (l *leadership) remove(ctx context.Context, name string) error {
 	case !known:
 		return fmt.Errorf("%q isn't a member", name)
 	case name == l.in.id.Name:
-		if err := l.handOver(ctx, "", name+" was removed"); err != nil {
+		if err := l.handOver(ctx, "", name+wasRemoved); err != nil {
 			return fmt.Errorf("%s is the master and can't hand over: %w", name, err)
 		}
 		return ledger.ErrDeposed // the next master removes this node

@@ -161,7 +161,7 @@ func (r *Replica) Promote(ctx context.Context, expected ...string) error {
 		if err := r.replace(next, t, max(self.Term, s.term)+termGap); err != nil {
 			return err
 		}
-		r.reason = "an operator promoted " + id.Name + " by force"
+		r.reason = byOperator + "promoted " + id.Name + " by force"
 		r.cfg.Log.Warn("This node was promoted by force; the other masters give way when they reach it",
 			"lineage", next.Lineage.Number, "log_from", source)
 		return nil

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -60,6 +61,18 @@ type Change struct {
 	Term   uint64    `json:"term"`
 	Master string    `json:"master"`
 	Reason string    `json:"reason"`
+}
+
+// Parts of a Change's reason that mark it as planned. Nodes of all releases use the same words.
+const (
+	byOperator = "an operator "
+	wasStopped = " was stopped"
+	wasRemoved = " was removed"
+)
+
+// IsPlanned reports whether an operator has caused the change.
+func (c Change) IsPlanned() bool {
+	return strings.HasPrefix(c.Reason, byOperator) || strings.HasSuffix(c.Reason, wasStopped) || strings.HasSuffix(c.Reason, wasRemoved)
 }
 
 // Member describes one master-eligible node or witness.

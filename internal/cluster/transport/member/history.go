@@ -33,7 +33,8 @@ type Departure struct {
 	Connected, Ended       time.Time
 	Reason                 string       // short text for operators
 	Fault                  *fault.Error // nil if the cause has no error number
-	BeforeStart            bool         // the worker left before this master started; Ended is zero, or its last contact, Reason is empty
+	Parting                Parting
+	BeforeStart            bool // the worker left before this master started; Ended is zero, or its last contact, Reason is empty
 }
 
 // Refusal describes a hello that the master refused.
@@ -165,8 +166,11 @@ func (m *history) left(w *member, err error, silence time.Duration) {
 	defer m.mu.Unlock()
 	d := Departure{
 		Name: w.name, Version: w.presents(), Address: w.address, Connected: w.connected, Ended: time.Now(), Fault: numbered(err),
+		Parting: w.farewell.parting(),
 	}
 	switch {
+	case d.Parting == Announced:
+		d.Reason = "the worker closed the connection; it was stopped or restarts"
 	case errors.Is(err, errSilent):
 		d.Reason = fmt.Sprintf("it was silent for more than %s, so the master closed the connection", silence)
 	case errors.Is(err, errReplaced):

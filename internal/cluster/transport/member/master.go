@@ -264,6 +264,7 @@ func (m *Master) serveMember(ctx context.Context, w *member, h session.Hello) {
 	mux := session.NewMux()
 	m.restrict(s, mux)
 	mux.HandleControl("echo-c", w.keepAlive)
+	w.farewell = offerFarewell(s, mux)
 	work := offerAll(m.exchanges, s, mux)
 	if m.cfg.Chooser != nil {
 		work = append(work, m.offerVersion(s, mux))

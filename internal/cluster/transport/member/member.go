@@ -41,6 +41,7 @@ type member struct {
 	session   *session.Session
 	connected time.Time
 	echoed    atomic.Int64  // time of the worker's last keep-alive (echo-c), in Unix nanoseconds
+	farewell  *farewell     // used only by the goroutine that serves the session
 	gone      chan struct{} // closed when the name is free again
 
 	probe   sync.Mutex // guards probing
@@ -90,12 +91,18 @@ func (w *member) alive(ctx context.Context, limit time.Duration) bool {
 	}
 }
 
-func (w *member) ask(ctx context.Context, p *probe, limit time.Duration) {
+// Responds reports whether the worker of s answers a keep-alive within limit. A keep-alive overtakes
+// queued requests, so a busy worker answers it too.
+func Responds(ctx context.Context, s *session.Session, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	_, err := w.session.RequestControl(ctx, "echo-m", []byte("keepalive"))
+	_, err := s.RequestControl(ctx, "echo-m", []byte("keepalive"))
 	var remote *session.RemoteError
-	p.alive = err == nil || errors.As(err, &remote)
+	return err == nil || errors.As(err, &remote)
+}
+
+func (w *member) ask(ctx context.Context, p *probe, limit time.Duration) {
+	p.alive = Responds(ctx, w.session, limit)
 	w.probe.Lock()
 	w.probing = nil
 	w.probe.Unlock()

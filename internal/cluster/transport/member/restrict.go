@@ -14,7 +14,7 @@ import (
 // t_follow is an exception: several workers' reports of lost packets make a master hand over.
 var workerCommands = []string{
 	// the session itself, and transfers into the worker's own directory
-	"echo", "echo-c", "testudo", "t_version", "t_follow", "cancel_task",
+	"echo", "echo-c", "testudo", "t_version", "t_follow", "t_farewell", "cancel_task",
 	"new_str", "str_upd", "t_str_upd", "err_str", "new_file", "file_upd", "t_file_upd", "file_end", "t_file_end",
 	// files
 	"syn_i_w_m_p", "syn_i_w_m", "syn_i_w_m_e", "syn_i_w_m_r", "t_in_step", "t_files", "t_failed",

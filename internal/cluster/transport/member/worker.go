@@ -60,6 +60,7 @@ type Worker struct {
 	problem   status.Tracker
 	connected atomic.Int64 // start of the session in Unix nanoseconds; 0 if not connected
 	route     atomic.Pointer[Route]
+	farewell  atomic.Pointer[farewell] // of the latest session that a master has accepted
 
 	masterLeft time.Time // when the master last closed a session; used only by Run
 	renewed    bool      // the last session ended because of Reconnect; used only by Run
@@ -191,6 +192,7 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	})
 	work := append(offerAll(w.exchanges, s, mux), func(ctx context.Context) { w.awaitIdentity(ctx, s) })
 	w.offerVersion(mux)
+	farewell := offerFarewell(s, mux)
 	try := &attempt{accepted: make(chan struct{}), hello: w.hello()}
 	s.Establish(try.hello, mux, log)
 	s.Go(func(ctx context.Context) {
@@ -198,6 +200,7 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 			s.Close(err)
 			return
 		}
+		w.farewell.Store(farewell)
 		close(try.accepted)
 		w.keepAlive(ctx, s)
 	})
