@@ -81,20 +81,13 @@ func (b *base) currentPlan() services.Plan {
 	return b.plan
 }
 
-// settingsInvalid means that a reload found an error (docs/reference/configuration.md#reload).
-var settingsInvalid = status.Declaration{
-	Name:      "settings-invalid",
-	Severity:  status.Warning,
-	Title:     "The settings have an error",
-	CoveredBy: []string{"settings-held"},
-}
-
 // settingsFailed means that a change failed during a reload
 // (docs/reference/configuration.md#reload).
 var settingsFailed = status.Declaration{
 	Name:     "settings-not-applied",
 	Severity: status.Warning,
 	Title:    "A change of settings can't be applied",
+	Shared:   true,
 }
 
 // restartNeeded means that a changed setting isn't in force after a reload
@@ -105,6 +98,7 @@ var restartNeeded = status.Declaration{
 	Title:     "Changed settings aren't in force yet",
 	CoveredBy: []string{"last-good-settings", "restart-refused"},
 	Planned:   true,
+	Shared:    true,
 }
 
 var errNotRunning = errors.New("apply the settings: the node is starting or stopping")
@@ -123,6 +117,7 @@ func (b *base) Reload(ctx context.Context) error {
 	if l.appliers == nil {
 		return errNotRunning
 	}
+	defer b.recheck() // it raises the condition for invalid files
 	files := restart.Read(b.cfg)
 	wanted, problems := b.cfg.Reread()
 	if err := config.Error(problems); err != nil {
@@ -130,11 +125,8 @@ func (b *base) Reload(ctx context.Context) error {
 		for _, p := range problems {
 			log.Error("The settings have an error, so the running ones stay in force: " + p.String())
 		}
-		b.health.Raise(settingsInvalid, "The settings have an error, so the running ones stay in force: "+problems[0].String(),
-			"Correct the file, check it with 'testudo node -t', and run 'testudo reload'.")
 		return err
 	}
-	b.health.Clear(settingsInvalid)
 	l.files, l.wanted, l.warnings = files, wanted, config.LogNew(log, l.warnings, problems)
 	err := b.applyLocked(ctx)
 	if err != nil {
@@ -178,6 +170,9 @@ func (b *base) applyLocked(ctx context.Context) error {
 	earlier := b.settingsStatus()
 	l.status.Store(&now)
 	b.restarts.Reloaded(l.files, failures == nil && len(now.NeedsRestart) == 0)
+	if failures == nil {
+		b.checks.Reloaded()
+	}
 	if applied := before.Changes(b.current()); applied != nil {
 		log.Info("Applied the changed settings: " + strings.Join(applied, ", "))
 	}

@@ -9,6 +9,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/keytable"
+	"testudo/internal/node/checkup"
 	"testudo/internal/node/restart"
 	"testudo/internal/node/services"
 	"testudo/internal/platform/confine"
@@ -35,6 +36,7 @@ type base struct {
 	key      *sharedkey.Holder // use it in place of cfg.Cluster.Key, which a rotation outdates
 	live     reloadState       // for Reload and NeedsRestart
 	restarts *restart.Restarter
+	checks   *checkup.Checker // set by newHealth
 
 	isMaster atomic.Bool    // whether the current role, or the one being built, is the master
 	tag      logging.TagVar // the tag in the lines of log; setMaster updates it

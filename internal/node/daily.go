@@ -18,6 +18,7 @@ var reportsUnusable = status.Declaration{
 	Name:     "reports-unusable",
 	Severity: status.Warning,
 	Title:    "The settings of a daily report have a mistake",
+	Shared:   true,
 }
 
 // newDaily builds the service that runs the daily maintenance of old logs. The service only

@@ -252,6 +252,7 @@ var inventoryIndexOff = status.Declaration{
 	Name:     "inventory-index-off",
 	Severity: status.Warning,
 	Title:    "The inventory isn't sent to the indexer",
+	Shared:   true,
 }
 
 // newInventoryIndex builds the service that keeps the agents' inventory in the indexer, if that is on.

@@ -142,6 +142,7 @@ func readiness(b *base) dapi.Readiness {
 func (s *apiFunctions) surveyOf(r *role, master *survey.MasterConfig, worker *survey.WorkerConfig) *survey.Service {
 	cfg := s.surveyConfig
 	cfg.Master, cfg.Worker, cfg.Health = master, worker, r.clusterHealth
+	cfg.Reports = r.reports
 	cfg.Calls = func() dapi.Caller { return r.requests }
 	return s.survey.With(cfg)
 }

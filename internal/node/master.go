@@ -327,6 +327,7 @@ func (s *roleRunner) masterCluster(ctx context.Context, r *role, lease ledger.Le
 	})
 	r.group.Add("cluster", func(ctx context.Context) error { return m.member.Serve(ctx, m.listener) })
 	r.group.Add("balance of agents", m.balance.Run)
+	s.masterAlarms(r, lease)
 	s.masterHAProxy(r)
 	return nil
 }

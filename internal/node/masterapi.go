@@ -150,7 +150,7 @@ func (s *roleRunner) masterWhy(r *role) *why.Master {
 	m := r.master
 	return why.NewMaster(why.MasterConfig{
 		Name: s.cfg.Cluster.NodeName, Snapshot: m.nodes.Snapshot, LeftOut: m.files.LeftOut,
-		Health: r.health, Silence: s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
+		Health: r.health, Recheck: s.recheck, Silence: s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
 		Identity: s.identity, Components: s.metrics, Registry: func() why.Registry { return m.member },
 		Revoke: func(ctx context.Context, name string) (identity.Role, error) { return s.revoke(ctx, m, name) },
 		Forget: func(ctx context.Context, name string) (why.Outcome, error) {

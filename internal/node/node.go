@@ -35,6 +35,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/sdnotify"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
 )
 
 // Options holds the arguments of New.
@@ -99,7 +100,8 @@ type Node struct {
 	syslog    *syslogPorts
 	http      *httpAPI
 
-	onClosing func(stage) // lets a test see the order of closing; may be nil
+	stopWanted <-chan struct{} // closed when the context of Run ends
+	onClosing  func(stage)     // lets a test see the order of closing; may be nil
 }
 
 // New builds a node. The caller must have locked and prepared the node's home directory
@@ -171,6 +173,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 		isReady:      n.takesAgents,                                                                         // Late: it uses n.listen and n.analysis, which are built later
 		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) }, // Late: n.listen is built later
 		relays:       func(c response.Command) bool { return n.analysis.relays(b, c) },                      // Late: n.analysis is built later
+		submit:       func(ctx context.Context, m []byte) error { return n.analysis.events.Submit(ctx, m) }, // Late: n.analysis is built later
 		showCommands: func(r *role) { n.local.follow(r) },                                                   // Late: n.local is built later
 	})
 	n.add(n.runner)
@@ -233,6 +236,7 @@ func (n *Node) buildOperations(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	n.add(newHealth(b, roles, n.analysis.events, n.whyNotReady, func() bool { return wakeup.IsClosed(n.stopWanted) }))
 	n.add(newReloads(b, n.services))
 	return nil
 }
@@ -299,6 +303,7 @@ func (n *Node) AnalysisTried() <-chan struct{} {
 
 // Run runs the node until ctx ends or one of its tasks fails.
 func (n *Node) Run(ctx context.Context) error {
+	n.stopWanted = ctx.Done()
 	err := n.group.Run(ctx)
 	_, restarting := n.restarts.Progress()
 	if _, goesOn := errors.AsType[*upkeep.TakenError](err); !goesOn && !restarting {

@@ -39,6 +39,7 @@ var notificationsUnusable = status.Declaration{
 	Name:     "notifications-unusable",
 	Severity: status.Warning,
 	Title:    "A destination of alerts isn't in use",
+	Shared:   true,
 }
 
 // notifications delivers alerts to the node's destinations.

@@ -110,6 +110,7 @@ type roleRunner struct {
 	roles         *roleSwitch
 	confirmations *registrar.Confirmations // tracks which new keys are confirmed; outlives each role
 	hadFiles      atomic.Bool              // an earlier role had the cluster's files; see hasFiles
+	lostMaster    atomic.Bool              // see alarm.Takeover.SawLoss
 	// runRoles is the task that runs the first role and any later ones. A test may replace it
 	// before the node runs.
 	runRoles func(ctx context.Context, first *role) error
@@ -129,6 +130,7 @@ type roleParts struct {
 	agentPort    balance.Node                                     // drains this node and counts its agents
 	askListener  func(ctx context.Context, request []byte) []byte // runs a command of this node's listener
 	relays       func(response.Command) bool                      // see guard.Config
+	submit       func(ctx context.Context, event []byte) error    // passes an event to the analysis
 	showCommands func(*role)                                      // gives the local socket the commands of a new role
 }
 
@@ -219,6 +221,9 @@ func (s *roleRunner) closeRole(r *role) {
 		}
 		if r.master != nil {
 			s.closeMaster(r.master)
+		}
+		if r.worker != nil && r.worker.member != nil {
+			s.noteParting(r.worker.member.MasterParting())
 		}
 		r.health.ClearOwn()
 	})

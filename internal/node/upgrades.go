@@ -18,6 +18,7 @@ var upgradesUnusable = status.Declaration{
 	Name:     "upgrades-unusable",
 	Severity: status.Warning,
 	Title:    "Agents can't be upgraded",
+	Shared:   true,
 }
 
 // newUpgrades builds the service that upgrades agents, and the socket on which the API

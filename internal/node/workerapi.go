@@ -71,7 +71,7 @@ func (s *roleRunner) nameMaster(w *workerRole, nodes *nodeinfo.Worker) operator.
 func (s *roleRunner) workerWhy(r *role) *why.Worker {
 	w := r.worker
 	c := why.WorkerConfig{
-		Name: s.cfg.Cluster.NodeName, Link: w.link, InStep: w.files.Ready, Health: r.health, Started: time.Now(),
+		Name: s.cfg.Cluster.NodeName, Link: w.link, InStep: w.files.Ready, Health: r.health, Recheck: s.recheck, Started: time.Now(),
 		Components: s.metrics, NodeHealth: r.clusterHealth,
 	}
 	if s.cfg.CanEnrol() {

@@ -22,8 +22,11 @@ groups:
           description: "Run 'testudo doctor' there."
 
       - alert: TestudoCondition
-        # The alert takes its severity from the condition.
-        expr: testudo_condition == 1
+        # The alert takes its severity from the condition. Other rules cover readiness, the identity
+        # and the disks of alerts and databases. A doubtful setting may stay for good.
+        expr: >-
+          testudo_condition{name!~"not-ready|identity-expires|settings-doubtful"} == 1
+          unless (testudo_condition{name=~"disk-low:.*"} and on (job, instance) testudo_disk_free_bytes / testudo_disk_size_bytes < 0.15)
         for: 2m
         annotations:
           summary: "{{ $labels.instance }} has raised {{ $labels.name }}."

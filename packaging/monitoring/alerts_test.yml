@@ -39,6 +39,10 @@ tests:
     interval: 1m
     input_series:
       - {series: 'testudo_condition{job="testudo",instance="a",name="spool-not-written",severity="critical"}', values: 1x5}
+      - {series: 'testudo_condition{job="testudo",instance="a",name="not-ready",severity="warning"}', values: 1x5}
+      - {series: 'testudo_condition{job="testudo",instance="a",name="disk-low:home",severity="warning"}', values: 1x5}
+      - {series: 'testudo_disk_free_bytes{job="testudo",instance="a",directory="queue/db"}', values: 3x5}
+      - {series: 'testudo_disk_size_bytes{job="testudo",instance="a",directory="queue/db"}', values: 100x5}
     alert_rule_test:
       - {alertname: TestudoCondition, eval_time: 1m, exp_alerts: []}
       - alertname: TestudoCondition

@@ -88,6 +88,7 @@ var notSentCondition = status.Declaration{
 	Name:     "reports-not-sent",
 	Severity: status.Warning,
 	Title:    "A daily report can't be sent",
+	Shared:   true,
 }
 
 const checkDisk = "Free disk space, or make the files and directories writable for the node's account."

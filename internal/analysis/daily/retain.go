@@ -34,6 +34,7 @@ var expiringCondition = status.Declaration{
 	Subject:  "DESTINATION",
 	Severity: status.Warning,
 	Title:    "Undelivered alerts will be deleted",
+	Shared:   true,
 }
 
 // deletedCondition means that retention has deleted a file that the destination hadn't finished
@@ -43,6 +44,7 @@ var deletedCondition = status.Declaration{
 	Subject:  "DESTINATION",
 	Severity: status.Warning,
 	Title:    "Undelivered alerts were deleted",
+	Shared:   true,
 }
 
 // Deliveries tells which files the destinations of alerts still need. Paths are relative to

@@ -21,6 +21,7 @@ var brokenRuleset = status.Declaration{
 	Name:     "ruleset-broken",
 	Severity: status.Critical,
 	Title:    "The ruleset can't be loaded",
+	Shared:   true,
 }
 
 // RulesetState describes the ruleset in use.
@@ -138,7 +139,8 @@ func isInSettings(fault *ruleset.Problem) bool {
 // coveringConditions returns the names of the other conditions that may report the same faults.
 // No single condition covers faults in several files.
 func (l *loader) coveringConditions(faults []*ruleset.Problem) []string {
-	if isInSettings(faults[0]) {
+	isHeld := l.c.Held != nil && l.c.Held() != nil
+	if isHeld || isInSettings(faults[0]) {
 		return []string{"settings-held", "settings-invalid"}
 	}
 	file := faults[0].File

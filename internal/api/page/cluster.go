@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -9,11 +10,6 @@ import (
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/why"
 )
-
-// settleTime is how long a worker may take to get a change, or to check its files after
-// it has connected, before that counts as a problem. A Wazuh worker needs two checks,
-// nine seconds apart.
-const settleTime = 30 * time.Second
 
 // Survey provides the state of the cluster. [survey.Service] implements it.
 type Survey interface {
@@ -26,7 +22,8 @@ type Survey interface {
 type cluster struct {
 	survey.Cluster
 	Here    string // the name of this node
-	Partial bool   // some nodes are left out
+	health  why.Assessment
+	Partial bool // some nodes are left out
 }
 
 // errNoNodes is the problem shown to a user who lacks cluster:read. It is the first page
@@ -44,12 +41,28 @@ func (h *Handler) cluster(r *request) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &cluster{Cluster: *all, Here: h.cfg.Node}
+	c := &cluster{Cluster: *all, Here: h.cfg.Node, health: why.Assess(all.Reports)}
 	if !r.who.Permissions.AllowsAll("cluster:read", "node:id") {
 		c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(n survey.Node) bool { return !r.mayReadNode(n.Name) })
-		c.Partial, c.Strangers = len(c.Nodes) < len(all.Nodes), nil
+		visible := why.Assess(r.readableReports(all.Reports))
+		c.Partial = len(c.Nodes) < len(all.Nodes) || len(visible.Problems) < len(c.health.Problems)
+		c.health = visible
 	}
 	return c, nil
+}
+
+// readableReports returns the reports and findings about the nodes that the user may see.
+func (r *request) readableReports(all []why.Report) (reports []why.Report) {
+	isHidden := func(f why.Finding) bool {
+		return f.Node != "" && !r.mayReadNode(f.Node) || f.Node == "" && f.Kind != ""
+	}
+	for _, report := range all {
+		if r.mayReadNode(cmp.Or(report.Node, report.ToldBy)) {
+			report.Findings = slices.DeleteFunc(slices.Clone(report.Findings), isHidden)
+			reports = append(reports, report)
+		}
+	}
+	return reports
 }
 
 // visibleCluster is like cluster, but fails if the user may see no node.
@@ -87,16 +100,12 @@ func (c *cluster) names(state why.State) (names []string) {
 	return names
 }
 
-// isSettling reports whether a worker has only just connected or fallen behind.
-func isSettling(n *survey.Node) bool {
-	if slices.ContainsFunc(n.Findings, func(f why.Finding) bool { return f.Severity == why.Critical }) {
-		return false
-	}
-	return time.Since(n.Since) < settleTime || time.Since(n.BehindSince) < settleTime
+// isBehind reports whether a connected worker has lacked files for too long.
+func (c *cluster) isBehind(n *survey.Node) bool {
+	return slices.ContainsFunc(c.health.Problems, func(p why.Problem) bool { return p.Name == why.FilesBehind.Name && p.Node == n.Name })
 }
 
-// isBehind reports whether a connected worker has lacked files for too long.
-func isBehind(n *survey.Node) bool { return !n.BehindSince.IsZero() && !isSettling(n) }
+func (c *cluster) isSilent(n *survey.Node) bool { return c.health.Nodes[n.Name] == why.IsSilent }
 
 // behindText returns "3 files behind", or just "behind" if the number is unknown.
 func behindText(n *survey.Node) string {
@@ -119,18 +128,18 @@ func (c *cluster) nodeState(n *survey.Node) state {
 		return state{off, "Unknown"}
 	case c.NoMaster != nil:
 		return state{warn, "No master"}
-	case n.Silent:
+	case c.isSilent(n):
 		return state{warn, "Doesn’t answer"}
 	}
 	tasks := c.nodeTasks(n)
 	switch {
 	case slices.ContainsFunc(tasks, func(t task) bool { return t.Tone == bad }):
 		return state{bad, "Works in part"}
-	case isBehind(n):
+	case c.isBehind(n):
 		return state{warn, capitalise(behindText(n))}
 	case len(tasks) > 0:
 		return state{warn, "Needs attention"}
-	case n.Vitals == nil:
+	case slices.Contains(c.health.Unchecked, n.Name):
 		return state{good, "Connected"}
 	}
 	return state{good, "Well"}

@@ -65,27 +65,3 @@ func (c *cluster) electionTask() (t task, ok bool) {
 	}
 	return t, true
 }
-
-// memberWarnings returns the election's warnings about one node.
-func (c *cluster) memberWarnings(name string) []why.Finding {
-	e := c.Election()
-	if e == nil {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(e.Warnings), func(f why.Finding) bool { return f.Node != name })
-}
-
-// memberTasks returns a task for each warning of the election. It skips nodes that are
-// down, because their own tasks include these warnings.
-func (c *cluster) memberTasks() (tasks []task) {
-	e := c.Election()
-	if e == nil {
-		return nil
-	}
-	for _, f := range e.Warnings {
-		if n := c.Find(f.Node); n == nil && !c.Partial || n != nil && n.State != why.Gone {
-			tasks = append(tasks, withFindings(task{Tone: warn, Title: f.Node + ", a member of the election, needs attention"}, []why.Finding{f}))
-		}
-	}
-	return tasks
-}

@@ -53,7 +53,7 @@ func (c *cluster) fileRow(f survey.File, name string, local bool) fileRow {
 		switch {
 		case n != nil && n.State == why.Gone:
 			down = append(down, node)
-		case lag.Reason == "" && time.Since(lag.Since) < settleTime:
+		case lag.Reason == "" && time.Since(lag.Since) < why.SettleTime:
 			row.Status = state{off, "On its way"}
 		case !slices.Contains(row.Lacking, node):
 			row.Lacking = append(row.Lacking, node)

@@ -3,7 +3,6 @@ package page
 import (
 	"context"
 	"net/http"
-	"slices"
 
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/why"
@@ -38,7 +37,7 @@ func (h *Handler) nodes(r *request) (content, error) {
 		data.Title = c.verdict(nil).Title
 	case len(troubled) > 0:
 		data.Title = nodeList(troubled) + plural(len(troubled), " needs", " need") + " attention."
-	case !slices.ContainsFunc(c.Nodes, func(n survey.Node) bool { return n.Vitals == nil }):
+	case len(c.health.Problems)+len(c.health.Unchecked) == 0:
 		data.Title = c.allNodes("works", "work") + "."
 	}
 	return content{template: "nodes", title: "Nodes", data: data}, nil
@@ -118,11 +117,11 @@ func (c *cluster) nodeVerdict(n nodeRow, tasks []task) verdict {
 		v.Title, v.Text = "may or may not work.", c.Here+" can’t reach the master, which knows."
 	case c.NoMaster != nil:
 		return c.noMasterVerdict()
-	case n.Silent:
+	case c.isSilent(n.Node):
 		v.Title = "is connected, but doesn’t answer."
 	case v.Tone == bad:
 		v.Title = "can’t do some of its work."
-	case isBehind(n.Node):
+	case c.isBehind(n.Node):
 		v.Title = "is " + behindText(n.Node) + " the master."
 	case len(tasks) > 0:
 		v.Title = "works, but needs attention."

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -10,11 +11,6 @@ import (
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/platform/status"
-)
-
-const (
-	expiresSoon = 30 * 24 * time.Hour // remaining life below which a certificate needs attention
-	maxTitle    = 90                  // maximum bytes of a condition's detail that are used as a heading
 )
 
 // task is something that an operator should do. The "tasks" template renders it.
@@ -31,26 +27,26 @@ type task struct {
 // step is an instruction, possibly followed by a command to copy.
 type step struct{ Text, Command string }
 
-// tasks returns the problems that need attention, the most urgent first. A problem that
-// several nodes report is listed once.
+// tasks returns a task for each problem of the cluster, the most urgent first.
 func (c *cluster) tasks() []task {
-	var tasks []task
+	tasks := c.tasksFor(func(why.Problem) bool { return true })
 	if c.NoMaster != nil {
-		tasks = c.noMasterTasks()
+		return append(c.noMasterTasks(), tasks...)
 	}
-	for i := range c.Nodes {
-		for _, t := range c.nodeTasks(&c.Nodes[i]) {
-			same := slices.IndexFunc(tasks, func(o task) bool { return o.Title == t.Title && slices.Equal(o.Text, t.Text) })
-			if same >= 0 {
-				tasks[same].Nodes = append(tasks[same].Nodes, t.Nodes...)
-			} else {
-				tasks = append(tasks, t)
-			}
+	return tasks
+}
+
+// nodeTasks is like tasks, for the problems of one node.
+func (c *cluster) nodeTasks(n *survey.Node) []task {
+	return c.tasksFor(func(p why.Problem) bool { return slices.Contains(p.Nodes, n.Name) })
+}
+
+// tasksFor renders the selected problems, except the one that noMasterTasks describes.
+func (c *cluster) tasksFor(isSelected func(why.Problem) bool) (tasks []task) {
+	for _, p := range c.health.Problems {
+		if isSelected(p) && (p.Name != why.NoMaster.Name || c.NoMaster == nil) {
+			tasks = append(tasks, c.task(p))
 		}
-	}
-	tasks = append(tasks, c.memberTasks()...)
-	for _, f := range c.Strangers {
-		tasks = append(tasks, withFindings(task{Tone: warn, Title: "A peer can’t join the cluster"}, []why.Finding{f}))
 	}
 	slices.SortStableFunc(tasks, func(a, b task) int { return strings.Compare(string(a.Tone), string(b.Tone)) }) // bad, then warn
 	return tasks
@@ -75,112 +71,73 @@ func (c *cluster) noMasterTasks() []task {
 	}}}
 }
 
-// nodeTasks returns the problems on one node that need the operator's attention.
-func (c *cluster) nodeTasks(n *survey.Node) (tasks []task) {
+// task renders a problem. For some problems, the survey has more details.
+func (c *cluster) task(p why.Problem) task {
+	t := plainTask(p)
+	n := c.Find(p.Node)
+	if n == nil { // a witness or an unknown peer, which the text names
+		t.Text = []string{p.Line()}
+		return t
+	}
 	details := &link{"See what is known about " + n.Name, nodePath(n.Name)}
-	switch {
-	case n.State == why.Gone:
-		return []task{c.downTask(n, details)}
-	case n.State == why.Refused:
-		return []task{withFindings(task{Tone: bad, Title: "The master refuses " + n.Name, Since: n.Since}, n.Findings)}
-	case n.Silent:
-		tasks = append(tasks, task{
-			Tone: warn, Title: n.Name + " doesn’t answer", Link: details,
-			Text:  []string{"It is still connected, but didn’t answer the master within two seconds. It may be overloaded, stopped or cut off."},
-			Steps: []step{{"Check its load and its network. On " + n.Name + ":", "testudo doctor"}},
-		})
-	case isBehind(n):
-		t := withFindings(task{
-			Tone: warn, Title: n.Name + " is " + behindText(n) + " the master", Since: n.BehindSince, Link: details,
-			Text: []string{"Until it catches up, it may use old keys, rules or settings of groups."},
-		}, n.Findings)
+	switch fault := faultOf(p, n.Vitals); {
+	case p.Name == why.NodeDown.Name && n.State == why.Gone:
+		return c.downTask(p, n, details)
+	case p.Name == why.NodeDown.Name:
+		t.Title = n.Name + " doesn’t answer"
+		t.Link = details
+	case p.Name == why.NodeRefused.Name:
+		t.Title = "The master refuses " + n.Name
+		t.Tone = bad
+	case p.Name == why.FilesBehind.Name:
+		t.Title = n.Name + " is " + behindText(n) + " the master"
+		t.Link = details
+		t.Text = append(t.Text, "Until it catches up, it may use old keys, rules or settings of groups.")
 		t.Steps = append(t.Steps, step{"To see what it waits for, run this on " + c.MasterName() + ":", "testudo doctor " + n.Name})
-		tasks = append(tasks, t)
-	case len(n.Findings) > 0 && !isSettling(n):
-		tasks = append(tasks, withFindings(task{Tone: warn, Title: "The master has trouble with " + n.Name, Link: details}, n.Findings))
+	case fault != nil:
+		t = c.withFault(t, fault, n.Vitals)
+		t.Nodes = p.Nodes
+	default:
+		t.Nodes = p.Nodes
 	}
-	if n.Vitals != nil {
-		tasks = append(tasks, c.ownTasks(n)...)
-	}
-	return tasks
+	return t
 }
 
-func (c *cluster) downTask(n *survey.Node, details *link) task {
-	t := task{Tone: bad, Title: "Bring back " + n.Name, Link: details, Steps: []step{
+func plainTask(p why.Problem) task {
+	t := task{Tone: warn, Title: cmp.Or(p.Title, "A node needs attention"), Text: []string{sentence(p.Text)}} // older nodes send no titles
+	if p.Severity == why.Critical {
+		t.Tone = bad
+	}
+	if p.Remedy != "" {
+		t.Steps = []step{{Text: p.Remedy}}
+	}
+	if p.Since != nil {
+		t.Since = *p.Since
+	}
+	return t
+}
+
+// faultOf returns the error in a file that p is about, or nil. v may be nil.
+func faultOf(p why.Problem, v *survey.Vitals) *survey.Fault {
+	switch {
+	case v == nil:
+		return nil
+	case p.Name == "ruleset-broken" && v.Ruleset != nil && v.Ruleset.Fault != nil && v.Ruleset.Fault.Path != "":
+		return v.Ruleset.Fault
+	}
+	return survey.HeldFile(status.Condition{Name: p.Name, Detail: p.Text})
+}
+
+func (c *cluster) downTask(p why.Problem, n *survey.Node, details *link) task {
+	t := task{Tone: bad, Title: "Bring back " + n.Name, Text: []string{p.Text}, Link: details, Steps: []step{
 		{Text: "Check that its machine (" + n.Address + ") and the node run. Start them if they don’t."},
 		{"If they run, ask the node why it isn’t connected. On " + n.Name + ":", "testudo doctor"},
 		{"If it has left for good, run this on " + c.MasterName() + ":", "testudo ctl forget " + n.Name},
 	}}
-	for _, f := range n.Findings {
-		t.Text = append(t.Text, f.Text)
-	}
-	for _, f := range c.memberWarnings(n.Name) {
-		t.Text = append(t.Text, f.Text)
+	if p.Election {
 		t.Steps = append(t.Steps, step{"If it has left for good, also remove it from the election:", "testudo ctl masters remove " + n.Name})
 	}
 	return t
-}
-
-// withFindings adds the master's findings and their remedies to t.
-func withFindings(t task, findings []why.Finding) task {
-	for _, f := range findings {
-		t.Text = append(t.Text, f.Text)
-		if remedy := (step{Text: f.Remedy}); f.Remedy != "" && !slices.Contains(t.Steps, remedy) {
-			t.Steps = append(t.Steps, remedy)
-		}
-	}
-	return t
-}
-
-// ownTasks returns the problems that a node reports about itself.
-func (c *cluster) ownTasks(n *survey.Node) (tasks []task) {
-	v := n.Vitals
-	for _, f := range v.Faults() {
-		tasks = append(tasks, c.faultTask(f, v))
-	}
-	for _, condition := range v.Conditions {
-		if !hasOtherTask(n, condition) {
-			tasks = append(tasks, conditionTask(condition))
-		}
-	}
-	if why.RateDisk(v.DiskFree, v.DiskTotal) != why.Note {
-		tasks = append(tasks, task{
-			Tone: warn, Title: "Only " + size(v.DiskFree) + " of disk space is left",
-			Text:  []string{"When the disk is full, alerts can’t be written."},
-			Steps: []step{{Text: "Free space on the disk that holds logs/."}},
-		})
-	}
-	if !v.Certificate.IsZero() && time.Until(v.Certificate) < expiresSoon {
-		tasks = append(tasks, task{
-			Tone: warn, Title: "The certificate for enrolment ends on " + v.Certificate.UTC().Format("2 January 2006"),
-			Text:  []string{"From that day, agents that verify it can’t enrol."},
-			Steps: []step{{"To see how to replace it, run this on the node:", "testudo doctor"}},
-		})
-	}
-	for i := range tasks {
-		tasks[i].Nodes = []string{n.Name}
-	}
-	return tasks
-}
-
-// hasOtherTask reports whether another task already covers one of the node's conditions:
-// the task about a broken file, about the node being behind, or about the election.
-func hasOtherTask(n *survey.Node, c status.Condition) bool {
-	set := n.Vitals.Ruleset
-	switch c.Name {
-	case "ruleset-broken":
-		return set != nil && set.Fault != nil && set.Fault.Path != ""
-	case "files-not-applied":
-		return isBehind(n)
-	}
-	return survey.HeldFile(c) != nil || why.IsPartOfElection(c)
-}
-
-// conditionTitles holds the headings of the health conditions whose detail text doesn't
-// begin with a usable heading.
-var conditionTitles = map[string]string{
-	"shrink-held":       "The master holds back a deletion of files",
-	"files-not-applied": "Files from the master can’t be stored",
 }
 
 // faultTitle says which file has an error, and where.
@@ -203,53 +160,23 @@ func faultEffect(f *survey.Fault) string {
 	return "The last good ruleset stays in use, so changes to rules, decoders and lists have no effect."
 }
 
-// faultTask returns the task for a broken file. v holds the vitals of the node that has the
+// withFault returns t as the task for a broken file. v holds the vitals of the node that has the
 // file.
-func (c *cluster) faultTask(f *survey.Fault, v *survey.Vitals) task {
-	t := task{
-		Tone: warn, Title: faultTitle(f), Text: []string{faultEffect(f)},
-		Steps: []step{{Text: "Correct " + f.Path + " on " + c.MasterName() + "."}},
-		Link:  &link{"See the line and the reason", prefix + "rules"},
-	}
+func (c *cluster) withFault(t task, f *survey.Fault, v *survey.Vitals) task {
+	t.Title = faultTitle(f)
+	t.Text = []string{faultEffect(f)}
+	t.Steps = []step{{Text: "Correct " + f.Path + " on " + c.MasterName() + "."}}
+	t.Link = &link{"See the line and the reason", prefix + "rules"}
 	if group, _ := splitGroupFile(f.Path); group != "" {
 		t.Link.Path = groupPath(group)
 		return t
 	}
-	switch {
-	case path.Base(f.Path) == "client.keys":
-		t.Tone, t.Link, t.Text = bad, nil, append(t.Text, sentence(f.Reason))
-	case v.Ruleset != nil && v.Ruleset.Rules == 0:
-		t.Tone, t.Text = bad, []string{"There is no good ruleset to fall back on, so no events are analysed."}
-	case kindOf(f.Path) == nil: // no link, because the rules view doesn't list this file
-		t.Link, t.Text = nil, append(t.Text, sentence(f.Reason))
+	if kindOf(f.Path) == nil { // no link, because the rules view doesn't list this file
+		t.Link = nil
+		t.Text = append(t.Text, sentence(f.Reason))
 	}
-	return t
-}
-
-// conditionTask turns a node's condition into a task. The first clause of its detail
-// becomes the heading.
-func conditionTask(c status.Condition) task {
-	t := task{Tone: warn, Title: "A node needs attention", Text: []string{sentence(c.Detail)}, Since: c.Since}
-	if c.Severity == status.Critical {
-		t.Tone, t.Title = bad, "A node can’t do some of its work"
-	}
-	if c.Remedy != "" {
-		t.Steps = []step{{Text: sentence(c.Remedy)}}
-	}
-	clause, rest := strings.TrimSuffix(c.Detail, "."), ""
-	for _, separator := range []string{": ", "; ", ". "} {
-		if i := strings.Index(clause, separator); i > 0 {
-			clause, rest = clause[:i], c.Detail[i+len(separator):]
-		}
-	}
-	switch {
-	case conditionTitles[c.Name] != "":
-		t.Title = conditionTitles[c.Name]
-	case len(clause) <= maxTitle && strings.Count(clause, " ") >= 3:
-		t.Title, t.Text = capitalise(clause), nil
-		if rest != "" {
-			t.Text = []string{sentence(rest)}
-		}
+	if v.Ruleset != nil && v.Ruleset.Rules == 0 && !f.Held {
+		t.Text[0] = "There is no good ruleset to fall back on, so no events are analysed."
 	}
 	return t
 }

@@ -35,8 +35,9 @@ func (c *cluster) verdict(tasks []task) verdict {
 	if c.Partial {
 		subject = "The part of the cluster that you may see"
 	}
-	if len(tasks) == 0 && c.Basic {
-		return verdict{Tone: good, Short: "No problem is known", Title: "No problem is known.", Text: c.allNodes("is", "are") + " connected."}
+	if len(tasks) == 0 && len(c.health.Unchecked) > 0 {
+		text := c.allNodes("is", "are") + " connected. " + strings.Join(c.health.Notes, " ")
+		return verdict{Tone: good, Short: "No problem is known", Title: "No problem is known.", Text: text}
 	}
 	if len(tasks) == 0 {
 		return verdict{Tone: good, Short: "The cluster is well", Title: subject + " is well.", Text: c.wellText()}
@@ -68,9 +69,6 @@ func (c *cluster) allNodes(one, many string) string {
 
 func (c *cluster) wellText() string {
 	text := c.allNodes("works", "work")
-	if slices.ContainsFunc(c.Nodes, func(n survey.Node) bool { return n.Vitals == nil }) {
-		text = c.allNodes("is", "are") + " connected"
-	}
 	switch {
 	case slices.ContainsFunc(c.Nodes, func(n survey.Node) bool { return !n.Master && !n.InStep }):
 		return text + ". Files are being compared or transferred."

@@ -9,10 +9,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
-	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/ops/doctor"
 	"testudo/internal/platform/screen"
 )
 
@@ -30,7 +27,7 @@ func (r *statusReport) addCluster(ctx context.Context) {
 	var err error
 	if r.Overview, err = r.client().Overview(asking, r.Status); err != nil {
 		for _, c := range r.Conditions {
-			r.addProblem(why.Severity(c.Severity.String()), c.Detail, c.Remedy)
+			r.addProblem(c.Severity, c.Detail, c.Remedy)
 		}
 		r.addProblem(why.Warning, "The state of the cluster is unknown: "+screen.OneLine(err.Error()), "")
 	}
@@ -39,33 +36,7 @@ func (r *statusReport) addCluster(ctx context.Context) {
 	} else if r.Role == string(config.Master) {
 		r.Agents = countAgents(asking, r.Home)
 	}
-	r.addGlance(ctx)
 	r.Well = len(r.Problems) == 0 && (r.Ready == nil || *r.Ready)
-}
-
-// addGlance adds the doctor's quick checks. An open enrolment may be intended, so it is only a note.
-func (r *statusReport) addGlance(ctx context.Context) {
-	var report doctor.Report
-	if r.remote == nil {
-		report = doctor.Glance(ctx, r.Home)
-	} else {
-		asking, cancel := context.WithTimeout(ctx, command.StatusTimeout)
-		defer cancel()
-		var err error
-		report, err = ctl.Send(asking, r.client(), doctor.Command, remotectl.DoctorQuery{Glance: true})
-		if fault.Has(err, fault.PermissionDenied) {
-			r.Notes = append(r.Notes, "The node's files of settings and its free space are checked only for administrators.")
-		} else if err != nil {
-			r.Notes = append(r.Notes, "The node's files of settings and its free space weren't checked: "+screen.OneLine(err.Error()))
-		}
-	}
-	for _, f := range report.Findings {
-		if f.Check == doctor.EnrolmentCheck {
-			r.Notes = append(r.Notes, f.Text)
-		} else {
-			r.addProblem(why.Warning, f.Text, f.Remedy)
-		}
-	}
 }
 
 func (r *statusReport) client() *ctl.Client {
@@ -116,6 +87,8 @@ func (r *statusReport) text(width int) string {
 	}
 	text += "\n" + ctl.ProblemsText(r.Problems)
 	switch {
+	case r.Well && len(r.Unchecked) > 0:
+		return text + "No problem is known.\n"
 	case r.Well:
 		return text + "Everything is well.\n"
 	case len(r.Problems) == 0:

@@ -57,7 +57,6 @@ type statusReport struct {
 	Well bool `json:"well"` // the node is ready, and no node has a problem
 	ctl.Overview
 	Agents map[string]int `json:"agents,omitempty"` // by state; only the master knows all
-	Notes  []string       `json:"notes,omitempty"`
 
 	witness replica.State      // empty unless the home is a witness's
 	remote  *apiclient.Cluster // nil without --url

@@ -67,6 +67,8 @@ var rows = []Row{
 	{Drain, LeftOut, ToNode},
 	{TableFile("identity"), Archived, ToNode},
 	{TableFile("shared-key"), Archived, ToNode},
+	{TableFile("alarms"), LeftOut, ToNode}, // they describe the running cluster, not the archived one
+	{TableFile("own-alarms"), LeftOut, ToNode},
 
 	// Synchronised files and settings.
 	{AcceptedFiles, Archived, ToNode},

@@ -30,6 +30,8 @@ const (
 	Settings  Table = "settings"   // the settings that follow the master, and ruleset/; package settings
 	SharedKey Table = "shared-key" // the cluster's keys and the nodes that use them; package sharedkey
 	Mounted   Table = "mounted"    // the synchronised files that came from a mounted directory; package mounted
+	Alarms    Table = "alarms"     // the problems that the master has announced with an alert; package alarm
+	OwnAlarms Table = "own-alarms" // the same for a node without a master; never replicated
 	imported  Table = "imported"   // the tables that Import has filled
 )
 

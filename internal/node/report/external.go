@@ -8,7 +8,12 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/services"
+	"testudo/internal/platform/status"
 )
+
+// ExternalDown means that the listener or the analysis is left to another program, which doesn't
+// answer at its socket.
+var ExternalDown = status.Declaration{Name: "service-down:", Subject: "SETTING", Severity: status.Warning, Title: "An external service doesn't answer"}
 
 // External is the status of a service that another program provides, as /status
 // shows it.
@@ -35,8 +40,8 @@ func (s External) Explain() why.Finding {
 	if s.Running {
 		return note("%s (%s: external).", s.text, s.setting)
 	}
-	return why.Finding{
-		Severity: why.Warning, Text: fmt.Sprintf("%s (%s: external), and no process answers at %s.", s.text, s.setting, s.socket),
+	return why.Declared(ExternalDown.For(s.setting), why.Finding{
+		Text:   fmt.Sprintf("%s (%s: external), and no process answers at %s.", s.text, s.setting, s.socket),
 		Remedy: fmt.Sprintf("Start that program, or set %s to embedded in %s.", s.setting, layout.Settings),
-	}
+	})
 }

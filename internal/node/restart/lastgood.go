@@ -46,6 +46,9 @@ func Read(cfg *config.Config) Files {
 	return files
 }
 
+// Equal reports whether both have the same files, with the same contents.
+func (f Files) Equal(other Files) bool { return maps.EqualFunc(f, other, bytes.Equal) }
+
 // changed returns the names of the files that differ in other.
 func (f Files) changed(other Files) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(f)), func(name string) bool { return bytes.Equal(f[name], other[name]) })

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"testudo/internal/cluster/exchange/balance"
-	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/node/failover"
 	"testudo/internal/platform/screen"
@@ -19,17 +18,21 @@ import (
 type Overview struct {
 	Nodes    []NodeState   `json:"nodes"`    // the master first, then by name
 	Problems []why.Finding `json:"problems"` // the most severe first
-	notes    []string      // what the asked node does
+	Notes    []string      `json:"notes,omitempty"`
+	// Unchecked lists the nodes that may have further problems; see why.Assessment.
+	Unchecked []string `json:"unchecked,omitempty"`
+
+	facts []string // what the asked node does
 }
 
 // NodeState is one node of an [Overview]. Unknown values are empty.
 type NodeState struct {
-	Node    string `json:"node"`
-	Role    string `json:"role,omitempty"` // master, standby, worker or witness
-	State   string `json:"state"`          // well, has problems, no answer, down, refused or unknown
-	Address string `json:"address,omitempty"`
-	Version string `json:"version,omitempty"`
-	Agents  *int   `json:"agents,omitempty"` // active agents
+	Node    string       `json:"node"`
+	Role    string       `json:"role,omitempty"` // master, standby, worker or witness
+	State   why.Standing `json:"state"`
+	Address string       `json:"address,omitempty"`
+	Version string       `json:"version,omitempty"`
+	Agents  *int         `json:"agents,omitempty"` // active agents
 }
 
 // Overview asks the node about all nodes. own is its answer to [Client.Status].
@@ -38,25 +41,17 @@ func (c *Client) Overview(ctx context.Context, own Status) (Overview, error) {
 	if err != nil {
 		return Overview{}, err
 	}
-	self, all := own.Node, Problems(reports)
-	o := Overview{Nodes: []NodeState{{Node: self, Role: own.Role}}}
-	// An absent standby is also reported as a voter that doesn't answer, which says more.
-	o.Problems = slices.DeleteFunc(slices.Clone(all), func(absent why.Finding) bool {
-		return absent.Kind == why.AbsentWorker && slices.ContainsFunc(all, func(f why.Finding) bool { return f.Election && f.Node == absent.Node })
-	})
-	states, _ := c.Restart(ctx, rollout.Request{}) // a worker that has joined may not ask
-	o.Problems = append(o.Problems, Unapplied(states.Nodes)...)
+	verdict := why.Assess(reports)
+	o := Overview{Nodes: []NodeState{{Node: own.Node, Role: own.Role}}, Problems: lines(verdict.Problems), Notes: verdict.Notes, Unchecked: verdict.Unchecked}
+	for name, standing := range verdict.Nodes {
+		o.node(name).State = standing
+	}
 	for _, r := range reports {
-		if n := o.node(r.Node); r.State != why.Unknown || n.State == "" {
-			n.State = stateWord(r, self, o.Problems)
-		}
-		for _, f := range r.Findings {
-			if r.Node == self && r.ToldBy == self && f.Severity == why.Note {
-				o.notes = append(o.notes, f.Text)
-			}
+		if r.Node == own.Node && r.ToldBy == own.Node {
+			o.addNotes(r)
 		}
 	}
-	// Ignore the errors of the next requests: the reports already say that there is no master.
+	// The next requests only fill the table. Ignore their errors: the reports already say that there is no master.
 	health, _ := c.Health(ctx, nil)
 	for _, h := range health.Nodes {
 		n := o.node(h.Name)
@@ -74,6 +69,29 @@ func (c *Client) Overview(ctx context.Context, own Status) (Overview, error) {
 		return cmp.Or(cmp.Compare(rank(b.Role == "master"), rank(a.Role == "master")), cmp.Compare(a.Node, b.Node))
 	})
 	return o, nil
+}
+
+// addNotes adds the notes of the asked node. One with a name deserves attention, so it stands below the table.
+func (o *Overview) addNotes(own why.Report) {
+	for _, f := range own.Findings {
+		switch {
+		case f.Severity != why.Note:
+		case f.Name != "":
+			o.Notes = append(o.Notes, f.Text)
+		default:
+			o.facts = append(o.facts, f.Text)
+		}
+	}
+}
+
+// lines returns problems as findings whose texts name their nodes.
+func lines(problems []why.Problem) []why.Finding {
+	findings := make([]why.Finding, len(problems))
+	for i, p := range problems {
+		findings[i] = p.Finding
+		findings[i].Text = p.Line()
+	}
+	return findings
 }
 
 func rank(isFirst bool) int {
@@ -94,95 +112,32 @@ func (o *Overview) node(name string) *NodeState {
 
 // addMembers adds the roles and addresses of the nodes that elect the master.
 func (o *Overview) addMembers(election failover.Report) {
-	add := func(name, address, role, state string) {
+	add := func(name, address string, isWitness bool) {
 		n := o.node(name)
-		if n.Role != "master" {
-			n.Role = role
+		if isWitness {
+			n.Role = "witness"
+		} else if n.Role != "master" {
+			n.Role = "standby"
 		}
-		n.Address, n.State = strings.TrimSuffix(address, ":1516"), cmp.Or(n.State, state)
+		n.Address = strings.TrimSuffix(address, ":1516")
+		n.State = cmp.Or(n.State, why.IsUnknown)
 	}
 	if election.Replica == nil || election.Replica.Removed {
 		for _, m := range election.Masters {
-			add(m.Name, m.Address, "standby", "unknown")
+			add(m.Name, m.Address, m.Witness)
 		}
 		return
 	}
 	members := election.Replica.Members
 	if f, ok := why.CheckMemberCount(len(members)); !ok {
-		o.notes = append(o.notes, f.Text)
+		o.facts = append(o.facts, f.Text)
 	}
 	for _, m := range members {
-		if !m.Voter && len(members) > 2 {
-			o.Problems = append(o.Problems, why.Finding{Severity: why.Warning, Node: m.Name, Text: m.Name + " doesn't vote yet, because it is still catching up."})
+		if n := o.node(m.Name); n.State == "" && !m.Reachable { // without a master, only the election knows
+			n.State = why.IsSilent
 		}
-		role, state := "standby", "no answer"
-		if m.Witness {
-			role = "witness"
-		}
-		if m.Reachable && m.Witness && m.Trouble() == "" {
-			state = "well"
-		} else if m.Reachable {
-			state = "has problems"
-		}
-		add(m.Name, m.Address, role, state)
+		add(m.Name, m.Address, m.Witness)
 	}
-}
-
-// stateWord returns the state of a report's node. A master is well although workers are absent.
-func stateWord(r why.Report, self string, problems []why.Finding) string {
-	switch {
-	case r.State == why.Gone && r.Node != self:
-		return "down"
-	case r.State == why.Refused || r.State == why.Unknown:
-		return string(r.State)
-	case r.Silent:
-		return "no answer"
-	case slices.ContainsFunc(problems, func(f why.Finding) bool { return f.Node == r.Node }):
-		return "has problems"
-	}
-	return "well"
-}
-
-// Problems returns the warnings and critical findings of reports, the most severe first. Each
-// text names its node. A lost node appears once, as the master describes it.
-func Problems(reports []why.Report) []why.Finding {
-	problems, lost := []why.Finding{}, why.Lost(reports)
-	for _, r := range reports {
-		if r.Node != r.ToldBy && (r.State == why.Gone || r.State == why.Refused) && len(lost) > 0 {
-			continue
-		}
-		if r.Silent {
-			problems = append(problems, why.Finding{Severity: why.Warning, Node: r.Node,
-				Text: r.Node + " is connected, but doesn't answer the master in time.", Remedy: "Check its load, and run 'testudo doctor' there."})
-		}
-		for _, f := range r.Findings {
-			if f.Severity == why.Note {
-				continue
-			}
-			if f.Node == "" && f.Kind == "" {
-				f.Node = r.Node
-				f.Text = r.Node + ": " + strings.TrimPrefix(strings.TrimPrefix(f.Text, "On this node: "), "On "+r.Node+": ")
-			}
-			if !slices.ContainsFunc(problems, func(p why.Finding) bool { return p.Text == f.Text }) {
-				problems = append(problems, f)
-			}
-		}
-	}
-	slices.SortStableFunc(problems, func(a, b why.Finding) int {
-		return cmp.Compare(rank(b.Severity == why.Critical), rank(a.Severity == why.Critical))
-	})
-	return problems
-}
-
-// Unapplied returns a problem for each node with edited settings that it hasn't read.
-func Unapplied(states []rollout.State) (problems []why.Finding) {
-	for _, s := range states {
-		if len(s.Unread) > 0 {
-			problems = append(problems, why.Finding{Severity: why.Warning, Node: s.Node,
-				Text: s.Node + " hasn't applied the changes in " + strings.Join(s.Unread, ", ") + ".", Remedy: "Run 'testudo reload' there."})
-		}
-	}
-	return problems
 }
 
 // maxRows limits the nodes, and the problems, that fit on one screen.
@@ -192,7 +147,7 @@ const maxRows = 10
 // out the workers that are well.
 func (o Overview) NodesText(width int) string {
 	var b strings.Builder
-	for _, note := range o.notes {
+	for _, note := range o.facts {
 		b.WriteString(printable(note) + "\n")
 	}
 	var rows [][]string
@@ -201,8 +156,8 @@ func (o Overview) NodesText(width int) string {
 		if n.Agents != nil {
 			agents = strconv.Itoa(*n.Agents)
 		}
-		if len(o.Nodes) <= maxRows || n.Role != "worker" || n.State != "well" {
-			rows = append(rows, []string{n.Node, cmp.Or(n.Role, "-"), cmp.Or(n.State, "unknown"), cmp.Or(n.Address, "-"), cmp.Or(n.Version, "-"), agents})
+		if len(o.Nodes) <= maxRows || n.Role != "worker" || n.State != why.IsWell {
+			rows = append(rows, []string{n.Node, cmp.Or(n.Role, "-"), string(cmp.Or(n.State, why.IsUnknown)), cmp.Or(n.Address, "-"), cmp.Or(n.Version, "-"), agents})
 		}
 	}
 	b.WriteString("\n" + screen.Table([]screen.Column{

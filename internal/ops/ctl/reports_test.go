@@ -43,7 +43,7 @@ Known nodes: m, w1
 	}
 }
 
-func TestProblems(t *testing.T) {
+func TestProblemsText(t *testing.T) {
 	absent := why.Finding{Severity: why.Warning, Kind: why.AbsentWorker, Node: "gone", Text: "Worker gone is absent."}
 	reports := []why.Report{
 		{Node: "gone", ToldBy: "m", State: why.Gone, Findings: []why.Finding{{Severity: why.Critical, Text: "Its session ended."}}},
@@ -51,15 +51,10 @@ func TestProblems(t *testing.T) {
 		{Node: "full", ToldBy: "m", State: why.Behind, Findings: []why.Finding{{Severity: why.Critical, Text: "On full: No space."}}},
 		{Node: "frozen", ToldBy: "m", State: why.Well, Silent: true},
 	}
-	problems := Problems(reports)
+	problems := lines(why.Assess(reports).Problems)
 	want := "!! full: No space.\n ! Worker gone is absent.\n ! frozen is connected, but doesn't answer the master in time.\n"
 	if got := ProblemsText(problems); got != want {
 		t.Errorf("got\n%s", got)
-	}
-	for i, want := range []string{"down", "well", "has problems", "no answer"} {
-		if got := stateWord(reports[i], "m", problems); got != want {
-			t.Errorf("%s: got %q, want %q", reports[i].Node, got, want)
-		}
 	}
 }
 

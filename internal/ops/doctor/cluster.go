@@ -1,10 +1,8 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/rollout"
@@ -12,54 +10,24 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
-	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/logging"
 )
 
-// clusterCheck is the name of the check that reports absent and rejected nodes.
+// clusterCheck is the name of the check that reports on other nodes.
 const clusterCheck = "cluster"
 
-// cluster reports the other nodes: which are absent or rejected, their problems and, on a master,
-// the state of their settings.
+// cluster checks, on a master, which nodes follow its settings and have its key.
 func (x *exam) cluster(ctx context.Context) {
-	if !x.answers() {
-		return
-	}
-	reports, err := x.client.Why(ctx, "")
-	if err != nil {
-		return // the "node" check reports this error
-	}
-	for _, f := range ctl.Problems(reports) {
-		if f.Kind != "" || f.Node != x.Node && (!f.Election || x.isWorker() && !x.eligible) { // "node" and "masters" report the rest
-			x.warn(cmp.Or(f.Remedy, "'testudo doctor "+f.Node+"' shows details."), "%s", f.Text)
-		}
-	}
-	if x.isWorker() {
+	if !x.answers() || x.isWorker() {
 		return
 	}
 	states, _ := x.client.Restart(ctx, rollout.Request{}) // an older node has no states
-	x.otherSettings(states.Nodes)
-	x.sharedKey(ctx, states.Nodes)
-}
-
-// otherSettings reports the workers that don't run with the master's settings. The master raises
-// its own condition for workers that are behind.
-func (x *exam) otherSettings(states []rollout.State) {
-	for _, s := range states {
-		name := logging.Quote(s.Node)
-		switch {
-		case s.Node == x.Node && len(s.Unread) > 0:
-			x.warn("Run 'testudo reload'.", "%s", ctl.Unapplied([]rollout.State{s})[0].Text)
-		case s.Node == x.Node: // the "node" check reports it
-		case s.Failure != "":
-			x.warn("Remove the cause, or undo the change with 'testudo config rollback'; then run 'testudo restart --needed'.",
-				"Node %s can't start with its new settings, and runs with its last good ones: %s.", name, logging.Quote(strings.TrimSuffix(s.Failure, ".")))
-		case s.IsDue():
-			x.warn("Run 'testudo restart --needed'; 'testudo ctl nodes' names the settings.", "Node %s needs a restart for its changed settings.", name)
-		case s.Own:
-			x.fine("Node %s keeps its own settings, so the master's changes don't reach it; see %s.", name, config.FollowSetting)
+	for _, s := range states.Nodes {
+		if s.Own && s.Node != x.Node {
+			x.fine("Node %s keeps its own settings, so the master's changes don't reach it; see %s.", logging.Quote(s.Node), config.FollowSetting)
 		}
 	}
+	x.sharedKey(ctx, states.Nodes)
 }
 
 // standbysRefuseKey reports the standbys that would accept the shared key after a failover.

@@ -4,7 +4,6 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,36 +14,14 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/node/checkup"
 	"testudo/internal/node/preflight"
 	"testudo/internal/ops/ctl"
 )
-
-// Severity is the importance of a finding.
-type Severity string
-
-// Severities, from best to worst.
-const (
-	Fine    Severity = "fine"
-	Warning Severity = "warning" // the node works, but needs attention
-	Error   Severity = "error"   // the node doesn't work, or works only in part
-)
-
-func (s Severity) rank() int {
-	return slices.Index([]Severity{Fine, Warning, Error}, s)
-}
-
-// Finding is one result of a check.
-type Finding struct {
-	Check    string   `json:"check"` // the name of the check, such as "configuration"
-	Severity Severity `json:"severity"`
-	Text     string   `json:"text"`             // one sentence
-	Remedy   string   `json:"remedy,omitempty"` // one sentence; set unless Severity is Fine
-}
 
 // Report is the result of Examine.
 type Report struct {
@@ -83,6 +60,7 @@ var checks = []struct {
 	{"sockets", (*exam).sockets, true},
 	{"ports", (*exam).ports, true},
 	{EnrolmentCheck, (*exam).enrolment, true},
+	{"certificates", (*exam).otherCertificates, true},
 	{"api", (*exam).api, true},
 	{"agents", (*exam).agents, true},
 	{"content", (*exam).content, false},
@@ -98,7 +76,6 @@ var checks = []struct {
 	{"versions", (*exam).versions, true},
 	{"clock", (*exam).clock, false},
 	{clusterCheck, (*exam).cluster, false},
-	{"node", (*exam).node, false},
 }
 
 // Checks returns the names of all checks.
@@ -106,7 +83,7 @@ func Checks() (names []string) {
 	for _, c := range checks {
 		names = append(names, c.name)
 	}
-	return names
+	return append(names, nodeCheck)
 }
 
 // requestTimeout is the timeout for one request to the node.
@@ -116,8 +93,8 @@ const requestTimeout = 10 * time.Second
 // complete reports that as a finding. If ctx ends, the remaining checks are skipped.
 func Examine(ctx context.Context, dir string) Report { return examine(ctx, dir, requestTimeout) }
 
-// Glance returns the problems that a running node may not know of, and that are quick to find:
-// errors in the configuration on disk, a lack of space, and an open enrolment.
+// Glance returns the errors in the configuration on disk, a lack of space, and an open enrolment.
+// The "status --url" of older releases asks for them.
 func Glance(ctx context.Context, dir string) Report {
 	x := &exam{Report: Report{Home: dir}}
 	x.cfg, x.problems = home.ReadConfig(dir, home.StartedAs(dir))
@@ -178,9 +155,9 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 		}
 	}
 	x.start(ctx)
-	if len(left) > 0 {
-		x.add("configuration", Warning, fmt.Sprintf("Skipped because the configuration has errors: %s.", strings.Join(left, ", ")),
-			"Correct the configuration and run doctor again.")
+	x.verdict(ctx)
+	if i := slices.IndexFunc(x.Findings, func(f Finding) bool { return f.Severity == Error }); i >= 0 && len(left) > 0 {
+		x.Findings[i].Remedy += " Then run doctor again, which has skipped these checks: " + strings.Join(left, ", ") + "."
 	}
 	return x.done()
 }
@@ -190,25 +167,9 @@ func (x *exam) done() Report {
 	x.Findings = clusterFirst(x.Findings)
 	x.Worst = Fine
 	for _, f := range x.Findings {
-		if f.Severity.rank() > x.Worst.rank() {
-			x.Worst = f.Severity
-		}
+		x.Worst = max(x.Worst, f.Severity)
 	}
 	return x.Report
-}
-
-func (x *exam) add(check string, s Severity, text, remedy string) {
-	x.Findings = append(x.Findings, Finding{check, s, text, remedy})
-}
-
-func (x *exam) fine(format string, args ...any) { x.add("", Fine, fmt.Sprintf(format, args...), "") }
-
-func (x *exam) warn(remedy, format string, args ...any) {
-	x.add("", Warning, fmt.Sprintf(format, args...), remedy)
-}
-
-func (x *exam) fail(remedy, format string, args ...any) {
-	x.add("", Error, fmt.Sprintf(format, args...), remedy)
 }
 
 // answers reports whether a node runs and answers requests.
@@ -222,8 +183,7 @@ func (x *exam) isWorker() bool { return x.Role == string(config.Worker) }
 func (x *exam) configuration(context.Context) {
 	n, hasOpenMetrics := len(x.Findings), false
 	for _, p := range x.problems {
-		// Load balancers, probes and Prometheus need more than loopback, so a warning would never end.
-		if p.Path == "metrics.address" && strings.Contains(p.Text, "no password") {
+		if checkup.IsOpenMetrics(p) {
 			hasOpenMetrics = true
 			continue
 		}
@@ -234,9 +194,9 @@ func (x *exam) configuration(context.Context) {
 			if _, err := os.Stat(p.File); errors.Is(err, fs.ErrNotExist) {
 				remedy = "Put " + p.File + " back, or create a new home with 'testudo init'"
 			}
-			x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text)
+			x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text).about(x.Node, checkup.SettingsInvalid.Name, "settings-held")
 		case config.SeverityWarning:
-			x.warn("Correct it; 'testudo node -t' checks it again.", "%s", text)
+			x.warn("Correct it; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text)
 		}
 	}
 	if x.cfg.Cluster.Disabled && !config.HasErrors(x.problems) {
@@ -338,41 +298,6 @@ func (x *exam) process(ctx context.Context) {
 			"The node is running as %s %s of cluster %s, but etc/ossec.conf says %s %s of cluster %s.", cfg.Type, cfg.Node, cfg.Cluster, x.Role, x.Node, x.cfg.Cluster.Name)
 	}
 }
-
-// node reports the warnings and critical findings that the node has about itself.
-func (x *exam) node(ctx context.Context) {
-	if !x.answers() {
-		return
-	}
-	reports, err := x.client.Why(ctx, x.Node)
-	if err != nil {
-		x.fail(cmp.Or(fault.From(err).Code.Advice(), "See logs/cluster.log."), "The node doesn't report its state: %s.", err)
-		return
-	}
-	n := len(x.Findings)
-	for _, r := range reports {
-		for _, f := range r.Findings {
-			if f.Kind != "" || f.Election || f.Version {
-				continue // the "cluster", "masters" and "versions" checks report these
-			}
-			remedy := f.Remedy
-			if remedy == "" {
-				remedy = fmt.Sprintf("'testudo doctor %s' shows details.", x.Node)
-			}
-			switch f.Severity {
-			case "critical":
-				x.fail(remedy, "%s says: %s", r.ToldBy, f.Text)
-			case "warning":
-				x.warn(remedy, "%s says: %s", r.ToldBy, f.Text)
-			}
-		}
-	}
-	if len(x.Findings) == n && len(reports) > 0 && len(why.Lost(reports)) == 0 && !slices.ContainsFunc(reports[0].Findings, isElectionProblem) {
-		x.fine("%s", reports[0].Summary)
-	}
-}
-
-func isElectionProblem(f why.Finding) bool { return f.Election && f.Severity != why.Note }
 
 // reason returns the text of err without the path of a *fs.PathError.
 func reason(err error) string {

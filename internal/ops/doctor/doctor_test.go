@@ -294,7 +294,7 @@ func TestExamine_BrokenConfigurationSkipsChecks(t *testing.T) {
 		b.listen("tcp", portOf(b)) // the "ports" check would report this if it ran
 		harm(b)
 		r := Examine(t.Context(), b.dir)
-		wantFinding(t, r, "configuration", Warning, "Skipped because the configuration has errors: sockets, ports, enrolment, api, agents, rootcheck, analysis, alerts, indexer, limits, versions.", "again")
+		wantFinding(t, r, "configuration", Error, "", "has skipped these checks: sockets, ports, enrolment, certificates, api, agents, rootcheck, analysis, alerts, indexer, limits, versions.")
 		for _, f := range r.Findings {
 			if f.Check == "ports" || f.Severity == Error && f.Check != "configuration" || strings.Contains(f.Text, "disabled") {
 				t.Errorf("%+v", f)
@@ -314,7 +314,7 @@ func TestExamine_BrokenHomes(t *testing.T) {
 			if c.remedy != "node -t" && strings.Contains(formatFindings(r), "Correct it; 'testudo node -t'") {
 				t.Errorf("a problem is reported twice:\n%s", formatFindings(r))
 			}
-			if r.Worst.rank() < c.worst.rank() {
+			if r.Worst < c.worst {
 				t.Errorf("worst is %s", r.Worst)
 			}
 			if strings.Contains(formatFindings(r), key) {

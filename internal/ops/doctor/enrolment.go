@@ -4,26 +4,22 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
 	"time"
 
 	"testudo/internal/agents/enrol/enrolport"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/node/checkup"
+	"testudo/internal/node/report"
 	"testudo/internal/platform/confine"
 )
 
-const (
-	// EnrolmentCheck is the Check of the findings about enrolment.
-	EnrolmentCheck = "enrolment"
-
-	// expiresSoon is how long before a certificate's expiry the doctor starts to warn
-	// about it.
-	expiresSoon = 30 * 24 * time.Hour
-)
+// EnrolmentCheck is the Check of the findings about enrolment.
+const EnrolmentCheck = "enrolment"
 
 // enrolment checks the socket, port, certificate and password that agents need to enrol
 // (docs/reference/settings.md#auth-enrolment).
@@ -61,13 +57,10 @@ func (x *exam) enrolment(ctx context.Context) {
 
 // openEnrolment warns if other machines can enrol without a password or certificate.
 func (x *exam) openEnrolment() {
-	switch {
-	case !x.cfg.IsEnrolmentOpen():
-	case net.ParseIP(x.cfg.Testudo.Enrolment.Address).IsLoopback():
+	if open := (report.Exposure{Settings: x.cfg}).Explain(); open.Text != "" {
+		x.add(EnrolmentCheck, Warning, open.Text, open.Remedy)
+	} else if x.cfg.IsEnrolmentOpen() {
 		x.fine("Anyone on this machine can enrol without a password; other machines can't reach %s.", x.cfg.EnrolmentAddress())
-	default:
-		x.add(EnrolmentCheck, Warning, "Enrolment is open to everyone who reaches "+x.cfg.EnrolmentAddress()+": it needs no password and no certificate.",
-			"Set <use_password> to yes in etc/ossec.conf and run 'testudo reload'; it then writes a password to "+layout.EnrolPassword+" (docs/enrolment.md).")
 	}
 }
 
@@ -91,18 +84,11 @@ func (x *exam) certificate(now time.Time) {
 		return
 	}
 	info, err := certificate.ReadInfo(x.Home, auth.Certificate)
-	until := info.NotAfter.UTC().Format(time.DateOnly)
 	switch {
 	case err != nil:
 		x.fail(remedy, "The certificate for agents cannot be read: %s.", err)
-	case now.Before(info.NotBefore):
-		x.warn("Check the system clock.", "The certificate %s is not valid before %s: agents that verify it can't enrol.", auth.Certificate, info.NotBefore.UTC().Format(time.DateOnly))
-	case now.After(info.NotAfter):
-		x.warn(remedy, "The certificate %s expired on %s: agents that verify it can't enrol.", auth.Certificate, until)
-	case now.After(info.NotAfter.Add(-expiresSoon)):
-		x.warn(remedy, "The certificate %s expires on %s.", auth.Certificate, until)
-	default:
-		x.fine("The certificate for agents is valid until %s, fingerprint %s.", until, info.Fingerprint)
+	case !x.expiry(now, checkup.Certificate{File: auth.Certificate, Effect: checkup.EnrolmentFails, Info: info}):
+		x.fine("The certificate for agents is valid until %s, fingerprint %s.", info.NotAfter.UTC().Format(time.DateOnly), info.Fingerprint)
 	}
 	if auth.AgentCA != "" {
 		if _, err := certificate.ReadChain(x.Home, auth.AgentCA); err != nil {
@@ -116,6 +102,26 @@ func (x *exam) certificate(now time.Time) {
 			x.warn("chmod o-r "+path+".", "Any user can read the private key %s.", auth.CertificateKey)
 		}
 	}
+}
+
+
+
+// otherCertificates checks the dates of the certificates that the check of enrolment hasn't seen.
+func (x *exam) otherCertificates(context.Context) {
+	for _, c := range checkup.Certificates(x.cfg) {
+		if c.File != x.cfg.Auth.Certificate || !x.cfg.Enrols() || !x.cfg.Auth.RemoteEnrollment {
+			x.expiry(time.Now(), c)
+		}
+	}
+}
+
+// expiry warns if a certificate isn't valid at the time now or ends soon, and reports whether it did.
+func (x *exam) expiry(now time.Time, c checkup.Certificate) bool {
+	found := c.Conditions(now)
+	for _, condition := range found {
+		x.addFinding(why.FindingOf(condition))
+	}
+	return len(found) > 0
 }
 
 // password checks the file with the enrolment password.

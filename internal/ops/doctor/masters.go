@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/masterport"
@@ -43,9 +42,7 @@ func (x *exam) masters(ctx context.Context) {
 		x.ownEntry(s != nil)
 		return
 	}
-	for _, f := range election.Findings() {
-		x.addFinding(f)
-	}
+	x.addFinding(election.Findings()[0]) // the verdict has the warnings about members
 	if len(s.Members) == 0 {
 		return
 	}
@@ -54,19 +51,11 @@ func (x *exam) masters(ctx context.Context) {
 	}
 	x.compareList(s.Members)
 	if s.State != replica.StateMaster { // on the master, other findings already report these members
-		x.unwellMembers(s.Members)
+		x.unwellMembers(s.Members, election.ChangesPossible)
 	}
 	if election.ChangesPossible {
 		x.compareEnrolment(ctx, s.Members)
 	}
-}
-
-func (x *exam) addFinding(f why.Finding) {
-	if f.Since != nil {
-		f.Text += " Since " + f.Since.UTC().Format(time.DateTime+" MST") + "."
-	}
-	severities := map[why.Severity]Severity{why.Note: Fine, why.Warning: Warning, why.Critical: Error}
-	x.add("", severities[f.Severity], f.Text, f.Remedy)
 }
 
 // mastersKey checks that the masters' key is usable. The "files" check tests its mode.
@@ -127,11 +116,12 @@ func (x *exam) compareList(members []replica.Member) {
 	}
 }
 
-func (x *exam) unwellMembers(members []replica.Member) {
+func (x *exam) unwellMembers(members []replica.Member, hasMaster bool) {
 	for _, m := range members {
 		if !m.Reachable {
-			x.warn("Start it or repair the network; 'testudo ctl masters' shows all members.", "The member %s (%s) doesn't answer this node.", m.Name, m.Address)
-		} else if m.Name != x.Node && m.Trouble() != "" {
+			x.warn("Start it or repair the network; 'testudo ctl masters' shows all members.", "The member %s (%s) doesn't answer this node.", m.Name, m.Address).
+				about(m.Name, why.NodeDown.Name)
+		} else if m.Name != x.Node && m.Trouble() != "" && !hasMaster {
 			x.addFinding(why.MemberTrouble(m))
 		}
 	}
@@ -181,18 +171,22 @@ func (x *exam) knownMasters() []findmaster.Master {
 // anyMaster checks that a plain worker reaches the master-eligible nodes.
 func (x *exam) anyMaster(ctx context.Context, list []findmaster.Master) {
 	const remedy = "Check that they run, and that no firewall blocks their ports."
-	var silent []string
+	var silent, names []string
 	for _, m := range list {
 		if err := x.dial(ctx, "tcp", m.Address); err != nil {
 			silent = append(silent, fmt.Sprintf("%s at %s (%s)", m.Name, m.Address, dialReason(err)))
+			names = append(names, m.Name)
 		}
 	}
 	switch len(silent) {
 	case 0:
 		x.fine("The ports of all %d masters answer.", len(list))
 	case len(list):
-		x.fail(remedy, "None of the masters can be reached: %s.", strings.Join(silent, ", "))
+		x.fail(remedy, "None of the masters can be reached: %s.", strings.Join(silent, ", ")).about(x.Node, why.NoMaster.Name)
 	default:
-		x.warn(remedy, "Some of the masters can't be reached: %s.", strings.Join(silent, ", "))
+		f := x.warn(remedy, "Some of the masters can't be reached: %s.", strings.Join(silent, ", "))
+		for _, name := range names {
+			f.about(name, why.NodeDown.Name)
+		}
 	}
 }

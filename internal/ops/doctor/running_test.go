@@ -19,6 +19,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
+	"testudo/internal/node/checkup"
 	"testudo/internal/testkit/check"
 )
 
@@ -42,7 +43,7 @@ func TestExamine_RunningNode(t *testing.T) {
 	b.listen("unix", b.path("queue/db/wdb"))
 	b.listen("unix", b.path("queue/sockets/analysis"))
 	b.listen("tcp", portOf(b))
-	b.serve(fakeNode(asConfigured, why.Report{ToldBy: "m", Summary: "m is the master and is running.", Findings: []why.Finding{
+	b.serve(fakeNode(asConfigured, why.Report{Node: "m", ToldBy: "m", Summary: "m is the master and is running.", Findings: []why.Finding{
 		{Severity: why.Note, Text: "A note."},
 		{Severity: why.Note, Version: true, Text: "The version stays because of w1.", Remedy: "Upgrade it."},
 	}}))
@@ -60,7 +61,7 @@ func TestExamine_RunningNode(t *testing.T) {
 
 func TestExamine_UnhealthyNode(t *testing.T) {
 	b := newHome(t, func(s *home.Spec) { s.Metrics = "127.0.0.1:1" })
-	b.serve(fakeNode(`{"name": "wazuh", "node_name": "old", "node_type": "master"}`, why.Report{ToldBy: "m", Findings: []why.Finding{
+	b.serve(fakeNode(`{"name": "wazuh", "node_name": "old", "node_type": "master"}`, why.Report{Node: "m", ToldBy: "m", Findings: []why.Finding{
 		{Severity: why.Critical, Text: "The disk is full.", Remedy: "Make room."}, {Severity: why.Warning, Text: "Something is odd."},
 	}}))
 	r := Examine(t.Context(), b.dir)
@@ -68,7 +69,7 @@ func TestExamine_UnhealthyNode(t *testing.T) {
 	wantFinding(t, r, "sockets", Error, "does not answer at queue/db/wdb", "restart")
 	wantFinding(t, r, "ports", Error, "does not answer on its cluster port", "restart")
 	wantFinding(t, r, "ports", Warning, "does not answer on its metrics port", "restart")
-	wantFinding(t, r, "node", Error, "m says: The disk is full.", "Make room.")
+	wantFinding(t, r, "node", Error, "m: The disk is full.", "Make room.")
 	wantFinding(t, r, "node", Warning, "Something is odd.", "testudo doctor m")
 }
 
@@ -168,11 +169,12 @@ func TestRateSpace(t *testing.T) {
 		free, total int64
 		want        Severity
 	}{
-		{0, 0, Fine}, {500 * gib, 1000 * gib, Fine}, {9 * gib, 1000 * gib, Warning}, {gib / 2, 1000 * gib, Error}, {0, 1000 * gib, Error},
+		{0, 0, Fine}, {60 * gib, 1000 * gib, Fine}, {30 * gib, 1000 * gib, Warning},
+		{500 * gib, 1000 * gib, Fine}, {9 * gib, 1000 * gib, Warning}, {gib / 2, 1000 * gib, Error}, {0, 1000 * gib, Error},
 		{gib / 2, 2 * gib, Fine}, {gib / 10, 2 * gib, Warning}, {30 << 20, 2 * gib, Error}, {60 << 20, 100 << 20, Fine}, {1 << 20, 100 << 20, Error},
 	} {
 		var x exam
-		x.space(".", space{free: c.free, total: c.total})
+		x.space(checkup.Disk{Dir: ".", Bytes: checkup.Room{Free: c.free, Total: c.total}})
 		if got := x.Findings[0].Severity; got != c.want {
 			t.Errorf("%d of %d: %s, want %s", c.free, c.total, got, c.want)
 		}
@@ -181,7 +183,7 @@ func TestRateSpace(t *testing.T) {
 
 func TestSpace(t *testing.T) {
 	var x exam
-	x.space(".", space{free: 1 << 20, total: 1 << 40, freeInodes: 3, totalInodes: 1 << 20})
+	x.space(checkup.Disk{Dir: ".", Bytes: checkup.Room{Free: 1 << 20, Total: 1 << 40}, Inodes: checkup.Room{Free: 3, Total: 1 << 20}})
 	wantFinding(t, x.Report, "", Error, "The file system of the home has 1.0 MiB of 1.0 TiB left.", "Free disk space")
 	wantFinding(t, x.Report, "", Error, "room for 3 more files", "Free disk space")
 }

@@ -50,13 +50,13 @@ func (x *exam) start(ctx context.Context) {
 			subject = cmp.Or(pathOrAddress.FindString(p.Text), p.Text)
 		}
 		isKnown := slices.ContainsFunc(own, func(f Finding) bool {
-			return f.Check == check && f.Severity.rank() >= severity.rank() && strings.Contains(f.Text, subject)
+			return f.Check == check && f.Severity >= severity && strings.Contains(f.Text, subject)
 		})
 		if isKnown || p.Severity == config.SeverityInfo || word == "version" || isMainService(p.Path) { // other checks report on these settings
 			continue
 		}
 		x.Findings = slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Check == check && f.Severity == Fine })
-		x.add(check, severity, strings.TrimSuffix(p.String(), ".")+".", "Correct it; 'testudo node -t' checks it again.")
+		x.add(check, severity, strings.TrimSuffix(p.String(), ".")+".", "Correct it; 'testudo node -t' checks it again.").quoting(p.Text)
 	}
 }
 

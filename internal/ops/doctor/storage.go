@@ -15,8 +15,10 @@ import (
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/node/checkup"
 	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/status"
 )
 
 // newest returns the latest modification time among clockFiles, and the file that has
@@ -113,46 +115,24 @@ func (x *exam) file(name string) {
 	}
 }
 
-// space holds the free and total capacity of a file system.
-type space struct {
-	free, total             int64 // bytes
-	freeInodes, totalInodes int64 // totalInodes is 0 if the file system doesn't count them
-}
-
 // disk checks the free space of each file system that the node uses.
 func (x *exam) disk(context.Context) {
-	seen := map[uint64]bool{}
-	for _, dir := range []string{".", layout.DatabaseDir, layout.ClusterDir, "etc", "logs", layout.DatabaseBackupDir} {
-		path := filepath.Join(x.Home, dir)
-		device, s, err := spaceOf(path)
-		if err != nil || seen[device] {
-			continue
+	for _, d := range checkup.Disks(x.Home) {
+		x.space(d)
+	}
+}
+
+func (x *exam) space(d checkup.Disk) {
+	short := d.Conditions()
+	if len(short) == 0 {
+		x.fine("%s", d)
+	}
+	for _, c := range short {
+		if d.IsNearlyFull() {
+			c.Severity = status.Critical
 		}
-		seen[device] = true
-		x.space(dir, s)
+		x.addFinding(why.FindingOf(c))
 	}
-}
-
-func (x *exam) space(dir string, s space) {
-	const remedy = "Free disk space, starting with old files below logs/ and backup/."
-	severity := why.RateDisk(s.free, s.total)
-	text := fmt.Sprintf("The file system of %s has %s of %s left.", describeDir(dir), screen.Size(s.free), screen.Size(s.total))
-	if severity == why.Note {
-		x.fine("%s", text)
-	} else {
-		x.addFinding(why.Finding{Severity: severity, Text: text, Remedy: remedy})
-	}
-	if severity := why.RateInodes(s.freeInodes, s.totalInodes); severity != why.Note {
-		text := fmt.Sprintf("The file system of %s has room for %d more files of %d.", describeDir(dir), s.freeInodes, s.totalInodes)
-		x.addFinding(why.Finding{Severity: severity, Text: text, Remedy: remedy})
-	}
-}
-
-func describeDir(dir string) string {
-	if dir == "." {
-		return "the home"
-	}
-	return dir
 }
 
 // databaseTimeout is the timeout for checking one database.

@@ -22,7 +22,7 @@ func (x *exam) versions(ctx context.Context) {
 	n := len(x.Findings)
 	for _, m := range choice.Misfits() {
 		f := why.MisfitFinding(m)
-		x.warn(f.Remedy, "%s", f.Text)
+		x.warn(f.Remedy, "%s", f.Text).quoting(f.Text)
 	}
 	if len(x.Findings) == n {
 		source := choice.Source.Phrase()
@@ -42,7 +42,7 @@ func (x *exam) versions(ctx context.Context) {
 			case f.Severity == why.Note:
 				x.fine("%s", strings.TrimSpace(f.Text+" "+f.Remedy))
 			default:
-				x.warn(f.Remedy, "%s", f.Text)
+				x.warn(f.Remedy, "%s", f.Text).quoting(f.Text)
 			}
 		}
 	}

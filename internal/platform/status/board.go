@@ -9,12 +9,14 @@ import (
 	"time"
 )
 
-// Severity says how serious a [Condition] is.
+// Severity says how serious a [Condition] or another finding is.
 type Severity int
 
 const (
+	// Note marks a fact that isn't a problem. No Condition has this severity.
+	Note Severity = iota
 	// Warning means that the node still does all of its work.
-	Warning Severity = iota + 1
+	Warning
 	// Critical means that the node can't do some of its work.
 	Critical
 )
@@ -22,6 +24,8 @@ const (
 // String returns the name of the severity in lower case.
 func (s Severity) String() string {
 	switch s {
+	case Note:
+		return "note"
 	case Warning:
 		return "warning"
 	case Critical:
@@ -33,13 +37,13 @@ func (s Severity) String() string {
 // MarshalJSON encodes the severity as its name.
 func (s Severity) MarshalJSON() ([]byte, error) { return json.Marshal(s.String()) }
 
-// UnmarshalJSON decodes "warning" or "critical".
+// UnmarshalJSON decodes "note", "warning" or "critical".
 func (s *Severity) UnmarshalJSON(data []byte) error {
 	var word string
 	if err := json.Unmarshal(data, &word); err != nil {
 		return fmt.Errorf("read severity: %w", err)
 	}
-	for _, known := range []Severity{Warning, Critical} {
+	for _, known := range []Severity{Note, Warning, Critical} {
 		if word == known.String() {
 			*s = known
 			return nil
@@ -175,7 +179,7 @@ func (b *Board) sortedLocked() []Condition {
 	return list
 }
 
-// Worst returns the highest severity on the board, or 0 if the board is empty.
+// Worst returns the highest severity on the board, or Note if the board is empty.
 func (b *Board) Worst() Severity {
 	if b == nil {
 		return 0

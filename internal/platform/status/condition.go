@@ -23,6 +23,10 @@ type Declaration struct {
 	Title string
 	// CoveredBy names the conditions on the same node that make this one redundant.
 	CoveredBy []string
+	// Shared means that the cause is usually common to all nodes, like a destination that is down.
+	// The nodes that raise the condition then count as one problem, and it covers conditions on
+	// any node.
+	Shared bool
 	// Planned means that an operator causes the condition on purpose.
 	Planned bool
 }
@@ -62,6 +66,7 @@ func (d Declaration) With(detail, remedy string) Condition {
 		Remedy:    remedy,
 		Severity:  d.Severity,
 		CoveredBy: d.CoveredBy,
+		Shared:    d.Shared,
 		Planned:   d.Planned,
 	}
 }
@@ -77,6 +82,7 @@ type Condition struct {
 	// These fields come from the Declaration. Older nodes don't send them.
 	Title     string   `json:"title,omitempty"`
 	CoveredBy []string `json:"covered_by,omitempty"` // shared between copies; don't modify it
+	Shared    bool     `json:"shared,omitempty"`
 	Planned   bool     `json:"planned,omitempty"`
 }
 

@@ -28,13 +28,14 @@ func (s *mailServer) await(t *testing.T, n *fleet.Node, address string) {
 	})
 }
 
+const tortoiseRule = `<group name="test,"><rule id="100900" level="12"><match>tortoise</match><description>Seen.</description></rule></group>`
+
 // mailTortoises configures a new master to mail the alerts that await raises.
 func (s *mailServer) mailTortoises(n *fleet.Node) error {
 	if n.Role != "master" {
 		return nil
 	}
-	const rule = `<group name="test,"><rule id="100900" level="12"><match>tortoise</match><description>Seen.</description></rule></group>`
-	if err := save(n.Home, "etc/rules/tortoise.xml", []byte(rule)); err != nil {
+	if err := save(n.Home, "etc/rules/tortoise.xml", []byte(tortoiseRule)); err != nil {
 		return err
 	}
 	if err := save(n.Home, layout.LocalInternalOptions, []byte("maild.grouping=0\n")); err != nil {

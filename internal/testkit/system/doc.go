@@ -14,6 +14,7 @@
 //	deploy_        Compose, Helm, Prometheus and the firewall
 //	expectations_  the answers that clients of Wazuh expect
 //	failover_      the election
+//	health_        the verdict on the cluster, and the alerts about it
 //	page_          the page without a browser
 //	soak_          everything at once, for a long time
 //

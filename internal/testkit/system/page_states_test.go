@@ -43,7 +43,7 @@ func loseWorker(w *world) {
 func lagBehind(w *world, since time.Time) {
 	n := &w.cluster.Nodes[2]
 	n.InStep, n.BehindSince, n.FilesBehind = false, since, len(w.files.List)
-	n.Findings = []why.Finding{{Severity: why.Warning, Text: "Its files differ."}}
+	n.Findings = []why.Finding{why.Declared(why.FilesBehind, why.Finding{Text: "Its files differ.", Since: &since})}
 	for i := range w.files.List {
 		w.files.List[i].Behind = []survey.Lag{{Node: n.Name, Since: since}}
 	}
@@ -110,7 +110,7 @@ var clusterStates = []struct {
 		breakFile(w, 2, "<localfile>", "Element not closed")
 		master := w.cluster.Nodes[0].Vitals
 		master.Ruleset.Fault = &survey.Fault{Path: "etc/rules/local.xml", Line: 41}
-		master.Conditions = append(master.Conditions, status.Condition{Name: "ruleset-broken", Detail: "The changed ruleset is broken"})
+		master.Conditions = append(master.Conditions, status.Condition{Name: "ruleset-broken", CoveredBy: []string{master.Conditions[0].Name}})
 	}, map[string][]string{
 		"/":            {"Two things need attention.", "local.xml has an error in line 41", "Correct etc/rules/local.xml on mgr-01."},
 		"/page/rules":  {"40 <rule> 41 <descr>Invalid option", "local.xml Not in use", "mgr-01 Uses its last good ruleset"},
@@ -118,22 +118,21 @@ var clusterStates = []struct {
 	}},
 	{"no ruleset", func(w *world) {
 		w.cluster.Nodes[2].Vitals.Ruleset = &survey.Ruleset{Fault: &survey.Fault{Path: "ruleset/rules/a.xml", Reason: "can't be read"}}
+w.cluster.Nodes[2].Vitals.Conditions = status.Conditions{{Name: "ruleset-broken", Severity: status.Critical}}
 	}, map[string][]string{
 		"/":           {"The cluster works only in part.", "a.xml has an error", "no events are analysed"},
 		"/page/rules": {"The ruleset can’t be loaded on mgr-03.", "mgr-03 No ruleset never 0"},
 	}},
 	{"conditions", func(w *world) {
-		mail := status.Condition{Severity: status.Warning, Detail: "Can't deliver alerts to mail: timeout.", Remedy: "run 'testudo doctor' there"}
+		mail := status.Condition{Name: "mail", Title: "Can't deliver alerts to mail", Shared: true, Detail: "timeout", Remedy: "run 'testudo doctor' there"}
 		w.cluster.Nodes[0].Vitals.Conditions = status.Conditions{mail}
-		w.cluster.Nodes[0].Vitals.Certificate = time.Now().Add(24 * time.Hour)
 		w.cluster.Nodes[1].Vitals.Conditions = status.Conditions{mail}
 		w.cluster.Nodes[2].Vitals.Conditions = status.Conditions{{Severity: status.Critical, Detail: "disk full"}}
-		w.cluster.Nodes[2].Vitals.DiskFree = 2e9 // below 1 %, as for doctor
 	}, map[string][]string{
 		"/": {
-			"Four things need attention. The most urgent comes first. A node can’t do some of its work Disk full.",
+			"Two things need attention. The most urgent comes first. A node needs attention Disk full.",
 			"Can't deliver alerts to mail Timeout. Run testudo doctor there. Reported by mgr-01, mgr-02.",
-			"Only 2.0 GB of disk space is left", "The certificate for enrolment ends on", "mgr-03 Worker Works in part",
+			"mgr-03 Worker Works in part",
 		},
 	}},
 	{"destinations of alerts", addDestinations, map[string][]string{
@@ -165,9 +164,9 @@ var clusterStates = []struct {
 	}},
 	{"peers are refused", func(w *world) {
 		w.cluster.Nodes[2] = survey.Node{Name: "mgr-03", State: why.Refused, Since: hourAgo(), Findings: []why.Finding{{Text: "Wrong cluster."}}}
-		w.cluster.Strangers = []why.Finding{{Text: "It has a different cluster key.", Remedy: "Set the key."}}
+		w.cluster.Strangers = []why.Finding{{Severity: why.Warning, Kind: why.UndecryptablePeer, Text: "It has a different cluster key.", Remedy: "Set the key."}}
 	}, map[string][]string{
-		"/":                  {"The master refuses mgr-03 Wrong cluster.", "A peer can’t join the cluster It has a different cluster key. Set the key."},
+		"/":                  {"The master refuses mgr-03 Wrong cluster.", "A peer can't join the cluster It has a different cluster key. Set the key."},
 		"/page/nodes/mgr-03": {"mgr-03 is refused by the master."},
 		"/page/rules":        {"the same on all connected nodes"},
 	}},
@@ -183,7 +182,7 @@ var clusterStates = []struct {
 		"/": {"mgr-01 is the master, in term 4. Reason for the last change: mgr-02 stopped. It took over 1 h ago.", "mgr-02 Standby Well", "!ossec.conf"},
 	}},
 	{"members of the election are down", func(w *world) { elect(w, "mgr-03", "site-c"); loseWorker(w) }, map[string][]string{
-		"/": {"The standby mgr-03 (192.0.2.9:1516) doesn't answer", "testudo ctl masters remove mgr-03", "site-c, a member of the election, needs attention"},
+		"/": {"The standby mgr-03 (192.0.2.9:1516) doesn't answer", "testudo ctl masters remove mgr-03", "The standby site-c (192.0.2.9:1516) doesn't answer"},
 	}},
 	{"no majority", func(w *world) {
 		loseMaster(w)
@@ -195,7 +194,7 @@ var clusterStates = []struct {
 		"/": {"The master is elected. To see whether there is one, run this on one of mgr-01 and mgr-03", "!no other node takes its place"},
 	}},
 	{"a Wazuh worker", func(w *world) { w.cluster.Nodes[2].Testudo, w.cluster.Nodes[2].Vitals = false, nil }, map[string][]string{
-		"/":                  {"All three nodes are connected and have the same files.", "mgr-03 Worker Connected 1,200 no data no data In sync"},
+		"/":                  {"No problem is known. All three nodes are connected. Not everything is known about mgr-03", "mgr-03 Worker Connected 1,200 no data no data In sync"},
 		"/page/nodes/mgr-03": {"mgr-03 is connected.", "Wazuh 4.7.5", "!warnings and errors"},
 	}},
 	{"a Wazuh master", func(w *world) {

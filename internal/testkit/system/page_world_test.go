@@ -174,7 +174,22 @@ func (w *world) Do(_ context.Context, who auth.Identity, method, target string, 
 
 func (w *world) Cluster(context.Context) (*survey.Cluster, error) {
 	w.change(func() { w.calls["Cluster"]++ })
-	return &w.cluster, nil
+	c := w.cluster
+	for _, n := range c.Nodes {
+		r := why.Report{Node: n.Name, ToldBy: "mgr-01", At: time.Now(), State: n.State, Silent: n.Silent, Checked: n.Vitals != nil}
+		r.Findings = slices.Clone(n.Findings)
+		if n.Master {
+			r.Findings = append(r.Findings, c.Strangers...)
+		}
+		if n.Vitals != nil {
+			r.Findings = append(r.Findings, n.Vitals.Election.Findings()...)
+			for _, condition := range n.Vitals.Conditions {
+				r.Findings = append(r.Findings, why.FindingOf(condition))
+			}
+		}
+		c.Reports = append(c.Reports, r)
+	}
+	return &c, nil
 }
 
 func (w *world) Files(_ context.Context, q survey.FileQuery, _ bool) (survey.Files, error) {

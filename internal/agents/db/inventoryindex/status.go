@@ -21,6 +21,7 @@ var condFailing = status.Declaration{
 	Name:     "inventory-index-failing",
 	Severity: status.Warning,
 	Title:    "The inventory in the indexer isn't updated",
+	Shared:   true,
 }
 
 // condRefused means that the indexer lacks rows of the inventory, because it refuses them.
@@ -28,6 +29,7 @@ var condRefused = status.Declaration{
 	Name:     "inventory-index-refused",
 	Severity: status.Warning,
 	Title:    "The indexer refuses part of the inventory",
+	Shared:   true,
 }
 
 // condUnknown means that the indexer has the inventory of many agents that the master has never

@@ -31,6 +31,7 @@ var condition = status.Declaration{
 	Name:     "agents-too-new",
 	Severity: status.Warning,
 	Title:    "Agents of a later release are refused",
+	Shared:   true,
 }
 
 // Refusals logs refused agents, and raises a health condition while the refusals continue.

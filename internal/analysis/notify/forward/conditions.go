@@ -9,6 +9,7 @@ var alertsUndelivered = status.Declaration{
 	Subject:  "DESTINATION",
 	Severity: status.Warning,
 	Title:    "Alerts can't be delivered",
+	Shared:   true,
 }
 
 // alertsBehind means that no attempt fails, but an alert has waited for five minutes
@@ -19,6 +20,7 @@ var alertsBehind = status.Declaration{
 	Severity:  status.Warning,
 	Title:     "Alerts are delivered late",
 	CoveredBy: []string{"alerts-undelivered:"},
+	Shared:    true,
 }
 
 // alertsHeld means that the hourly limit of mails is reached
@@ -28,6 +30,7 @@ var alertsHeld = status.Declaration{
 	Subject:  "DESTINATION",
 	Severity: status.Warning,
 	Title:    "Alerts wait for the next hour",
+	Shared:   true,
 }
 
 // alertsReduced means that fields of alerts didn't fit the indexer's mapping in the last ten
@@ -37,6 +40,7 @@ var alertsReduced = status.Declaration{
 	Subject:  "DESTINATION",
 	Severity: status.Warning,
 	Title:    "Alerts are indexed in a reduced form",
+	Shared:   true,
 }
 
 // alertsLost means that alerts failed, were skipped or were unreadable in the last ten minutes
@@ -46,6 +50,7 @@ var alertsLost = status.Declaration{
 	Subject:  "DESTINATION",
 	Severity: status.Warning,
 	Title:    "Some alerts never reached a destination",
+	Shared:   true,
 }
 
 // alertsUnread means that the file of alerts can't be opened

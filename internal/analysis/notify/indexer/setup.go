@@ -39,6 +39,7 @@ var templateUnchecked = status.Declaration{
 	Subject:  "DESTINATION",
 	Severity: status.Warning,
 	Title:    "The indexer's template can't be checked",
+	Shared:   true,
 }
 
 // geoIPDenied means that the indexer doesn't let the node install the pipelines for GeoIP
@@ -48,6 +49,7 @@ var geoIPDenied = status.Declaration{
 	Subject:  "DESTINATION",
 	Severity: status.Warning,
 	Title:    "Alerts are indexed without GeoLocation",
+	Shared:   true,
 }
 
 // setup keeps the template and the pipelines of one kind of index installed.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -26,9 +27,12 @@ type Cluster struct {
 	At    time.Time `json:"at"`
 	Nodes []Node    `json:"nodes"` // the master first, then by name
 	// Strangers describes peers whose first message the master can't decrypt, for example
-	// because their cluster key differs.
+	// because their cluster key differs. Only the pages of older workers read it, as they do
+	// Node.Findings, Node.Silent and Vitals.Certificate.
 	Strangers []why.Finding `json:"strangers,omitempty"`
 
+	// Reports are the same that "testudo status" gets on this node, for why.Assess.
+	Reports []why.Report `json:"-"`
 	// Basic means that the master doesn't support surveys, as with Wazuh 4.7.5. The Nodes
 	// field then omits disconnected workers, the state of files, and the vitals of other
 	// nodes.
@@ -103,6 +107,21 @@ func (c *Cluster) sort() {
 // Cluster returns the state of all nodes. The caller must not change it. An unreachable
 // master isn't an error; see Cluster.NoMaster.
 func (s *Service) Cluster(ctx context.Context) (*Cluster, error) {
+	var reports []why.Report
+	var asking sync.WaitGroup
+	asking.Go(func() { reports = s.cfg.Reports(context.WithoutCancel(ctx)) }) // a cancelled request would call all workers silent
+	shared, err := s.survey(ctx)
+	asking.Wait()
+	if err != nil {
+		return nil, err
+	}
+	c := *shared
+	c.Reports = reports
+	return &c, nil
+}
+
+// survey is like Cluster, but leaves out the reports.
+func (s *Service) survey(ctx context.Context) (*Cluster, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.cfg.Master == nil {

@@ -37,11 +37,12 @@ const (
 
 // Config configures a Service. Its callbacks aren't called until the node runs.
 type Config struct {
-	Node   string
-	Home   confine.Dir
-	States *filestate.Store
-	Calls  func() dapi.Caller
-	Health func(context.Context) (nodeinfo.Health, error) // the master's answer to get_health
+	Node    string
+	Home    confine.Dir
+	States  *filestate.Store
+	Calls   func() dapi.Caller
+	Health  func(context.Context) (nodeinfo.Health, error) // the master's answer to get_health
+	Reports func(context.Context) []why.Report             // this node's answer to why.Command
 	// Own returns the part of this node's vitals that comes from other components. The
 	// Service fills in the rest.
 	Own func() Vitals
@@ -95,7 +96,7 @@ func (s *Service) Functions() []dapi.Function {
 			if s.cfg.Master == nil {
 				return nil, errNotMaster
 			}
-			return s.Cluster(ctx)
+			return s.survey(ctx)
 		}),
 		function("files", dapi.LocalMaster, s.readFiles),
 	}

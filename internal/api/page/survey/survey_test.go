@@ -74,7 +74,8 @@ func newService(t *testing.T, files map[string]string, workers ...string) (*Serv
 	nodes := new(fakeNodes)
 	return New(Config{
 		Node: "w1", Home: home, Calls: func() dapi.Caller { return nodes }, Own: func() Vitals { return Vitals{} },
-		Health: func(context.Context) (nodeinfo.Health, error) { return health, nil },
+		Reports: func(context.Context) []why.Report { return nil },
+		Health:  func(context.Context) (nodeinfo.Health, error) { return health, nil },
 	}), nodes
 }
 
@@ -125,10 +126,11 @@ func TestCluster_MasterAsksOnlyTestudoWorkers(t *testing.T) {
 
 type fakeLink struct{ connected time.Time }
 
-func (l *fakeLink) Connected() time.Time  { return l.connected }
-func (*fakeLink) Through() string         { return "" }
-func (*fakeLink) MasterAddress() string   { return "192.0.2.1:1516" }
-func (*fakeLink) Problem() status.Problem { return status.Problem{Text: "refused"} }
+func (l *fakeLink) Connected() time.Time        { return l.connected }
+func (*fakeLink) MasterParting() member.Parting { return member.NeverMet }
+func (*fakeLink) Through() string               { return "" }
+func (*fakeLink) MasterAddress() string         { return "192.0.2.1:1516" }
+func (*fakeLink) Problem() status.Problem       { return status.Problem{Text: "refused"} }
 
 func TestCluster_OnAWorker(t *testing.T) {
 	s, nodes := newService(t, nil, "w1", "w2")

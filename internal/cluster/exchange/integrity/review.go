@@ -15,6 +15,7 @@ var condBrokenReceived = status.Declaration{
 	Subject:  "FILE",
 	Severity: status.Warning,
 	Title:    "The master has sent a broken file",
+	Shared:   true,
 }
 
 // brokenReceived is the health condition of a worker that has received a broken

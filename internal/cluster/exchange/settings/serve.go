@@ -31,9 +31,10 @@ const (
 // condNotFollowed means that one of this master's followers can't use the master's settings
 // (docs/reference/configuration.md#on-a-follower).
 var condNotFollowed = status.Declaration{
-	Name:     "settings-not-followed",
-	Severity: status.Warning,
-	Title:    "The settings aren't in force on all nodes",
+	Name:      "settings-not-followed",
+	Severity:  status.Warning,
+	Title:     "The settings aren't in force on all nodes",
+	CoveredBy: []string{"settings-unusable", "settings-not-applied"},
 }
 
 // report is the payload of followCommand.

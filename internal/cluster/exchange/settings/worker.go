@@ -29,6 +29,7 @@ var condUnusable = status.Declaration{
 	Name:     "settings-unusable",
 	Severity: status.Warning,
 	Title:    "The master's settings can't be used",
+	Shared:   true,
 }
 
 // Worker is the worker's end of the exchange. It does nothing unless the node follows.

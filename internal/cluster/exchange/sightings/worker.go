@@ -29,9 +29,11 @@ const (
 // notCounted means that the master doesn't count this worker's events
 // (docs/writing-rules.md#count-events-over-all-nodes).
 var notCounted = status.Declaration{
-	Name:     "cluster-correlation-incomplete",
-	Severity: status.Warning,
-	Title:    "Cluster-wide frequency rules miss events",
+	Name:      "cluster-correlation-incomplete",
+	Severity:  status.Warning,
+	Title:     "Cluster-wide frequency rules miss events",
+	Shared:    true,
+	CoveredBy: []string{"no-master"},
 }
 
 // Worker queues event records on a worker node, and sends them to the master in

@@ -34,6 +34,9 @@ type Election struct {
 
 	Eligible []string  `json:"eligible,omitempty"` // the members that can be the master
 	Warnings []Finding `json:"warnings,omitempty"` // members that the master has trouble with
+
+	witnesses []string
+	answering []string // the eligible members that are known to answer
 }
 
 // Elector is implemented by the status snapshot (see [status.Publish]) that describes the
@@ -58,8 +61,13 @@ func DescribeElection(s *replica.Status) *Election {
 	}
 	e := &Election{Term: s.Term, Since: s.Since, Reason: s.Reason}
 	for _, m := range s.Members {
-		if !m.Witness {
-			e.Eligible = append(e.Eligible, m.Name)
+		if m.Witness {
+			e.witnesses = append(e.witnesses, m.Name)
+			continue
+		}
+		e.Eligible = append(e.Eligible, m.Name)
+		if m.Reachable {
+			e.answering = append(e.answering, m.Name)
 		}
 	}
 	switch voters := countVoters(s.Members); {
@@ -115,6 +123,8 @@ func countAnswering(members []replica.Member) int {
 	return countVoters(slices.DeleteFunc(slices.Clone(members), func(m replica.Member) bool { return !m.Reachable }))
 }
 
+const memberSilent = "doesn't answer the master."
+
 // memberWarnings returns a finding for each member that doesn't answer the master or has a
 // problem. Only the master has such findings, because other nodes don't track the members'
 // health.
@@ -127,17 +137,21 @@ func memberWarnings(s *replica.Status) (warnings []Finding) {
 		switch {
 		case m.Name == s.Name: // skip this node: it reports its own problems as health conditions
 		case !m.Reachable:
-			f := Finding{
-				Severity: Warning, Node: m.Name, Since: optionalTime(m.LastContact),
-				Text:   fmt.Sprintf("%s %s (%s) doesn't answer the master.", memberKind(m), m.Name, m.Address),
+			f := Declared(NodeDown, Finding{
+				Node: m.Name, Since: optionalTime(m.LastContact),
+				Text:   fmt.Sprintf("%s %s (%s) %s", memberKind(m), m.Name, m.Address, memberSilent),
 				Remedy: fmt.Sprintf("Start it or repair the network. If it has left for good, run 'testudo ctl forget %s'; with the shared key, first 'testudo ctl masters remove %[1]s'.", m.Name),
-			}
+			})
 			if isLastMajority && m.Voter {
 				f.Text += " If one more voter fails, there is no master."
 			}
 			warnings = append(warnings, f)
 		case m.Trouble() != "":
 			warnings = append(warnings, MemberTrouble(m))
+		case !m.Voter && len(s.Members) > 2:
+			warnings = append(warnings, Declared(MemberUnwell, Finding{
+				Node: m.Name, Text: m.Name + " doesn't vote yet, because it is still catching up.", Remedy: "Wait; 'testudo ctl masters' shows its lag.",
+			}))
 		}
 	}
 	return warnings
@@ -149,7 +163,7 @@ func MemberTrouble(m replica.Member) Finding {
 	if m.Problem == "" {
 		text = fmt.Sprintf("%s %s isn't ready: %s", memberKind(m), m.Name, m.NotReady)
 	}
-	return Finding{Severity: Warning, Node: m.Name, Text: sentence(text), Remedy: fmt.Sprintf("See the log of %s.", m.Name)}
+	return Declared(MemberUnwell, Finding{Node: m.Name, Text: sentence(text), Remedy: fmt.Sprintf("See the log of %s.", m.Name)})
 }
 
 func memberKind(m replica.Member) string {
@@ -171,9 +185,10 @@ func (e *Election) Findings() []Finding {
 	f := Finding{Severity: Note, Text: e.Summary, Since: optionalTime(e.Since), Remedy: e.Remedy}
 	switch {
 	case e.IsVacant():
-		f.Severity, f.Text = Critical, e.Summary+" "+strings.Join(e.Effects, " ")
+		f = Declared(NoMaster, f)
+		f.Text += " " + strings.Join(e.Effects, " ")
 	case !e.ChangesPossible:
-		f.Severity = Warning
+		f = Declared(leftOut, f)
 	}
 	findings := append([]Finding{f}, e.Warnings...)
 	for i := range findings {
@@ -182,9 +197,9 @@ func (e *Election) Findings() []Finding {
 	return findings
 }
 
-// IsPartOfElection reports whether an Election already covers a health condition, so that a
+// isPartOfElection reports whether an Election already covers a health condition, so that a
 // caller that shows both can skip the condition.
-func IsPartOfElection(c status.Condition) bool {
+func isPartOfElection(c status.Condition) bool {
 	return c.Name == replica.ConditionNoMaster.Name || c.Name == replica.ConditionMemberDown.Name
 }
 

@@ -37,6 +37,6 @@ func (w *Worker) addEnrolment(r *Report) {
 		return
 	}
 	if text, since, remedy := EnrolmentProblem(w.cfg.Link(), w.cfg.Enrolment); text != "" {
-		r.add(Finding{Severity: Warning, Text: text, Since: optionalTime(since), Remedy: remedy})
+		r.add(Declared(noEnrolment, Finding{Text: text, Since: optionalTime(since), Remedy: remedy}))
 	}
 }

@@ -23,6 +23,17 @@ const (
 	RefusedPeer       Kind = "refused"       // rejected for its node name, cluster name or version
 )
 
+// declaration returns the problem of this kind. None is critical, because the master itself still works.
+func (k Kind) declaration() status.Declaration {
+	switch k {
+	case AbsentWorker:
+		return NodeDown
+	case RefusedPeer:
+		return NodeRefused
+	}
+	return peerUnreadable
+}
+
 // maxLost is the maximum number of lost nodes of one kind that are reported
 // individually.
 const maxLost = 10
@@ -64,8 +75,8 @@ func LostNodes(r Registry) LostSnapshot {
 		counts[kind] = n
 		for i := range min(n, maxLost) {
 			f := finding(i)
-			f.Kind, f.Severity = kind, Warning // not critical: the master itself still works
-			findings = append(findings, f)
+			f.Kind = kind
+			findings = append(findings, Declared(kind.declaration(), f))
 		}
 		if n > maxLost {
 			findings = append(findings, Finding{
@@ -97,7 +108,7 @@ func absentWorker(d member.Departure) Finding {
 	return Finding{
 		Node: d.Name, Address: d.Address, Since: optionalTime(d.Ended), Text: text,
 		Remedy: fmt.Sprintf("'testudo doctor %s' shows details. %s", d.Name, forgetHint(d.Name)),
-	}
+	}.after(d.Parting)
 }
 
 func forgetHint(name string) string {

@@ -35,6 +35,7 @@ type MasterConfig struct {
 	Snapshot   func(member.Member) nodeinfo.Snapshot
 	LeftOut    func(worker string) (files []integrity.LeftOut, total int) // files that can't be sent to a worker; see integrity.Master.LeftOut
 	Health     *status.Board
+	Recheck    func()        // brings Health up to date before an operator gets a report; may be nil
 	Silence    time.Duration // how long a worker may be silent before it is disconnected
 	Started    time.Time
 	Identity   *identity.Holder // the master's own; may be nil
@@ -50,14 +51,21 @@ type MasterConfig struct {
 type Master struct {
 	cfg   MasterConfig
 	calls rollcall.Master
+	unfit []string // the workers that couldn't have reported the master's loss in the last Round
 }
 
 // NewMaster returns a Master that reports from the sources in cfg.
-func NewMaster(cfg MasterConfig) *Master { return &Master{cfg: cfg} }
+func NewMaster(cfg MasterConfig) *Master {
+	if cfg.Recheck == nil {
+		cfg.Recheck = func() {}
+	}
+	return &Master{cfg: cfg}
+}
 
 // Offer implements [member.Exchange]. It answers Command,
 // which workers forward on behalf of their local clients.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	mux.Offer(roundsFeature)
 	return m.calls.Offer(protocol, s, mux, func(ctx context.Context, payload []byte) ([]byte, error) {
 		return m.answer(ctx, payload, s.Name())
 	})
@@ -74,14 +82,21 @@ func (m *Master) answer(ctx context.Context, payload []byte, asker string) ([]by
 	if err != nil {
 		return nil, err
 	}
-	var reports []Report
+	return encode(m.reports(ctx, name, asker))
+}
+
+// Reports returns the reports on all nodes, with the workers' own problems.
+func (m *Master) Reports(ctx context.Context) []Report { return m.reports(ctx, "", m.cfg.Name) }
+
+func (m *Master) reports(ctx context.Context, name, asker string) (reports []Report) {
+	m.cfg.Recheck()
 	if name == "" {
 		reports = m.All()
 	} else {
 		reports = []Report{m.Report(name)}
 	}
-	m.addWorkersConditions(ctx, reports, asker)
-	return encode(m.cfg.Name, reports)
+	m.addWorkersConditions(ctx, reports, asker, nil)
+	return stamped(m.cfg.Name, reports)
 }
 
 // All returns a report on every known node: first absent and refused nodes, then the
@@ -136,8 +151,11 @@ func (m *Master) Report(name string) Report {
 // reportSelf reports on the master itself. Findings about absent or rejected nodes come
 // first.
 func (m *Master) reportSelf(registry Registry) Report {
-	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(m.cfg.Started), Auth: AuthOf(m.cfg.Identity.Has())}
-	r.addConditions(m.cfg.Health.All(), "On this node")
+	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(m.cfg.Started), Auth: AuthOf(m.cfg.Identity.Has()), Checked: true}
+	if e := FindElection(m.cfg.Components); e != nil {
+		r.Witnesses = e.witnesses
+	}
+	r.addConditions(m.cfg.Health.All(), onThisNode)
 	r.addComponents(m.cfg.Components)
 	r.Summary = fmt.Sprintf("%s is the master and is running.", m.cfg.Name)
 	if r.State != Well {
@@ -163,11 +181,11 @@ func (m *Master) reportDeparted(registry Registry, d member.Departure) Report {
 	r := Report{Node: d.Name, ToldBy: m.cfg.Name, State: Gone, Since: optionalTime(d.Ended)}
 	r.Summary = fmt.Sprintf("%s is no longer connected.", d.Name)
 	code, advice := codeAndAdvice(d.Fault)
-	f := Finding{
-		Severity: Critical, Since: optionalTime(d.Ended), Code: code, Remedy: advice,
+	f := Declared(NodeDown.As(Critical), Finding{
+		Since: optionalTime(d.Ended), Code: code, Remedy: advice,
 		Text:  fmt.Sprintf("Its session from %s, started at %s, ended: %s.", d.Address, formatTime(d.Connected), d.Reason),
 		Waits: "the worker, which retries automatically while it is running",
-	}
+	})
 	if d.Ended.IsZero() {
 		f.Text = "It is master-eligible, and hasn't connected to this master."
 	} else if d.BeforeStart {
@@ -177,7 +195,7 @@ func (m *Master) reportDeparted(registry Registry, d member.Departure) Report {
 		f.Remedy = "Check that the node is running and can reach the master; run 'testudo doctor' on that node."
 	}
 	f.Remedy += " " + forgetHint(d.Name)
-	r.add(f)
+	r.add(f.after(d.Parting))
 	m.addRefusals(&r, registry, d.Name)
 	m.addStrangers(&r, registry, d.Address)
 	return r.sorted()
@@ -194,12 +212,12 @@ func (m *Master) addRefusals(r *Report, registry Registry, name string) {
 
 func refusalFinding(refusal member.Refusal) Finding {
 	code, advice := refusalAdvice(refusal)
-	return Finding{
-		Severity: Critical, Since: optionalTime(refusal.Since), Code: code, Remedy: advice,
+	return Declared(NodeRefused.As(Critical), Finding{
+		Since: optionalTime(refusal.Since), Code: code, Remedy: advice,
 		Text: fmt.Sprintf("A node of this name, at %s, was refused %s, last at %s: %s. It presents cluster %s and version %s.",
 			refusal.Address, formatTimes(refusal.Times), formatTime(refusal.Last), refusalText(refusal),
 			logging.Quote(refusal.Cluster), logging.Quote(refusal.Version)),
-	}
+	})
 }
 
 // reportRefused reports on a node whose connection attempts have all been rejected.
@@ -261,9 +279,9 @@ func (m *Master) reportConnected(registry Registry, w member.Member) Report {
 	r.add(Finding{Severity: Note, Text: fmt.Sprintf("It is connected from %s.", w.Address), Since: optionalTime(w.Connected)})
 	s := m.cfg.Snapshot(w)
 	m.addSilence(&r, &s)
-	m.addFiles(&r, w.Name, &s.Files)
-	r.addTransferProblem(s.Info.Problem, "Storing the states of its agents in this master's database")
-	r.addTransferProblem(s.Groups.Problem, "Storing the groups of agents in its database")
+	m.addFiles(&r, w, &s.Files)
+	r.addTransferProblem(statesFailing, s.Info.Problem, "Storing the states of its agents in this master's database")
+	r.addTransferProblem(groupsFailing, s.Groups.Problem, "Storing the groups of agents in its database")
 	m.addRefusals(&r, registry, w.Name)
 	conditions := m.cfg.Health.All()
 	wrong := make([]string, len(conditions))
@@ -293,29 +311,35 @@ func (r Report) summarisedAsConnected() Report {
 func (m *Master) addSilence(r *Report, w *nodeinfo.Snapshot) {
 	last := w.LastHeard()
 	if quiet := time.Since(last); quiet > m.cfg.Silence*3/4 {
-		r.add(Finding{
-			Severity: Warning, Since: optionalTime(last), Code: fault.RequestTimeout,
+		r.add(Declared(keepAliveLate, Finding{
+			Since: optionalTime(last), Code: fault.RequestTimeout,
 			Text:   "Its keep-alive is overdue.",
 			Waits:  fmt.Sprintf("its next message; after %s of silence the master disconnects it", m.cfg.Silence),
 			Remedy: "Check the node's load and the network between it and the master.",
-		})
+		}))
 	}
 }
 
 // addFiles adds findings about the synchronisation of the worker's files.
-func (m *Master) addFiles(r *Report, worker string, t *integrity.Status) {
+func (m *Master) addFiles(r *Report, worker member.Member, t *integrity.Status) {
 	switch {
 	case !t.Ready:
-		r.add(Finding{Severity: Warning, Text: "Its files have not been compared: this master has not read its own yet.", Waits: "the master's first scan of its files"})
+		r.add(Declared(FilesBehind, Finding{
+			Since: optionalTime(worker.Connected), Text: "Its files have not been compared: this master has not read its own yet.",
+			Waits: "the master's first scan of its files",
+		}))
 		return
 	case t.InStepSince.IsZero() && t.BehindSince.IsZero() && !t.Problem.Exists():
-		r.add(Finding{Severity: Warning, Text: "Its files have not been compared since it connected.", Waits: "its next check, which the worker begins (sync_integrity)"})
+		r.add(Declared(FilesBehind, Finding{
+			Since: optionalTime(worker.Connected), Text: "Its files have not been compared since it connected.",
+			Waits: "its next check, which the worker begins (sync_integrity)",
+		}))
 	case !t.BehindSince.IsZero():
-		f := Finding{
-			Severity: Warning, Since: optionalTime(t.BehindSince),
+		f := Declared(FilesBehind, Finding{
+			Since: optionalTime(t.BehindSince),
 			Text:  fmt.Sprintf("Its files differ from the master's: %d to create, %d to update and %d to delete.", t.Missing, t.Shared, t.Extra),
 			Waits: "its next check, which will show whether it has caught up",
-		}
+		})
 		if !t.Compared {
 			f.Text = "Its files differ from the master's; the differences aren't known yet."
 		}
@@ -326,19 +350,18 @@ func (m *Master) addFiles(r *Report, worker string, t *integrity.Status) {
 	case !t.InStepSince.IsZero():
 		r.add(Finding{Severity: Note, Since: optionalTime(t.InStepSince), Text: "Its files match the master's."})
 	}
-	if left, total := m.cfg.LeftOut(worker); total > 0 {
-		r.add(Finding{
-			Severity: Warning,
-			Text:     fmt.Sprintf("%d of the files do not reach it: %s.", total, formatLeftOut(left)),
-			Remedy:   fmt.Sprintf("See 'testudo files --node %s --state failed' on the master; make the files smaller or readable, or free disk space on the worker.", worker),
-		})
+	if left, total := m.cfg.LeftOut(worker.Name); total > 0 {
+		r.add(Declared(filesLeftOut, Finding{
+			Text:   fmt.Sprintf("%d of the files do not reach it: %s.", total, formatLeftOut(left)),
+			Remedy: fmt.Sprintf("See 'testudo files --node %s --state failed' on the master; make the files smaller or readable, or free disk space on the worker.", worker.Name),
+		}))
 	}
 	if p := t.Problem; p.Exists() {
 		code, advice := codeAndAdvice(asFault(p.Err))
-		r.add(Finding{
-			Severity: Warning, Since: optionalTime(p.Last), Code: code, Remedy: advice, Waits: "the next check, which tries again",
+		r.add(Declared(filesFailing, Finding{
+			Since: optionalTime(p.Last), Code: code, Remedy: advice, Waits: "the next check, which tries again",
 			Text: fmt.Sprintf("Synchronising its files failed %s: %s.", formatTimes(p.Failures), logging.Quote(p.Text)),
-		})
+		}))
 	}
 }
 
@@ -360,12 +383,12 @@ func formatLeftOut(files []integrity.LeftOut) string {
 }
 
 // addTransferProblem adds a warning if transfers of agent data are failing.
-func (r *Report) addTransferProblem(p status.Problem, what string) {
+func (r *Report) addTransferProblem(d status.Declaration, p status.Problem, what string) {
 	if p.Exists() {
-		r.add(Finding{
-			Severity: Warning, Since: optionalTime(p.Since), Waits: "the next synchronisation, which sends them again",
+		r.add(Declared(d, Finding{
+			Since: optionalTime(p.Since), Waits: "the next synchronisation, which sends them again",
 			Text:   fmt.Sprintf("%s failed %s, last with %s.", what, formatTimes(p.Failures), logging.Quote(p.Text)),
 			Remedy: "Check the log of the node with that database, and run 'testudo doctor' there.",
-		})
+		}))
 	}
 }

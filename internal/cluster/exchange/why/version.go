@@ -33,11 +33,11 @@ func Version(c *release.Chooser, master *member.Master) VersionSnapshot {
 
 // MisfitFinding returns the finding for a version mismatch.
 func MisfitFinding(m release.Misfit) Finding {
-	f := Finding{Severity: Warning, Version: true, Text: sentence(m.Text), Remedy: sentence(m.Remedy)}
+	f := Finding{Severity: Note, Version: true, Text: sentence(m.Text), Remedy: sentence(m.Remedy)}
 	if m.Harmless {
-		f.Severity = Note
+		return f
 	}
-	return f
+	return Declared(versionMisfit, f)
 }
 
 func (s VersionSnapshot) findings() (list []Finding) {

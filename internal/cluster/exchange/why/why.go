@@ -5,9 +5,11 @@
 // A master builds its reports from what it has in memory: its connected, disconnected
 // and rejected workers, the synchronisation status of each worker, and its own health
 // warnings. It asks the workers for theirs. A worker reports on itself and asks its master about all other nodes.
+// [Assess] turns the reports into the one verdict on the cluster (docs/internals/health.md).
 package why
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -39,16 +41,6 @@ const (
 	Unknown State = "unknown" // the reporting node has no information about it
 )
 
-// Severity is the importance of a finding.
-type Severity string
-
-// Severities of findings.
-const (
-	Note     Severity = "note"
-	Warning  Severity = "warning"
-	Critical Severity = "critical"
-)
-
 // Auth says how a node proves that it belongs to the cluster.
 type Auth string
 
@@ -66,25 +58,6 @@ func AuthOf(hasIdentity bool) Auth {
 	return ByKey
 }
 
-// Finding is one fact or problem in a report.
-type Finding struct {
-	Severity Severity   `json:"severity"`
-	Text     string     `json:"text"` // one sentence
-	Since    *time.Time `json:"since,omitempty"`
-	Code     fault.Code `json:"error,omitempty"`     // the error number, see docs/reference/errors.md
-	Waits    string     `json:"waits_for,omitempty"` // what has to happen next, such as "the next connection attempt"
-	Remedy   string     `json:"remedy,omitempty"`    // what an operator can do
-
-	Election bool `json:"election,omitempty"` // the finding comes from Election.Findings
-	Version  bool `json:"version,omitempty"`  // the finding is about the node's version
-
-	// These fields are set only in a master's findings about other nodes. Kind is set only
-	// if that node is absent or rejected.
-	Kind    Kind   `json:"kind,omitempty"`
-	Node    string `json:"node,omitempty"`
-	Address string `json:"address,omitempty"`
-}
-
 // Report describes the state of Node as seen by the node named in ToldBy.
 type Report struct {
 	Node     string     `json:"node"`
@@ -97,6 +70,11 @@ type Report struct {
 	Auth     Auth       `json:"auth,omitempty"`   // set in a master's reports on itself and on connected workers
 	Silent   bool       `json:"silent,omitempty"` // the worker is connected, but didn't tell the master its problems in time
 	Known    []string   `json:"known,omitempty"`  // names of all known nodes; set only if Node is unknown
+
+	Busy      bool     `json:"busy,omitempty"`      // with Silent: the worker has answered a keep-alive
+	Checked   bool     `json:"checked,omitempty"`   // the findings include the node's checks of its disks, certificates and settings
+	Abridged  bool     `json:"abridged,omitempty"`  // the node has more problems than Findings holds
+	Witnesses []string `json:"witnesses,omitempty"` // set in a master's report on itself; they have no reports
 }
 
 // Answer is the JSON reply to Command.
@@ -104,13 +82,18 @@ type Answer struct {
 	Reports []Report `json:"reports"`
 }
 
-func encode(by string, reports []Report) ([]byte, error) {
+// stamped sets the time in the reports of the named node, and returns all reports.
+func stamped(by string, reports []Report) []Report {
 	now := time.Now().UTC()
 	for i := range reports {
 		if reports[i].ToldBy == by {
 			reports[i].At = now
 		}
 	}
+	return reports
+}
+
+func encode(reports []Report) ([]byte, error) {
 	text, err := json.Marshal(Answer{reports})
 	if err != nil {
 		return nil, fmt.Errorf("write reports: %w", err)
@@ -144,23 +127,25 @@ func (r *Report) add(f Finding) {
 	r.Findings = append(r.Findings, f)
 }
 
-// addConditions adds a finding for each condition. Each finding's text starts with the
-// prefix given in "of".
-func (r *Report) addConditions(conditions status.Conditions, of string) {
+// onThisNode and onNode begin the text of a condition in a report.
+const onThisNode = "On this node: "
+
+func onNode(name string) string { return "On " + logging.Quote(name) + ": " }
+
+// addConditions adds a finding for each condition, and begins its text with prefix.
+func (r *Report) addConditions(conditions status.Conditions, prefix string) {
 	for _, c := range conditions {
-		if IsPartOfElection(c) {
+		if isPartOfElection(c) {
 			continue // addComponents reports these conditions
 		}
-		severity := Warning
-		if c.Severity == status.Critical {
-			severity = Critical
-		}
-		r.add(Finding{Severity: severity, Text: of + ": " + strings.TrimSuffix(logging.Printable(c.Detail), ".") + ".", Since: optionalTime(c.Since), Remedy: sentence(c.Remedy)})
+		f := FindingOf(c)
+		f.Text = prefix + f.Text
+		r.add(f)
 	}
 }
 
 // Explainer is implemented by a component's status snapshot (see [status.Publish]) that
-// wants to add a finding to the report on its node.
+// wants to add a finding to the report on its node. A finding without text is left out.
 type Explainer interface {
 	Explain() Finding
 }
@@ -176,14 +161,15 @@ func (r *Report) addComponents(registry *status.Registry) {
 		}
 	}
 	for _, s := range status.Snapshots[Explainer](registry) {
-		r.add(s.Explain())
+		if f := s.Explain(); f.Text != "" {
+			r.add(f)
+		}
 	}
 }
 
 // sorted returns r with its findings sorted stably, the most severe first.
 func (r Report) sorted() Report {
-	rank := map[Severity]int{Critical: 0, Warning: 1, Note: 2}
-	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return rank[a.Severity] - rank[b.Severity] })
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })
 	if r.Findings == nil {
 		r.Findings = []Finding{}
 	}

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
@@ -21,6 +23,7 @@ type Link interface {
 	MasterAddress() string
 	Through() string // the node that relays the connection, if any
 	Problem() status.Problem
+	MasterParting() member.Parting
 }
 
 // WorkerConfig configures a Worker.
@@ -30,6 +33,7 @@ type WorkerConfig struct {
 	InStep     func() bool                                        // reports whether the files have matched the master's at least once
 	NodeHealth func(ctx context.Context) (nodeinfo.Health, error) // asks the master for the health of all nodes
 	Health     *status.Board
+	Recheck    func() // see MasterConfig
 	Started    time.Time
 	// Enrolment is nil if agents can't enrol at this node.
 	Enrolment  Enrolment
@@ -42,10 +46,16 @@ type WorkerConfig struct {
 type Worker struct {
 	cfg   WorkerConfig
 	calls rollcall.Worker
+	rank  atomic.Int64 // from the master's latest round; see Duty.Rank
 }
 
 // NewWorker returns a Worker. It has no master until Offer gives it a session.
-func NewWorker(cfg WorkerConfig) *Worker { return &Worker{cfg: cfg} }
+func NewWorker(cfg WorkerConfig) *Worker {
+	if cfg.Recheck == nil {
+		cfg.Recheck = func() {}
+	}
+	return &Worker{cfg: cfg}
+}
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
@@ -60,12 +70,24 @@ func (w *Worker) Ask(ctx context.Context, payload []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	var reports []Report
+	return encode(w.reports(ctx, name))
+}
+
+// Reports returns this worker's own report, and then the master's reports on all nodes.
+func (w *Worker) Reports(ctx context.Context) []Report { return w.reports(ctx, "") }
+
+// masterTime is how long a worker waits for the master's reports.
+const masterTime = 4 * time.Second
+
+func (w *Worker) reports(ctx context.Context, name string) (reports []Report) {
+	ctx, cancel := context.WithTimeout(ctx, masterTime)
+	defer cancel()
 	if name == "" || name == w.cfg.Name {
+		w.cfg.Recheck()
 		reports = append(reports, w.Report())
 	}
 	reports = append(reports, w.fromMaster(ctx, name)...)
-	return encode(w.cfg.Name, reports)
+	return stamped(w.cfg.Name, reports)
 }
 
 // fromMaster returns the master's reports. If the request fails, it returns a report
@@ -117,7 +139,8 @@ func (w *Worker) reportWithoutMaster(name string, err error) Report {
 	r.Summary = fmt.Sprintf("%s can't report on other nodes: it has no answer from its master.", w.cfg.Name)
 	if err != nil {
 		code, advice := codeAndAdvice(fault.From(err))
-		r.add(Finding{Severity: Critical, Code: code, Remedy: advice, Text: sentence(logging.Quote(err.Error()))})
+		text := "It is connected to its master, but gets no answer. " + sentence(logging.Quote(err.Error()))
+		r.add(Declared(NoMaster, Finding{Code: code, Remedy: advice, Text: text}).after(w.cfg.Link().MasterParting()))
 		return r.sorted()
 	}
 	w.addLink(&r)
@@ -126,7 +149,7 @@ func (w *Worker) reportWithoutMaster(name string, err error) Report {
 
 // Report returns the worker's report on itself.
 func (w *Worker) Report() Report {
-	r := Report{Node: w.cfg.Name, ToldBy: w.cfg.Name, State: Well, Since: optionalTime(w.cfg.Link().Connected())}
+	r := Report{Node: w.cfg.Name, ToldBy: w.cfg.Name, State: Well, Since: optionalTime(w.cfg.Link().Connected()), Checked: true}
 	if e := FindElection(w.cfg.Components); e.IsVacant() && r.Since == nil {
 		// Only set the state. The election's finding already gives the reason, and says
 		// that no agent can enrol.
@@ -134,12 +157,17 @@ func (w *Worker) Report() Report {
 	} else {
 		w.addLink(&r)
 		if r.State == Well && !w.cfg.InStep() {
-			r.add(Finding{Severity: Warning, Since: optionalTime(w.cfg.Started), Text: "Its files have not matched the master's since it started.", Waits: "the check and synchronisation of files"})
+			r.add(Declared(FilesBehind, Finding{Since: optionalTime(w.cfg.Started), Text: "Its files have not matched the master's since it started.", Waits: "the check and synchronisation of files"}))
 		}
 		w.addEnrolment(&r)
 	}
-	r.addConditions(w.cfg.Health.All(), "On this node")
+	r.addConditions(w.cfg.Health.All(), onThisNode)
 	r.addComponents(w.cfg.Components)
+	for i, f := range r.Findings {
+		if f.Name == NoMaster.Name {
+			r.Findings[i] = f.after(w.cfg.Link().MasterParting())
+		}
+	}
 	switch r.State {
 	case Well:
 		r.Summary = fmt.Sprintf("%s is running and connected to its master.", w.cfg.Name)
@@ -168,15 +196,15 @@ func (w *Worker) addLink(r *Report) {
 		r.State, r.Since = Gone, optionalTime(t.Since)
 	}
 	if !t.Exists() {
-		r.add(Finding{Severity: Warning, Since: optionalTime(w.cfg.Started), Text: "It has not reached its master yet.", Waits: "the first connection attempt"})
+		r.add(Declared(NoMaster.As(Warning), Finding{Since: optionalTime(w.cfg.Started), Text: "It has not reached its master yet.", Waits: "the first connection attempt"}))
 		return
 	}
 	code, advice := codeAndAdvice(asFault(t.Err))
-	f := Finding{
-		Severity: Critical, Since: optionalTime(t.Since), Code: code, Remedy: t.Remedy, Waits: "the next connection attempt, in a few seconds",
+	f := Declared(NoMaster, Finding{
+		Since: optionalTime(t.Since), Code: code, Remedy: t.Remedy, Waits: "the next connection attempt, in a few seconds",
 		Text: fmt.Sprintf("It cannot reach its master at %s, tried %s, last at %s: %s.",
 			link.MasterAddress(), formatTimes(t.Failures), formatTime(t.Last), logging.Quote(t.Text)),
-	}
+	})
 	if f.Remedy == "" {
 		f.Remedy = advice
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/status"
@@ -22,10 +23,11 @@ type link struct {
 	through   string
 }
 
-func (l link) Connected() time.Time    { return l.connected }
-func (l link) MasterAddress() string   { return "192.0.2.1:1516" }
-func (l link) Through() string         { return l.through }
-func (l link) Problem() status.Problem { return l.problem }
+func (l link) Connected() time.Time          { return l.connected }
+func (l link) MasterAddress() string         { return "192.0.2.1:1516" }
+func (l link) MasterParting() member.Parting { return member.Unannounced }
+func (l link) Through() string               { return l.through }
+func (l link) Problem() status.Problem       { return l.problem }
 
 func worker(l link, inStep bool, board *status.Board) *Worker {
 	return NewWorker(WorkerConfig{
@@ -161,7 +163,7 @@ func TestMaster_AsksForConditions(t *testing.T) {
 			want  finding
 		}{
 			{w.Offer, Behind, finding{Warning, "On w1: Agent 007 floods.", 0, "", "Slow it down."}},
-			{w.Offer, Behind, finding{Note, "11 conditions in all", 0, "", "on that node"}},
+			{w.Offer, Behind, finding{Note, "33 conditions in all", 0, "", "on that node"}},
 			{silent, Well, finding{Note, "hasn't reported its own problems", 0, "", "on that node"}},
 			{older, Well, finding{Note, "it runs an older Testudo", 0, "", "on that node"}},
 		} {

@@ -1,0 +1,162 @@
+package why
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/status"
+	"testudo/internal/testkit/pairtest"
+)
+
+// raising returns the master's report on a node that has raised conditions.
+func raising(node string, conditions ...status.Declaration) Report {
+	r := Report{Node: node, ToldBy: "m", State: Well, Checked: true}
+	for _, d := range conditions {
+		r.addConditions(status.Conditions{d.With("Detail of "+node, "")}, onNode(node))
+	}
+	return r
+}
+
+func reportsOf(change func(*world)) []Report {
+	w := healthyWorld()
+	change(w)
+	return stamped("m", w.master().All())
+}
+
+func describeProblems(a Assessment) string {
+	var list []string
+	for _, p := range a.Problems {
+		list = append(list, fmt.Sprintf("%s %v %s", p.Name, p.Nodes, a.Nodes[p.Node]))
+	}
+	return strings.Join(list, "; ")
+}
+
+func TestAssess_EachFaultOnce(t *testing.T) {
+	cause := status.Declaration{Name: "cause", Severity: Warning}
+	shared := status.Declaration{Name: "cause", Severity: Warning, Shared: true}
+	effect := status.Declaration{Name: "effect", Severity: Warning, CoveredBy: []string{"cause"}}
+	election := threeMembers()
+	election.Members[1].Reachable, election.Members[2].Reachable = false, false
+	members := reportsOf(func(w *world) { w.absent = []member.Departure{departure("b")} })
+	members[1].Findings = append(members[1].Findings, DescribeElection(election).Findings()...)
+	older := slices.Clone(members)
+	older[1].Findings = slices.Clone(older[1].Findings)
+	for i := range older[1].Findings {
+		older[1].Findings[i].Name = ""
+	}
+	frozen := raising("w", keepAliveLate)
+	frozen.Silent = true
+	behind := func(since time.Time) []Report {
+		return reportsOf(func(w *world) { w.files = integrity.Status{Ready: true, BehindSince: since} })
+	}
+	for name, c := range map[string]struct {
+		reports []Report
+		want    string
+	}{
+		"well":                       {reportsOf(func(*world) {}), ""},
+		"an effect":                  {[]Report{raising("w", effect, cause)}, "cause [w] has problems"},
+		"a worse effect":             {[]Report{raising("w", cause, effect.As(Critical))}, "effect [w] has problems; cause [w] has problems"},
+		"causes of each other":       {[]Report{raising("w", effect, cause.Unless("effect"))}, "effect [w] has problems; cause [w] has problems"},
+		"a cause on another node":    {[]Report{raising("v", effect), raising("w", cause)}, "effect [v] has problems; cause [w] has problems"},
+		"a shared cause":             {[]Report{raising("u", effect), raising("v", shared), raising("w", shared)}, "cause [v w] has problems"},
+		"two nodes, two faults":      {[]Report{raising("v", cause), raising("w", cause)}, "cause [v] has problems; cause [w] has problems"},
+		"a frozen worker":            {[]Report{frozen}, "node-down [w] no answer"},
+		"a lost standby and witness": {members, "node-down [b] down; node-down [w] no answer"},
+		"the same from an older one": {older, "node-down [b] down; node-down [w] no answer"},
+		"files on their way":         {behind(time.Now().Add(time.Hour)), ""},
+		"files behind":               {behind(began), "files-behind [w1] has problems"},
+		"absent, because it is refused": {reportsOf(func(w *world) {
+			w.absent, w.refusals = []member.Departure{departure("w2")}, []member.Refusal{refused("w2", fault.WrongCluster)}
+		}), "node-refused [w2] down"},
+		"a name used twice": {reportsOf(func(w *world) { w.refusals = []member.Refusal{refused("w1", fault.DuplicateName)} }), "node-refused [w1] has problems"},
+	} {
+		if got := describeProblems(Assess(c.reports)); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAssess_NamesEveryLostNode(t *testing.T) {
+	a := Assess(reportsOf(func(w *world) {
+		for i := range 3 * maxLost {
+			w.absent = append(w.absent, departure(fmt.Sprint("n", i)))
+		}
+	}))
+	if got := describeProblems(a); len(a.Problems) != 3*maxLost || strings.Count(got, "node-down [n") != 3*maxLost {
+		t.Error(got)
+	}
+}
+
+func TestAssess_TellsAStopFromACrash(t *testing.T) {
+	type marks struct{ planned, sudden bool }
+	for parting, want := range map[member.Parting]marks{
+		member.NeverMet: {planned: true}, member.Announced: {planned: true}, member.Unannounced: {sudden: true}, member.Unexplained: {},
+	} {
+		p := Assess(reportsOf(func(w *world) { w.absent = []member.Departure{{Name: "w2", Parting: parting}} })).Problems[0]
+		if got := (marks{p.Planned, p.Sudden}); got != want {
+			t.Errorf("parting %d: got %+v, want %+v", parting, got, want)
+		}
+	}
+}
+
+func TestAssess_SaysWhatItLacks(t *testing.T) {
+	a := Assess(reportsOf(func(*world) {})) // w1 hasn't told its conditions, like a Wazuh node
+	if !slices.Equal(a.Unchecked, []string{"w1"}) || len(a.Notes) != 1 || !strings.Contains(a.Notes[0], "w1") {
+		t.Errorf("%+v", a)
+	}
+}
+
+func TestWorker_ConditionsFitOneReply(t *testing.T) {
+	board := status.NewBoard()
+	for i := range maxConditions {
+		board.Raise(status.Declaration{Name: fmt.Sprint(i), Severity: Warning}, strings.Repeat("<", 1<<16), "")
+	}
+	text, err := worker(link{connected: began}, true, board).conditions([]byte("null"))
+	if err != nil || len(text) > rollcall.MaxState || !strings.Contains(string(text), `"name":"0"`) {
+		t.Errorf("%d bytes, %v", len(text), err)
+	}
+}
+
+func TestRound_Duties(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		world := healthyWorld()
+		world.members = append([]member.Member{{Name: "wazuh"}}, world.members...)
+		m, w := world.master(), worker(link{connected: time.Now()}, true, nil)
+		_, _, stop := pairtest.Connect(t, "w1", false, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
+		synctest.Wait()
+		for _, want := range []Duty{{Rank: 1}, {Rank: 0}} { // the first round shows that the other worker can't report
+			m.Round(t.Context())
+			if _, got := w.Round(t.Context()); got != want {
+				t.Errorf("got %+v, want %+v", got, want)
+			}
+		}
+		stop()
+		pairtest.Connect(t, "w1", true, func(*pairtest.End) {}, pairtest.Of(w.Offer))
+		synctest.Wait()
+		if _, got := w.Round(t.Context()); !got.Own {
+			t.Error("nobody raises the alerts of a worker with a Wazuh master")
+		}
+	})
+}
+
+// FuzzAssess checks that no answer makes Assess panic, or list a note as a problem.
+func FuzzAssess(f *testing.F) {
+	seed, _ := encode(reportsOf(func(w *world) { w.absent = []member.Departure{departure("w2")} }))
+	f.Add(seed)
+	f.Fuzz(func(t *testing.T, text []byte) {
+		reports, _ := Parse(text)
+		for _, p := range Assess(reports).Problems {
+			if p.Severity == Note {
+				t.Error(p.Line())
+			}
+		}
+	})
+}

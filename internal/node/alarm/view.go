@@ -1,0 +1,74 @@
+package alarm
+
+import (
+	"slices"
+	"time"
+
+	"testudo/internal/cluster/exchange/why"
+)
+
+// How long a problem must last before its alert (docs/reference/health-alerts.md#when-an-alert-is-raised).
+const (
+	criticalAfter = 5 * time.Second
+	warningAfter  = 7 * time.Second
+	plannedAfter  = 30 * time.Second
+	memberAfter   = time.Minute      // a member of the election is unready during each start
+	overdueAfter  = 5 * time.Minute  // a node that is away for so long is lost, whatever the cause
+	rankDelay     = 15 * time.Minute // for each node that should have reported the loss of the master
+)
+
+// view is the result of one round.
+type view struct {
+	why.Assessment
+	rank int // see why.Duty
+}
+
+// ownView hides the problems of a worker that its master reports.
+func ownView(a why.Assessment, duty why.Duty) view {
+	v := view{a, duty.Rank}
+	v.Problems = nil
+	for _, p := range a.Problems {
+		if duty.Own || p.Name == why.NoMaster.Name {
+			v.Problems = append(v.Problems, p)
+		} else {
+			v.Hidden = append(v.Hidden, p)
+		}
+	}
+	return v
+}
+
+func isLoss(name string) bool { return name == why.NodeDown.Name || name == why.NoMaster.Name }
+
+// rate returns the severity of the alert about a problem of this age, and whether it is due.
+func (v view) rate(p why.Problem, age time.Duration) (severity why.Severity, isDue bool) {
+	if p.Name == why.NoMaster.Name {
+		age -= time.Duration(v.rank)*rankDelay + why.RoundInterval // an election takes its time
+	}
+	switch {
+	case isLoss(p.Name) && (p.Sudden && !p.Planned || age >= overdueAfter):
+		return why.Critical, age >= criticalAfter
+	case p.Planned:
+		return why.Note, age >= plannedAfter
+	case p.Name == why.MemberUnwell.Name:
+		return p.Severity, age >= memberAfter
+	case p.Severity == why.Critical && !isLoss(p.Name):
+		return why.Critical, age >= criticalAfter
+	}
+	return why.Warning, age >= warningAfter
+}
+
+// wouldShow reports whether the view would have the problem of r if it still existed. The problems
+// of a node that doesn't answer are unknown, and not over.
+func (v view) wouldShow(r *record) bool {
+	if len(r.Nodes) == 0 || r.Name == why.NodeRefused.Name {
+		return true
+	}
+	return slices.ContainsFunc(r.Nodes, func(node string) bool {
+		return v.Nodes[node].IsPresent() && (isLoss(r.Name) || !slices.Contains(v.Abridged, node))
+	})
+}
+
+// lists reports whether one of the nodes belongs to the cluster, connected or not.
+func (v view) lists(nodes []string) bool {
+	return slices.ContainsFunc(nodes, func(node string) bool { return v.Nodes[node] != "" })
+}

@@ -1,0 +1,125 @@
+// Package checkup has the quick checks with which a node judges itself: its files of settings, its
+// disks, its certificates and its readiness. A running node raises the results as conditions, and
+// "testudo doctor" calls the same checks. All are warnings, so that the node stays ready and can
+// still be elected.
+package checkup
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/identity"
+	"testudo/internal/node/restart"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/status"
+)
+
+const (
+	interval = 4 * time.Second
+	// rereadInterval is how often unchanged settings are checked again, because they name other files.
+	rereadInterval = time.Minute
+	// startTime is how long a node may take to become ready.
+	startTime = 30 * time.Second
+)
+
+// notReady means that the node hasn't been ready for agents for 30 s, and that no critical condition
+// says why (docs/monitoring.md#send-agents-only-to-ready-nodes).
+var notReady = status.Declaration{
+	Name: "not-ready", Severity: status.Warning, Title: "The node isn't ready for agents",
+	CoveredBy: []string{"no-master", "files-behind", "files-not-applied", "keys-not-applied"},
+}
+
+// Config configures a Checker. Its functions aren't called until the node runs.
+type Config struct {
+	Settings    func() *config.Config // returns the settings that are in force
+	Unread      func() []string       // returns the files with changes that the node hasn't read
+	WhyNotReady func() string         // returns "" if the node is ready
+	Identity    *identity.Holder
+	Health      *status.Board
+}
+
+// Checker keeps the results of the checks on a node's board. It is safe for concurrent use.
+type Checker struct {
+	cfg   Config
+	board *status.Board // holds only the Checker's conditions
+
+	mu       sync.Mutex
+	files    restart.Files // as they were when problems and unread were found
+	read     time.Time
+	problems []config.Problem
+	unread   []string
+	loaded   []Certificate // as they were at the start or the last reload
+	wasReady time.Time
+}
+
+// New returns the Checker of a node that has just loaded its settings and certificates.
+func New(cfg Config) *Checker {
+	return &Checker{cfg: cfg, board: cfg.Health.Scope(), loaded: Certificates(cfg.Settings()), wasReady: time.Now()}
+}
+
+// Run repeats the checks until ctx ends.
+func (c *Checker) Run(ctx context.Context) error {
+	for lifecycle.WaitTick(ctx, interval) {
+		c.check(rereadInterval)
+	}
+	return nil
+}
+
+// Check runs all checks now.
+func (c *Checker) Check() { c.check(0) }
+
+// Reloaded tells the Checker that the node has loaded its certificates again.
+func (c *Checker) Reloaded() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.loaded = Certificates(c.cfg.Settings())
+}
+
+// check runs the checks. It reuses the result for unchanged settings if that is younger than maxAge.
+func (c *Checker) check(maxAge time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	running := c.cfg.Settings()
+	now := time.Now()
+	raised := c.cfg.Health.All()
+	c.readSettings(running, maxAge)
+	found := settingsConditions(c.problems, c.unread, raised)
+	for _, disk := range Disks(running.Home) {
+		found = append(found, disk.Conditions()...)
+	}
+	// A renewed file doesn't help until it is loaded.
+	for _, certificate := range slices.Concat(c.loaded, Certificates(running)) {
+		found = append(found, certificate.Conditions(now)...)
+	}
+	found = append(found, identityConditions(c.cfg.Identity, running.Testudo.Limits.CertificateLifetime, now)...)
+	found = append(found, c.readiness(now)...)
+	c.board.Replace(found)
+}
+
+func (c *Checker) readSettings(running *config.Config, maxAge time.Duration) {
+	if running.ConfFile == "" { // the node runs inside another program, without such files
+		return
+	}
+	files := restart.Read(running)
+	if files.Equal(c.files) && time.Since(c.read) < maxAge {
+		return
+	}
+	c.files = files
+	c.read = time.Now()
+	_, c.problems = running.Reread()
+	c.unread = c.cfg.Unread()
+}
+
+func (c *Checker) readiness(now time.Time) status.Conditions {
+	reason := c.cfg.WhyNotReady()
+	if reason == "" {
+		c.wasReady = now
+	}
+	if now.Sub(c.wasReady) < startTime || c.cfg.Health.Worst() == status.Critical {
+		return nil
+	}
+	return status.Conditions{notReady.With("The node isn't ready for agents, because "+reason+".", "See logs/cluster.log.")}
+}

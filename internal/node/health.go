@@ -1,0 +1,82 @@
+package node
+
+import (
+	"context"
+
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/node/alarm"
+	"testudo/internal/node/checkup"
+	"testudo/internal/node/report"
+)
+
+// newHealth builds the node's checks of itself, and its own alerts. isStopWanted reports whether the
+// node stops at an operator's request, rather than because of an error.
+func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() string, isStopWanted func() bool) *service {
+	s := new(service)
+	b.checks = checkup.New(checkup.Config{
+		Settings: b.withCurrentKey, Unread: func() []string { return b.restarts.State().Unread },
+		WhyNotReady: whyNotReady, Identity: b.identity, Health: b.health,
+	})
+	s.show(snapshotOf("", func() report.Exposure { return report.Exposure{Settings: b.current()} }))
+	s.run("checks", b.checks.Run)
+	s.run("own alerts", func(ctx context.Context) error {
+		return alarm.WatchNode(ctx, b.alarmConfig(events.Submit), func(ctx context.Context) (why.Assessment, why.Duty) {
+			if w := roles.latest().worker; w != nil {
+				return w.reasons.Round(ctx)
+			}
+			return roles.latest().master.reasons.Own(), why.Duty{}
+		})
+	})
+	s.run("farewell", func(ctx context.Context) error {
+		<-ctx.Done()
+		if isStopWanted() {
+			roles.latest().announceStop(context.WithoutCancel(ctx))
+		}
+		return nil
+	})
+	return s
+}
+
+// recheck brings the results of the node's checks up to date.
+func (b *base) recheck() { b.checks.Check() }
+
+func (b *base) alarmConfig(submit func(context.Context, []byte) error) alarm.Config {
+	return alarm.Config{Home: b.home, Submit: submit, Log: b.taskLog("Health")}
+}
+
+// masterAlarms makes a master raise the alerts about its cluster.
+func (s *roleRunner) masterAlarms(r *role, lease ledger.Lease) {
+	takeover := alarm.Takeover{SawLoss: s.lostMaster.Load()}
+	if own := s.election.controller.Replica(); own != nil {
+		takeover.Changes = own.Status().Changes
+	}
+	r.group.Add("alerts about the cluster", func(ctx context.Context) error {
+		return alarm.WatchCluster(ctx, s.alarmConfig(s.submit), lease, takeover, r.master.reasons.Round)
+	})
+}
+
+// noteParting remembers how this node's last master has left.
+func (s *roleRunner) noteParting(p member.Parting) {
+	if p != member.NeverMet {
+		s.lostMaster.Store(p != member.Announced)
+	}
+}
+
+// announceStop tells the role's peers that the node stops on purpose.
+func (r *role) announceStop(ctx context.Context) {
+	if r.master != nil {
+		r.master.member.AnnounceStop(ctx)
+	} else {
+		r.worker.member.AnnounceStop(ctx)
+	}
+}
+
+// reports returns the reports on all nodes, as this role knows them.
+func (r *role) reports(ctx context.Context) []why.Report {
+	if r.master != nil {
+		return r.master.reasons.Reports(ctx)
+	}
+	return r.worker.reasons.Reports(ctx)
+}

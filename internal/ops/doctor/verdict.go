@@ -1,0 +1,57 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/installation/fault"
+)
+
+// nodeCheck is the Check of the problems that the examined node reports about itself.
+const nodeCheck = "node"
+
+// verdict adds the problems that "testudo status" and the page show. It must run after the checks.
+func (x *exam) verdict(ctx context.Context) {
+	if !x.answers() || ctx.Err() != nil {
+		return
+	}
+	reports, err := x.client.Why(ctx, "")
+	if err != nil {
+		x.add(nodeCheck, Error, fmt.Sprintf("The node doesn't report its state: %s.", err), cmp.Or(fault.From(err).Code.Advice(), "See logs/cluster.log."))
+		return
+	}
+	verdict := why.Assess(reports)
+	for _, p := range verdict.Problems {
+		x.addProblem(p)
+	}
+	own := slices.IndexFunc(reports, func(r why.Report) bool { return r.Node == x.Node })
+	if len(verdict.Problems)+len(verdict.Hidden) == 0 && own >= 0 {
+		x.add(nodeCheck, Fine, reports[own].Summary, "")
+	}
+	for _, note := range verdict.Notes {
+		x.add(nodeCheck, Fine, note, "")
+	}
+}
+
+// addProblem adds a finding for p, unless a check has already described that fault in more detail.
+func (x *exam) addProblem(p why.Problem) {
+	for i := range x.Findings {
+		if f := &x.Findings[i]; f.Severity != Fine && f.describes(p, x.Node) {
+			f.Name = p.Name
+			f.Severity = max(f.Severity, Severity(p.Severity))
+			return
+		}
+	}
+	check := clusterCheck
+	switch {
+	case p.Election && x.eligible:
+		check = "masters"
+	case p.Kind == "" && slices.Contains(p.Nodes, x.Node):
+		check = nodeCheck
+	}
+	remedy := cmp.Or(p.Remedy, "'testudo doctor "+p.Node+"' shows details.")
+	x.add(check, Severity(p.Severity), p.Line(), remedy).Name = p.Name
+}

@@ -1,0 +1,138 @@
+package system
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/installation/config"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/need"
+)
+
+// chat is a webhook that keeps one line for each alert of level 5 or more.
+type chat struct {
+	url   string
+	mu    sync.Mutex
+	posts []string
+}
+
+func startChat(t *testing.T) *chat {
+	c := new(chat)
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var alert struct {
+			Data struct {
+				SrcIP  string
+				Health event.Health `json:"cluster_health"`
+			}
+		}
+		if json.NewDecoder(r.Body).Decode(&alert) != nil {
+			return // its node was killed
+		}
+		line := "login from " + alert.Data.SrcIP
+		if h := alert.Data.Health; h.State != "" {
+			line = fmt.Sprint(h.Condition, " ", h.State, " ", h.Node)
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.posts = append(c.posts, line)
+	}))
+	t.Cleanup(server.Close)
+	c.url = server.URL
+	return c
+}
+
+func webhookSection(url string) string {
+	return "<integration><name>chat</name><type>webhook</type><hook_url>" + url + "</hook_url><level>5</level></integration>"
+}
+
+func addSection(n *fleet.Node, section string) error {
+	return editConf(n, "</ossec_config>", section+"</ossec_config>")
+}
+
+// expect waits for posts that begin with the given texts. It fails if there were other posts about
+// nodes or masters since its last call; the machine's own disk may be the subject of further ones.
+func (c *chat) expect(t *testing.T, want ...string) {
+	t.Helper()
+	check.Within(t, patience, func() string {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		got := slices.DeleteFunc(slices.Clone(c.posts), isAboutMachine)
+		if !slices.EqualFunc(got, want, strings.HasPrefix) {
+			return fmt.Sprintf("the webhook has got %q, want %q", got, want)
+		}
+		c.posts = nil
+		return ""
+	})
+}
+
+func isAboutMachine(condition string) bool { return strings.Contains(condition, "-low:home") }
+
+func TestHealthAlerts_JoinedCluster(t *testing.T) {
+	t.Parallel()
+	chat := startChat(t)
+	f := startWithRules(t, fleet.Options{Workers: 2, Masters: 3, Join: true})
+	check.Must(t, f.WaitMembers(within(t, patience)))
+	master := electedMaster(t, f)
+	worker := f.Workers()[0]
+	check.Must(t, addSection(master, webhookSection(chat.url)))
+	awaitText(t, f.Nodes(), config.ConfPath, chat.url)
+
+	check.Must(t, worker.Kill())
+	chat.expect(t, "node-down began "+worker.Name)
+
+	// The next master knows of the open alert, and a planned change raises nothing high.
+	mustRun(t, master, "ctl", "masters", "transfer", f.Workers()[1].Name)
+	master = electedMaster(t, f, master, worker)
+	check.Must(t, worker.Start())
+	chat.expect(t, "node-down ended "+worker.Name)
+
+	check.Must(t, f.WaitMembers(within(t, patience)))
+	check.Must(t, master.Kill())
+	chat.expect(t, "new-master happened", "node-down began "+master.Name)
+}
+
+
+func TestHealthAlerts_FixedMaster(t *testing.T) {
+	t.Parallel()
+	chat := startChat(t)
+	f := startCluster(t, fleet.Options{Workers: 3, Prepare: func(n *fleet.Node) error { return addSection(n, webhookSection(chat.url)) }})
+	stopped, frozen := f.Workers()[0], f.Workers()[1]
+
+	// A frozen node keeps its connection, like one that has lost its power.
+	check.Must(t, stopped.Stop(within(t, patience)), frozen.Signal(syscall.SIGSTOP))
+	chat.expect(t, "node-down began "+frozen.Name)
+	check.Must(t, frozen.Signal(syscall.SIGCONT))
+	chat.expect(t, "node-down ended "+frozen.Name)
+
+	// Only one of the two workers reports the loss of the master.
+	check.Must(t, f.Master().Signal(syscall.SIGSTOP))
+	chat.expect(t, "no-master began")
+	check.Must(t, f.Master().Signal(syscall.SIGCONT))
+	chat.expect(t, "no-master ended")
+}
+
+func TestWebhook_FailedLoginFromLogger(t *testing.T) {
+	logger := need.Logger.Require(t)
+	t.Parallel()
+	chat := startChat(t)
+	port := strconv.Itoa(freeport.New(t))
+	startWithRules(t, fleet.Options{Prepare: func(n *fleet.Node) error {
+		return addSection(n, webhookSection(chat.url)+"<remote><connection>syslog</connection><protocol>tcp</protocol><port>"+port+"</port>"+
+			"<local_ip>127.0.0.1</local_ip><allowed-ips>127.0.0.1</allowed-ips></remote>")
+	}})
+	const line = "Failed password for root from 192.0.2.7 port 4242 ssh2"
+	check.Must(t, exec.CommandContext(t.Context(), logger, "--tcp", "--server", "127.0.0.1", "--port", port, "--tag", "sshd", line).Run())
+	chat.expect(t, "login from 192.0.2.7")
+}
