@@ -41,10 +41,10 @@ func writePingRule(t *testing.T, dir, description string) {
 	}
 }
 
-func openLogtest(ctx context.Context, t *testing.T, dir string) (*logtestSession, *strings.Builder) {
+func openLogtest(ctx context.Context, t *testing.T, dir, source string) (*logtestSession, *strings.Builder) {
 	t.Helper()
 	out := new(strings.Builder)
-	c := Logtest{HomeFlag: command.HomeFlag{Home: dir}, Location: "/log", Source: "auto"}
+	c := Logtest{HomeFlag: command.HomeFlag{Home: dir}, Location: "/log", Source: source}
 	s, err := c.open(&command.Env{Ctx: ctx, Out: out, Err: out})
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func openLogtest(ctx context.Context, t *testing.T, dir string) (*logtestSession
 
 func TestLogtest_Prompt(t *testing.T) {
 	dir := logtestHome(t)
-	s, out := openLogtest(t.Context(), t, dir)
+	s, out := openLogtest(t.Context(), t, dir, "auto")
 	const up = "\x1b[A"
 	steps := []struct{ edit, keys, want string }{
 		{"", "pinx\x7fg", "level 15: first"},
@@ -91,7 +91,7 @@ func TestLogtest_Prompt(t *testing.T) {
 
 func TestLogtest_Input(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
-	s, out := openLogtest(ctx, t, logtestHome(t))
+	s, out := openLogtest(ctx, t, logtestHome(t), "auto")
 	for _, test := range []struct {
 		input, want string
 		err         error
@@ -130,15 +130,16 @@ func TestLogtest_WazuhSocket(t *testing.T) {
 			return []byte(`{"error":0,"data":{"token":"00000000","output":{"rule":{"id":"7","level":5,"description":"theirs"}},"alert":true}}`)
 		})
 	})
-	s, out := openLogtest(t.Context(), t, dir)
+	s, out := openLogtest(t.Context(), t, dir, "auto")
 	if err := s.try("ping", 0); err != nil || !strings.HasSuffix(out.String(), "theirs\nalert    yes\n") {
 		t.Errorf("without --explain: %v\n%s", err, out)
 	}
-	s.Explain, s.Source = true, "node"
-	if err := s.try("ping", 0); err == nil {
+	onlyNode, _ := openLogtest(t.Context(), t, dir, "node")
+	onlyNode.Explain = true
+	if err := onlyNode.try("ping", 0); err == nil {
 		t.Error("--source node has loaded the files")
 	}
-	s.Source = "auto"
+	s.Explain = true
 	if err := s.try("ping", 0); err != nil || !strings.Contains(out.String(), "can't explain") || !strings.Contains(out.String(), "fired   100900") {
 		t.Errorf("with --explain: %v\n%s", err, out)
 	}
