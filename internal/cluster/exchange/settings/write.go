@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/config"
+	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
 	"testudo/internal/platform/atomicfile"
@@ -111,13 +112,17 @@ func (h *home) remove(file string) error {
 	return nil
 }
 
-// writeFile writes a file and creates its directories.
+// writeFile writes a file and creates its directories. Root keeps the files that it creates,
+// because Recover works with the rights of the state's owner.
 func (h *home) writeFile(file string, content []byte, mode fs.FileMode) error {
-	o := atomicfile.Options{Mode: mode, Sync: true}
-	if err := atomicfile.MakeDirs(h.root, path.Dir(file), 0o770); err != nil {
+	root := h.root
+	if _, err := root.Lstat(file); errors.Is(err, fs.ErrNotExist) {
+		root = homes.ForRoot(root)
+	}
+	if err := atomicfile.MakeDirs(root, path.Dir(file), 0o770); err != nil {
 		return err
 	}
-	return atomicfile.Write(h.root, file, content, o)
+	return atomicfile.Write(root, file, content, atomicfile.Options{Mode: mode, Sync: true})
 }
 
 // Save copies files of the home dir to a new directory, whose name is prefix plus the time. It
