@@ -16,12 +16,12 @@ func (x *exam) content(context.Context) {
 	const remedy = "Repair it, on the master if this is a worker."
 	bad, err := keyadmin.Each(x.Home, func(agent.Key) {})
 	if line, ok := errors.AsType[agent.LineError](err); ok {
-		x.fail(remedy, "%s is broken: %s.", layout.Keys, line).about(x.Node, brokenFile(layout.Keys)...)
+		x.fail(remedy, "%s is broken: %s.", layout.Keys, line).about(thisNode, brokenFile(layout.Keys)...)
 	} else if len(bad) > 0 {
 		x.warn(remedy, "%s has lines that are skipped; the first is %s.", layout.Keys, bad[0])
 	}
 	for name, err := range filecheck.BrokenAgentConfs(x.Home) {
-		x.fail(remedy, "%s is broken: %s.", name, err).about(x.Node, brokenFile(name)...)
+		x.fail(remedy, "%s is broken: %s.", name, err).about(thisNode, brokenFile(name)...)
 	}
 }
 

@@ -194,7 +194,7 @@ func (x *exam) configuration(context.Context) {
 			if _, err := os.Stat(p.File); errors.Is(err, fs.ErrNotExist) {
 				remedy = "Put " + p.File + " back, or create a new home with 'testudo init'"
 			}
-			x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text).about(x.Node, checkup.SettingsInvalid.Name, "settings-held")
+			x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text).about(thisNode, checkup.SettingsInvalid.Name, "settings-held")
 		case config.SeverityWarning:
 			x.warn("Correct it; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text)
 		}
@@ -292,7 +292,8 @@ func (x *exam) process(ctx context.Context) {
 	case !x.Running, x.stuck:
 	case err != nil:
 		x.fail("See logs/cluster.log.", "The node answers with an error: %s.", err)
-	case config.HasErrors(x.problems): // don't compare the node with an invalid configuration
+	case config.HasErrors(x.problems): // an invalid configuration has only default names
+		x.Node, x.Role = cfg.Node, cfg.Type
 	case cfg.Node != x.Node || cfg.Type != x.Role || cfg.Cluster != x.cfg.Cluster.Name:
 		x.warn("Restart the node to apply the current etc/ossec.conf.",
 			"The node is running as %s %s of cluster %s, but etc/ossec.conf says %s %s of cluster %s.", cfg.Type, cfg.Node, cfg.Cluster, x.Role, x.Node, x.cfg.Cluster.Name)

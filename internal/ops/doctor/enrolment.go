@@ -104,8 +104,6 @@ func (x *exam) certificate(now time.Time) {
 	}
 }
 
-
-
 // otherCertificates checks the dates of the certificates that the check of enrolment hasn't seen.
 func (x *exam) otherCertificates(context.Context) {
 	for _, c := range checkup.Certificates(x.cfg) {

@@ -24,7 +24,7 @@ func (x *exam) agents(ctx context.Context) {
 		x.fine("Agents don't connect to this node: etc/ossec.conf has no section <remote> for them.")
 	case secure.TCP:
 		if reason := x.whyTurnsAway(ctx); reason != "" {
-			x.warn("'testudo doctor "+x.Node+"' shows details.", "The node has closed its agents' port, because %s.", reason).about(x.Node, "drained")
+			x.warn("'testudo doctor "+x.Node+"' shows details.", "The node has closed its agents' port, because %s.", reason).about(thisNode, "drained")
 			return
 		}
 		x.port(ctx, "agents'", secure.Address(), Error,
@@ -63,12 +63,12 @@ func (x *exam) analysis(ctx context.Context) {
 			x.warn("Check that this is intended.", "The ruleset has a problem: %s.", text)
 		} else {
 			x.fail("Correct it, on the master if this is a worker.", "The ruleset can't be used, and %s: %s.", effect, text).
-				about(x.Node, append(brokenFile(ruleset.HomePath(x.Home, p.File)), "ruleset-broken")...)
+				about(thisNode, append(brokenFile(ruleset.HomePath(x.Home, p.File)), "ruleset-broken")...)
 		}
 	}
 	if err != nil {
 		if len(problems) == 0 {
-			x.fail("Correct it, on the master if this is a worker.", "The ruleset can't be used: %v.", err).about(x.Node, "ruleset-broken")
+			x.fail("Correct it, on the master if this is a worker.", "The ruleset can't be used: %v.", err).about(thisNode, "ruleset-broken")
 		}
 		return
 	}
@@ -101,7 +101,7 @@ func (x *exam) externalService(ctx context.Context, what, setting, socket string
 	if err := x.dial(ctx, "unix", filepath.Join(x.Home, socket)); err != nil {
 		x.warn("Start it, or set "+setting+" to embedded in etc/testudo.yaml.",
 			"%s is left to another program (%s: external), and no process answers at %s: %s.", what, setting, socket, dialReason(err)).
-			about(x.Node, report.ExternalDown.For(setting).Name)
+			about(thisNode, report.ExternalDown.For(setting).Name)
 		return
 	}
 	x.fine("%s is left to another program, which answers at %s.", what, socket)

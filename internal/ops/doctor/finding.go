@@ -54,6 +54,9 @@ type Finding struct {
 
 type nodeCondition struct{ node, name string }
 
+// thisNode stands for the examined node, whose name a broken configuration doesn't tell.
+const thisNode = ""
+
 // about records that the finding describes the same fault as these conditions of a node.
 func (f *Finding) about(node string, names ...string) {
 	for _, name := range names {
@@ -62,7 +65,7 @@ func (f *Finding) about(node string, names ...string) {
 }
 
 // quoting records that the finding describes the same fault as any condition of the examined node
-// that contains text.
+// that contains text, or is part of it.
 func (f *Finding) quoting(text string) *Finding {
 	f.quote = strings.TrimSuffix(text, ".")
 	return f
@@ -70,8 +73,9 @@ func (f *Finding) quoting(text string) *Finding {
 
 // describes reports whether the finding, which is about the node self, has the same fault as p.
 func (f *Finding) describes(p why.Problem, self string) bool {
-	isSame := func(c nodeCondition) bool { return c.name == p.Name && slices.Contains(p.Nodes, c.node) }
-	return slices.ContainsFunc(f.conditions, isSame) || f.quote != "" && slices.Contains(p.Nodes, self) && strings.Contains(p.Text, f.quote)
+	isSame := func(c nodeCondition) bool { return c.name == p.Name && slices.Contains(p.Nodes, cmp.Or(c.node, self)) }
+	sharesText := f.quote != "" && (strings.Contains(p.Text, f.quote) || strings.Contains(f.quote, p.Text))
+	return slices.ContainsFunc(f.conditions, isSame) || sharesText && slices.Contains(p.Nodes, self)
 }
 
 // add appends a finding. The result is valid until the next one is added.
@@ -97,6 +101,6 @@ func (x *exam) addFinding(f why.Finding) {
 	}
 	added := x.add("", Severity(f.Severity), text, f.Remedy).quoting(f.Text)
 	if f.Name != "" {
-		added.about(cmp.Or(f.Node, x.Node), f.Name)
+		added.about(f.Node, f.Name)
 	}
 }

@@ -141,7 +141,7 @@ func (x *exam) ports(ctx context.Context) {
 func (x *exam) master(ctx context.Context, address string) {
 	if err := x.dial(ctx, "tcp", address); err != nil {
 		x.fail("Check that the master is running, that <nodes> and <port> point to it, and that no firewall blocks the port.",
-			"The master cannot be reached at %s: %s.", address, dialReason(err)).about(x.Node, why.NoMaster.Name)
+			"The master cannot be reached at %s: %s.", address, dialReason(err)).about(thisNode, why.NoMaster.Name)
 		return
 	}
 	x.fine("The master's port answers at %s.", address)

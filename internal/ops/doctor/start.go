@@ -22,6 +22,12 @@ var checkOfSetting = map[string]string{
 	"masters": "masters", "indexer": "indexer",
 }
 
+// conditionsOfSetting maps a [config.Problem]'s Path to the conditions that a running node raises for
+// the same fault, in other words.
+var conditionsOfSetting = map[string][]string{
+	"api.logs": {"api-unserved"}, "api.https": {"api-unserved", "api-certificate-unusable"}, "indexer.inventory": {"inventory-index-off"},
+}
+
 func isMainService(setting string) bool {
 	return slices.ContainsFunc(config.MainServices(), func(s config.Service) bool { return s.Setting() == setting })
 }
@@ -56,7 +62,8 @@ func (x *exam) start(ctx context.Context) {
 			continue
 		}
 		x.Findings = slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Check == check && f.Severity == Fine })
-		x.add(check, severity, strings.TrimSuffix(p.String(), ".")+".", "Correct it; 'testudo node -t' checks it again.").quoting(p.Text)
+		x.add(check, severity, strings.TrimSuffix(p.String(), ".")+".", "Correct it; 'testudo node -t' checks it again.").
+			quoting(p.Text).about(thisNode, conditionsOfSetting[p.Path]...)
 	}
 }
 

@@ -43,7 +43,7 @@ func (x *exam) users(ctx context.Context) {
 	if err != nil {
 		failure := fault.From(err)
 		if ctx.Err() == nil {
-			x.fail(userdb.Remedy(failure.Code), "The API's users are unusable: %s.", failure.Err)
+			x.fail(userdb.Remedy(failure.Code), "The API's users are unusable: %s.", failure.Err).about(thisNode, "users-unavailable")
 		}
 		return
 	}

@@ -39,7 +39,7 @@ func (x *exam) verdict(ctx context.Context) {
 // addProblem adds a finding for p, unless a check has already described that fault in more detail.
 func (x *exam) addProblem(p why.Problem) {
 	for i := range x.Findings {
-		if f := &x.Findings[i]; f.Severity != Fine && f.describes(p, x.Node) {
+		if f := &x.Findings[i]; f.Severity != Fine && f.Name == "" && f.describes(p, x.Node) {
 			f.Name = p.Name
 			f.Severity = max(f.Severity, Severity(p.Severity))
 			return

@@ -83,7 +83,9 @@ var healthFaults = []healthFault{
 		replaceFile(t, m, "etc/shared/default/agent.conf", appending("<agent_config>"))
 	}},
 	{"a worker's disk at 3 %", "disk-low:backup/db", "Little disk space", func(t *testing.T, _, w *fleet.Node) {
-		mountTmpfs(t, filepath.Join(w.Home, layout.DatabaseBackupDir), 1000)
+		dir := filepath.Join(w.Home, layout.DatabaseBackupDir)
+		mountTmpfs(t, dir, 1000)
+		check.Must(t, os.Chmod(dir, 0o770))
 		replaceFile(t, w, layout.DatabaseBackupDir+"/filler", appending(strings.Repeat("x", 970<<10)))
 	}},
 	{"a worker's certificate for enrolment", "certificate-expires:" + layout.EnrolCertificate, "expires on", func(t *testing.T, _, w *fleet.Node) {
@@ -208,7 +210,9 @@ func (o *observer) expectEverywhere(t *testing.T, fault healthFault) {
 	}
 	var tasks []string
 	if !check.Poll(patience, 500*time.Millisecond, func() bool {
-		page, _, _ := strings.Cut(html.UnescapeString(o.page.get("/").html), `id="more-tasks"`)
+		overview, err := o.page.send(t.Context(), http.MethodGet, "/", "", http.Header{})
+		check.Must(t, err)
+		page, _, _ := strings.Cut(html.UnescapeString(overview.html), `id="more-tasks"`)
 		tasks = strings.Split(page, `<li class="task `)[1:]
 		tasks = slices.DeleteFunc(tasks, func(task string) bool { return strings.Contains(task, "file system of the home") })
 		return len(tasks) == 1 && strings.Contains(tasks[0], fault.onPage) && !strings.Contains(page, "is well")
