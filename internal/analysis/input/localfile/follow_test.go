@@ -292,7 +292,7 @@ func TestStart_Positions(t *testing.T) {
 		check.Must(r, os.WriteFile(r.path(layout.LogPositions), []byte(`{"version":2}`), 0o640))
 		r.start()
 		r.expect()
-		if !strings.Contains(r.log.String(), "has has format 2") {
+		if !strings.Contains(r.log.String(), "has format 2") {
 			t.Errorf("log: %s", &r.log)
 		}
 	})
