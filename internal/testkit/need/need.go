@@ -1,7 +1,6 @@
 // Package need lists everything optional that tests need, and skips a test whose need this
-// machine doesn't meet. TestReport prints what is missing into the output of a plain "go
-// test ./...". The architecture test rejects tests that skip for such a reason without this
-// package.
+// machine doesn't meet. "go test -v" in this directory prints what is missing. The
+// architecture test rejects tests that skip for such a reason without this package.
 //
 // The package doesn't import the product, net or os/user, so it can't add an import cycle
 // or cgo to a test.

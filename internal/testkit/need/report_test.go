@@ -12,11 +12,8 @@ import (
 	"testudo/internal/testkit/long"
 )
 
-// TestReport prints which tests this machine skips, and why. It fails only if it can't
-// write the report.
+// TestReport prints which tests this machine skips, and why. Run it with -v.
 func TestReport(t *testing.T) {
-	text := report(all, long.Enabled())
-
 	// Defeat the test cache by entering the test binary's directory. The go command builds
 	// in a new directory each time, and reruns a test if a directory that it entered has
 	// changed.
@@ -24,31 +21,17 @@ func TestReport(t *testing.T) {
 	check.Must(t, err)
 	t.Chdir(filepath.Dir(program))
 
-	// Write directly to the go command's output, because without -v or -json it discards
-	// the output of a passing package.
-	out := os.Stdout
-	if !testing.Verbose() {
-		if f := visibleOutput(); f != nil {
-			defer f.Close()
-			out = f
-		}
-	}
-	_, err = out.WriteString(text) // a single write, so that the go command's own lines can't split it
-	check.Must(t, err)
+	fmt.Print(report(all, long.Enabled()))
 }
 
-// visibleOutput opens the go command's output, or else the terminal. It returns nil if it
-// can open neither.
-func visibleOutput() *os.File {
-	if f := goOutput(); f != nil {
-		return f
-	}
-	terminal, _ := os.OpenFile("/dev/tty", os.O_WRONLY, 0)
-	return terminal
-}
+// taggedTests names the tests that a plain "go test" doesn't even compile.
+const taggedTests = `These tests need a build tag:
+  - the page in a browser: go test -tags browser -run Browser ./internal/testkit/system
+  - interoperability with Wazuh: go test -tags interop ./internal/testkit/interop
+`
 
-// report returns a line for each need that is missing or incomplete, and a line about the
-// long tests.
+// report returns a line for each need that is missing or incomplete, and lines about build
+// tags and the long tests.
 func report(needs []*Need, whole bool) string {
 	var text strings.Builder
 	for _, n := range needs {
@@ -64,10 +47,11 @@ func report(needs []*Need, whole bool) string {
 		}
 		fmt.Fprintf(&text, "  - %s (%v): %s\n", n.tests, err, n.remedy)
 	}
+	text.WriteString(taggedTests)
 	if whole {
-		return text.String() + "Long tests ran whole, because TESTUDO_LONG=1.\n"
+		return text.String() + "Long tests run whole, because TESTUDO_LONG=1.\n"
 	}
-	return text.String() + "Long tests ran a sample; TESTUDO_LONG=1 runs them whole.\n"
+	return text.String() + "Long tests run a sample; TESTUDO_LONG=1 runs them whole.\n"
 }
 
 func TestReport_Text(t *testing.T) {
@@ -81,11 +65,12 @@ func TestReport_Text(t *testing.T) {
 	want := "This machine skips tests of:\n" +
 		"  - tools (no program no-such-tool): install it\n" +
 		"  - releases (" + dir + " lacks 1.0, 1.2): add them\n" +
-		"Long tests ran a sample; TESTUDO_LONG=1 runs them whole.\n"
+		taggedTests +
+		"Long tests run a sample; TESTUDO_LONG=1 runs them whole.\n"
 	if got := report(needs, false); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
-	if got := report(needs[:1], true); got != "Long tests ran whole, because TESTUDO_LONG=1.\n" {
+	if got := report(needs[:1], true); got != taggedTests+"Long tests run whole, because TESTUDO_LONG=1.\n" {
 		t.Errorf("with nothing missing, got\n%s", got)
 	}
 }
