@@ -94,7 +94,7 @@ func (c *commitLog) write(tickets []Ticket, outputs []Output) (err error) {
 		head := append(order.AppendUint64(nil, uint64(len(path))), path...)
 		head = order.AppendUint64(order.AppendUint64(head, uint64(o.Offset)), uint64(len(o.Data)))
 		parts = append(parts, head, o.Data)
-		size = size + len(head) + len(o.Data)
+		size += len(head) + len(o.Data)
 	}
 	order.PutUint64(b[commitHeader-8:], uint64(size-commitHeader))
 	sum := crc32.Checksum(b[commitHeader-8:], castagnoli)

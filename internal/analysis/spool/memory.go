@@ -68,7 +68,7 @@ func (m *memoryLog) flush() error {
 		return nil
 	}
 	n, err := m.file.Write(m.unwritten)
-	m.size = m.size + int64(n)
+	m.size += int64(n)
 	m.unwritten = m.unwritten[:copy(m.unwritten, m.unwritten[n:])]
 	if err != nil {
 		return fmt.Errorf("write %s: %w", m.path(), errors.Unwrap(err))

@@ -158,7 +158,7 @@ func (s *Spool) loadSegment(g *segment, yield func(*record)) error {
 	}
 	s.segments = append(s.segments, make([]*segment, max(0, int(g.number)+1-len(s.segments)))...)
 	s.segments[g.number] = g
-	s.total = s.total + info.Size()
+	s.total += info.Size()
 	g.end = len(g.data)
 	if fault := guard(func() { err = s.scan(g, yield) }); fault != nil {
 		s.noteDamage(g.name(), len(g.data), fault.Error())
@@ -189,11 +189,11 @@ func (s *Spool) scan(g *segment, yield func(*record)) error {
 	for at := segmentHeader; at < g.end; {
 		r, ok := parseRecord(g.data[:g.end], at)
 		if !ok {
-			at = at + 1
-			skipped = skipped + 1
+			at++
+			skipped++
 			continue
 		}
-		at = at + r.size()
+		at += r.size()
 		s.next = max(s.next, r.ticket.sequence+1)
 		r.ticket.segment = g.number
 		if !r.isFinished {

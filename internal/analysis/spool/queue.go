@@ -60,7 +60,7 @@ func (s *Spool) enqueue(from *sender, name []byte, e entry) *sender {
 		from.queue.turns = append(from.queue.turns, from)
 	}
 	from.entries = append(from.entries, e)
-	from.bytes = from.bytes + int(e.size)
+	from.bytes += int(e.size)
 	from.queue.waiting++
 	return from
 }
@@ -145,10 +145,10 @@ func (s *Spool) pick(q *queue, limit int, b *Batch) (bytes int, isAll bool) {
 		for ; share > 0 && len(from.entries) > 0 && bytes < maxBatchBytes; share-- {
 			e := from.entries[0]
 			b.taken = append(b.taken, taken{e, s.segments[e.segment].data})
-			bytes = bytes + int(e.size)
+			bytes += int(e.size)
 			from.entries = from.entries[1:]
-			from.bytes = from.bytes - int(e.size)
-			q.waiting = q.waiting - 1
+			from.bytes -= int(e.size)
+			q.waiting--
 		}
 		if from.hasWaited && !s.mustWait(from) {
 			from.resumed.Notify()

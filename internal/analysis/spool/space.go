@@ -96,7 +96,7 @@ func (s *Spool) grow(records int) *segment {
 		return nil
 	}
 	s.segments[number] = g
-	s.total = s.total + int64(size)
+	s.total += int64(size)
 	s.hasNewFiles = true
 	s.recovered()
 	return g
@@ -221,7 +221,7 @@ func (s *Spool) trim(isDeleted bool) (deleted []*segment) {
 			_ = os.Remove(filepath.Join(s.dir, g.name())) // if the file stays, the next start finds no waiting record in it
 			deleted = append(deleted, g)
 			s.segments[i] = nil
-			s.total = s.total - int64(len(g.data))
+			s.total -= int64(len(g.data))
 		}
 	}
 	s.setLimit()

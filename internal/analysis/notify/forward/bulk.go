@@ -38,7 +38,7 @@ type Record struct {
 func (r *Record) skipTornStart() bool {
 	n := 1 + bytes.Index(r.Text[min(1, len(r.Text)):], []byte(`{"timestamp":"`))
 	r.Text = r.Text[n:]
-	r.Offset = r.Offset + int64(n)
+	r.Offset += int64(n)
 	return n > 0
 }
 

@@ -238,7 +238,7 @@ func (f *Forwarder) extend(ctx context.Context, alerts []*Alert) []*Alert {
 	for (f.d.Group || f.held) && len(alerts) < maxGroupAlerts && size < maxGroupBytes && ctx.Err() == nil {
 		if a := f.next(ctx); a != nil {
 			alerts = append(alerts, a)
-			size = size + len(a.Record)
+			size += len(a.Record)
 		} else if f.atEnd {
 			break
 		}

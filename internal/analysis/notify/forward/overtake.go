@@ -70,7 +70,7 @@ func (f *Forwarder) overtake(ctx, sending context.Context, pause time.Duration) 
 		f.reportAttempt([]*Alert{a}, err)
 		if err == nil {
 			f.ahead = slices.Delete(f.ahead, at, at+1)
-			f.aheadBytes = f.aheadBytes - len(a.Record)
+			f.aheadBytes -= len(a.Record)
 			f.hasSent = true
 			return true
 		}
@@ -87,7 +87,7 @@ func (f *Forwarder) readAhead(ctx context.Context) bool {
 		from := f.in.at
 		if a := f.next(ctx); a != nil {
 			f.ahead = append(f.ahead, queued{a, from})
-			f.aheadBytes = f.aheadBytes + len(a.Record)
+			f.aheadBytes += len(a.Record)
 			return true
 		} else if f.atEnd {
 			break
@@ -105,7 +105,7 @@ func (f *Forwarder) nextInTurn(ctx context.Context) *Alert {
 	a := f.ahead[0].alert
 	f.ahead[0] = queued{}
 	f.ahead = f.ahead[1:]
-	f.aheadBytes = f.aheadBytes - len(a.Record)
+	f.aheadBytes -= len(a.Record)
 	return a
 }
 

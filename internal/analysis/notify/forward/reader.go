@@ -241,7 +241,7 @@ func (r *reader) nextInFile(ctx context.Context) ([]byte, error) {
 	for atEnd := false; ; {
 		rest := r.buffer[r.used:]
 		if length := r.source.recordLength(rest, atEnd); length > 0 {
-			r.used = r.used + length
+			r.used += length
 			r.began = r.at.Offset
 			r.advance(rest[:length])
 			return rest[:length-1], nil

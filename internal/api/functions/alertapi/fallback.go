@@ -54,7 +54,7 @@ func (f *fallback) finish(ctx context.Context) *Result {
 	found, _ := merge(f.request, f.parts, f.unknown)
 	found.Notes = append(found.Notes, f.notes...)
 	found.Gaps = append(found.Gaps, f.gaps...)
-	found.Took = found.Took + time.Since(started)
+	found.Took += time.Since(started)
 	if !oldest.IsZero() && isBefore(oldest, found.Oldest) {
 		found.Oldest = oldest
 	}

@@ -253,7 +253,7 @@ func (f *follower) readBlock(ctx context.Context, file *alertindex.File, e alert
 		}
 		described, _ := f.lines.row(s.line(row), at, true) // the block has only records as rows
 		f.Rows = append(f.Rows, described)
-		f.room = f.room - len(described.JSON)
+		f.room -= len(described.JSON)
 	}
 	f.scan.pacer.Rest(ctx, since)
 	f.More = ctx.Err() != nil || time.Now().After(f.deadline)

@@ -68,7 +68,7 @@ func (c *groupCounter) add(s *scanner, a axis) {
 		} else if ms > g.latest.time || ms == g.latest.time && s.position(row).compare(g.latest.at) > 0 {
 			g.latest = s.hit(row)
 		}
-		g.count = g.count + 1
+		g.count++
 		g.level = max(g.level, level)
 		g.first = min(g.first, ms)
 		g.bars[a.index(ms)]++
@@ -234,7 +234,7 @@ func mergeGroups(r *request, parts []nodeGroups, isWhole bool) (groups []Group, 
 				sums[g.key()] = s
 			}
 			s.add(&g.Group)
-			s.nodes = s.nodes + 1
+			s.nodes++
 			s.InPast = s.InPast || g.InPast
 		}
 	}
@@ -273,7 +273,7 @@ func (g *Group) add(other *Group) {
 	g.Rule = other.Rule
 	g.Agent = other.Agent
 	g.Level = max(g.Level, other.Level)
-	g.Count = g.Count + other.Count
+	g.Count += other.Count
 	for i, n := range other.Bars {
 		g.Bars[i] += n
 	}

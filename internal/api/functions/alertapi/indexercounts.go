@@ -41,8 +41,8 @@ func (s *indexerSearch) addCounts(ctx context.Context, r *reply) error {
 	if len(r.Bars) > 0 {
 		for _, b := range found.at("chart").buckets("bars") {
 			bar := &r.Bars[s.Chart.index(b.number("key"))]
-			bar.All = bar.All + b.count()
-			bar.High = bar.High + b.at("high").count()
+			bar.All += b.count()
+			bar.High += b.at("high").count()
 		}
 	}
 	return err

@@ -40,7 +40,7 @@ func (s *indexerSearch) countGroups(ctx context.Context, _ *reply) error {
 			c.groups[key] = &countedGroup{first: first}
 		}
 		g := c.groups[key]
-		g.count = g.count + b.count()
+		g.count += b.count()
 		g.level = max(g.level, int(b.at("level").number("value")))
 		g.first = min(g.first, first)
 		g.latest.time = max(g.latest.time, last)

@@ -110,7 +110,7 @@ func (j *job) join() {
 func (j *job) leave(ctx context.Context) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.waiters = j.waiters - 1
+	j.waiters--
 	j.lease = time.Now()
 	if ctx.Err() == nil {
 		j.lease = j.lease.Add(leaseTime)

@@ -92,9 +92,9 @@ type Counts struct {
 func (c Counts) Total() int { return c.Low + c.Medium + c.High }
 
 func (c *Counts) add(other Counts) {
-	c.Low = c.Low + other.Low
-	c.Medium = c.Medium + other.Medium
-	c.High = c.High + other.High
+	c.Low += other.Low
+	c.Medium += other.Medium
+	c.High += other.High
 }
 
 func (c *Counts) count(level, n int) {

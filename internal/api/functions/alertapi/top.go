@@ -112,7 +112,7 @@ func (c *topCounter) entry(value []byte) *counted {
 	if v == nil {
 		v = &counted{lastAlert: -1}
 		c.values[string(value)] = v
-		c.bytes = c.bytes + len(value)
+		c.bytes += len(value)
 	}
 	return v
 }
@@ -187,7 +187,7 @@ func (c *topCounter) addRead(read blockValues) {
 			continue
 		}
 		if v := c.entry(read.text[start:end]); v.lastAlert != c.alerts {
-			v.count = v.count + 1
+			v.count++
 			v.lastAlert = c.alerts
 		}
 		start = end
@@ -272,9 +272,9 @@ func mergeTop(field string, limit int, parts []nodeTop) (top Top, wanted []strin
 	top = Top{Field: field, Values: []Value{}}
 	below, lost := 0, 0
 	for _, p := range parts {
-		below = below + p.Below
-		lost = lost + p.Lost
-		top.Missing = top.Missing + p.Missing
+		below += p.Below
+		lost += p.Lost
+		top.Missing += p.Missing
 	}
 	totals := map[string]*sum{}
 	for _, p := range parts {
@@ -284,9 +284,9 @@ func mergeTop(field string, limit int, parts []nodeTop) (top Top, wanted []strin
 				s = &sum{Value{Value: v.Value.Value, Cut: len(v.Value.Value) > MaxText}, below}
 				totals[v.Value.Value] = s
 			}
-			s.Count = s.Count + v.Count
+			s.Count += v.Count
 			s.Label = cmp.Or(s.Label, v.Label)
-			s.doubt = s.doubt - p.Below
+			s.doubt -= p.Below
 		}
 	}
 	lowest := 0 // the count that a value must exceed to be listed
@@ -314,6 +314,6 @@ func mergeTop(field string, limit int, parts []nodeTop) (top Top, wanted []strin
 	}
 	doubt(0, below)
 	top.More = top.More || below > 0
-	top.Uncertain = top.Uncertain + lost
+	top.Uncertain += lost
 	return top, wanted
 }
