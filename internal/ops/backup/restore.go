@@ -125,7 +125,10 @@ func (c *Contents) Restore(ctx context.Context, archive io.Reader, t Target) (_ 
 		return Result{}, fmt.Errorf("%w; no file was replaced", err)
 	}
 	if err = errors.Join(r.apply(ctx, archive), r.sync()); err == nil {
-		err = errors.Join(r.root.Remove(unfinishedMark), openfile.Sync(r.root.OpenFile, layout.DatabaseBackupDir))
+		err = r.root.Remove(unfinishedMark)
+	}
+	if err == nil {
+		err = openfile.Sync(r.root.OpenFile, layout.DatabaseBackupDir)
 	}
 	if err != nil {
 		err = fmt.Errorf("%w; %w", err, ErrPartial)

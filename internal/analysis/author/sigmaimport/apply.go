@@ -46,7 +46,13 @@ func (u *Update) Apply(ctx context.Context, begin func(context.Context) (done fu
 		return errors.New("another import is running; repeat this one after it")
 	}
 	staging := innerStaging
-	if err := errors.Join(u.home.RemoveAll(staging), u.home.RemoveAll(outerStaging), atomicfile.MakeDirs(u.home, staging, dirMode)); err != nil {
+	if err := u.home.RemoveAll(staging); err != nil {
+		return err
+	}
+	if err := u.home.RemoveAll(outerStaging); err != nil {
+		return err
+	}
+	if err := atomicfile.MakeDirs(u.home, staging, dirMode); err != nil {
 		return err
 	}
 	if u.home.Rename(staging, outerStaging) == nil {
@@ -78,7 +84,10 @@ func (u *Update) write(ctx context.Context, dir string) error {
 		byDir[path.Dir(name)] = append(byDir[path.Dir(name)], name)
 	}
 	for below, names := range byDir {
-		if err := errors.Join(ctx.Err(), atomicfile.MakeDirs(u.home, path.Join(dir, below), dirMode)); err != nil {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := atomicfile.MakeDirs(u.home, path.Join(dir, below), dirMode); err != nil {
 			return err
 		}
 		if err := u.writeFiles(path.Join(dir, below), names); err != nil {
@@ -142,7 +151,10 @@ func (u *Update) carryOver(old string) error {
 			return nil
 		}
 		to := u.Dir + "/" + name
-		if err := errors.Join(atomicfile.MakeDirs(u.home, path.Dir(to), dirMode), u.home.Rename(from, to)); err != nil {
+		if err := atomicfile.MakeDirs(u.home, path.Dir(to), dirMode); err != nil {
+			return fmt.Errorf("the rules are installed, but %s and perhaps more of your own files there are lost: %w", to, err)
+		}
+		if err := u.home.Rename(from, to); err != nil {
 			return fmt.Errorf("the rules are installed, but %s and perhaps more of your own files there are lost: %w", to, err)
 		}
 		return nil

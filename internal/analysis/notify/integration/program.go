@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -29,7 +28,13 @@ func (i *integration) run(ctx context.Context, command []string, a *forward.Aler
 		text = assignments(a, i.MaxLog)
 	}
 	c, err := readCredentials(i.Integration)
-	if err := cmp.Or(err, atomicfile.MakeDirs(i.o.Home, layout.NotifyPositions, 0o750), i.markProgram()); err != nil {
+	if err != nil {
+		return forward.Unavailable(err, 0)
+	}
+	if err := atomicfile.MakeDirs(i.o.Home, layout.NotifyPositions, 0o750); err != nil {
+		return forward.Unavailable(err, 0)
+	}
+	if err := i.markProgram(); err != nil {
 		return forward.Unavailable(err, 0)
 	}
 	base := fmt.Sprintf("%s/%s-%d-%d", layout.NotifyPositions, i.Name, time.Now().Unix(), rand.Int32()) //nolint:gosec // in a private directory
