@@ -7,7 +7,6 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/sqlfile"
 )
 
@@ -17,7 +16,6 @@ INSERT INTO sca_scan_info (id, policy_id, pass, fail, invalid, score) VALUES (1,
 `
 
 func TestAgentsShowAndRestart(t *testing.T) {
-	long.Only(t)
 	f := apitest.StartFixture(t, apitest.FixtureOptions{Options: apitest.Options{FewRules: true, Prepare: func(n *apitest.Node) {
 		n.Write("queue/db/001.db", string(sqlfile.Agent(t, strings.Split(strings.TrimSpace(shownData), "\n")...)))
 	}}})

@@ -15,7 +15,6 @@ import (
 	"github.com/alecthomas/kong"
 
 	"testudo/internal/cli/command"
-	"testudo/internal/testkit/long"
 )
 
 func model() *kong.Node { return kong.Must(new(root)).Model.Node }
@@ -23,7 +22,6 @@ func model() *kong.Node { return kong.Must(new(root)).Model.Node }
 // Every testudo command that a message suggests must be valid. It must also be in
 // single quotes, so that hint.go can add the program path and --home.
 func TestMessagesNameRealCommands(t *testing.T) {
-	long.Only(t)
 	mention := regexp.MustCompile(`('|[^ ] |  |[("])testudo ([a-z](?: ?[^ '"\n])*)`)
 	formatVerb := regexp.MustCompile(`%(\[\d\])?[sdv]`)
 	verbs, count := model(), 0

@@ -29,7 +29,6 @@ func fits(t *testing.T, text string) {
 }
 
 func TestHelpFits(t *testing.T) {
-	long.Only(t)
 	var visit func(verb *kong.Node)
 	visit = func(verb *kong.Node) {
 		text := output(t, strings.Fields("help "+verb.Path())...)

@@ -15,11 +15,9 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
 func TestRemote(t *testing.T) {
-	long.Only(t)
 	cluster := apitest.Start(t, apitest.Options{FewRules: true})
 	master, worker := cluster.Master(), cluster.Nodes[1]
 	t.Setenv(command.PasswordVariable, apitest.AdminPassword)

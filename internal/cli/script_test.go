@@ -38,19 +38,28 @@ import (
 // names.
 func TestMain(m *testing.M) {
 	program := func() { os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr})) }
-	long.Parallel(4)
+	long.Parallel(6)
 	testscript.Main(m, map[string]func(){"testudo": program, "wazuh-clusterd": program, "wazuh-db": program, "cluster_control": program})
 }
 
-// longScripts run only with TESTUDO_LONG=1, because every line of a script starts a process.
-var longScripts = strings.Fields(`backup backupelected backupworkers restart users
-	account agent agentdata agents agentsetup agentsnoun alerts alertsfollow alertsresend alertstest apipassword apipasswordelected check clusterd ctl db
-	demo doctor enrol examples execd files fleet groups init initapi initmasters initports initunattended join lost masters migrate moved config operating pidfiles
-	released remote ruleset rulesetinstall rulesetmitre simulate unused replay sigmatools alertsearch rulesetimport status usage version`)
+// longScripts gives the reason for each script that runs only with TESTUDO_LONG=1. A command
+// takes about a tenth of a CPU second, and a node a whole one.
+var longScripts = map[string]string{
+	"agent":              "a variant of agentsnoun, with the command's earlier name",
+	"apipasswordelected": "a variant of apipassword",
+	"backupelected":      "runs 60 commands and starts nine nodes",
+	"backupworkers":      "runs 30 commands and starts six nodes",
+	"config":             "runs 55 commands and restarts a cluster",
+	"ctl":                "runs 50 commands and starts four nodes",
+	"demo":               "a variant of TestDemo_Once",
+	"examples":           "compiles or tests the whole ruleset 27 times",
+	"migrate":            "a variant of TestMigrate",
+	"operating":          "runs 30 commands and starts eight nodes",
+}
 
 // TestCommandLine runs the scripts in testdata. They can use the commands from
-// scriptCommands and the condition [account], which is true if the test runs as root
-// and the wazuh account exists.
+// scriptCommands, and the conditions [since:TIME] and [account]. The latter is true if the test
+// runs as root and the wazuh account exists.
 func TestCommandLine(t *testing.T) {
 	long.UseMemory()                      // in TestMain, this would make testscript copy the test binary into memory
 	t.Setenv("TMPDIR", shortdir.Parent()) // socket paths have a length limit, so use a short directory
@@ -64,6 +73,9 @@ func TestCommandLine(t *testing.T) {
 		RequireUniqueNames:  true,
 		Cmds:                scriptCommands(),
 		Condition: func(name string) (bool, error) {
+			if moment, ok := strings.CutPrefix(name, "since:"); ok {
+				return hasPassed(moment)
+			}
 			if name != "account" {
 				return false, fmt.Errorf("unknown condition %s", name)
 			}
@@ -71,8 +83,9 @@ func TestCommandLine(t *testing.T) {
 			return err == nil, nil
 		},
 		Setup: func(e *testscript.Env) error {
-			if script := e.T().(testing.TB); slices.Contains(longScripts, filepath.Base(script.Name())) {
-				long.Only(script)
+			script := e.T().(testing.TB)
+			if reason, isLong := longScripts[filepath.Base(script.Name())]; isLong {
+				long.Only(script, reason)
 			}
 			// $PUBLIC is a directory that every user can access.
 			public, err := os.MkdirTemp("", "testudo-public-")
@@ -84,6 +97,7 @@ func TestCommandLine(t *testing.T) {
 			e.Setenv("PUBLIC", public)
 			e.Setenv("TESTDATA", testdata)
 			e.Setenv("TMPDIR", e.WorkDir)
+			e.Setenv("GOGC", os.Getenv("GOGC")) // see long.UseMemory
 			e.Setenv("TZ", "UTC")
 			e.Setenv("TESTUDO_LOCAL_LOGS", "false") // the machine's own logs would raise alerts
 			e.Setenv("KEY", strings.Repeat("k", 32))
@@ -97,10 +111,14 @@ func TestCommandLine(t *testing.T) {
 // testingKey is the key under which script commands find their testing.TB.
 type testingKey struct{}
 
+func testOf(ts *testscript.TestScript) testing.TB { return ts.Value(testingKey{}).(testing.TB) }
+
 func scriptCommands() map[string]func(ts *testscript.TestScript, neg bool, args []string) {
 	return map[string]func(ts *testscript.TestScript, neg bool, args []string){
 		"code":       exitCode,
 		"ports":      ports,
+		"fixedports": fixedPorts,
+		"bearer":     bearer,
 		"ready":      ready,
 		"signal":     sendSignal,
 		"gone":       gone,
@@ -120,7 +138,7 @@ func scriptCommands() map[string]func(ts *testscript.TestScript, neg bool, args 
 // startIndexer implements "indexer VARIABLE", which starts a mock of OpenSearch and puts its
 // URL into the variable.
 func startIndexer(ts *testscript.TestScript, _ bool, args []string) {
-	ts.Setenv(args[0], indexertest.NewMock(ts.Value(testingKey{}).(testing.TB)).URL)
+	ts.Setenv(args[0], indexertest.NewMock(testOf(ts)).URL)
 }
 
 // waitTimeout bounds every wait in a script. It must exceed 30 s, because a worker
@@ -130,7 +148,7 @@ const waitTimeout = 2 * time.Minute
 
 // waitUntil polls until holds() returns true. It fails the script after waitTimeout.
 func waitUntil(ts *testscript.TestScript, what string, holds func() bool) {
-	if !check.Poll(waitTimeout, 5*time.Millisecond, holds) {
+	if !check.PollSparingly(waitTimeout, 20*time.Millisecond, holds) {
 		ts.Fatalf("timed out waiting until %s", what)
 	}
 }

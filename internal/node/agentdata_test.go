@@ -13,7 +13,6 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
-	"testudo/internal/testkit/long"
 )
 
 // storeHotfix gives an agent a database with one committed and one queued command.
@@ -56,7 +55,6 @@ func (s site) editKeys(c *config.Config, id agent.ID, replacement string) {
 }
 
 func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}

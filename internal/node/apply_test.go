@@ -192,7 +192,6 @@ func TestReload_NeedsRestart(t *testing.T) {
 }
 
 func TestBrokenSettingsDontBlameTheRuleset(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	const broken = "<alerts><log_alert_level>high</log_alert_level></alerts>"
 	l := newLiveNode(t, "")
@@ -323,7 +322,6 @@ func TestReload_Enrolment(t *testing.T) {
 
 func TestReload_RulesetAndResponses(t *testing.T) {
 	t.Parallel()
-	long.Only(t) // the ruleset's files must settle twice
 	l := newLiveNode(t, "")
 	l.write("etc/more/a.xml", `<group name="x,"><rule id="200" level="9"><if_sid>100</if_sid><description>More</description></rule></group>`)
 	ruleset := `<ruleset><decoder_dir>ruleset/decoders</decoder_dir><rule_dir>ruleset/rules</rule_dir><rule_dir>etc/more</rule_dir>%s</ruleset>`
@@ -366,7 +364,6 @@ func collectSyslog(t *testing.T, to io.Writer) (port int, connections *atomic.In
 // Events from an agent, a device and a file each become one alert, which each destination
 // gets once, while the settings of all these parts keep changing.
 func TestReload_UnderLoad(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	h, port, spare, received := newHook(t), freeport.New(t), freeport.New(t), check.NewLog()
 	collector, connections := collectSyslog(t, received)

@@ -14,7 +14,6 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
-	"testudo/internal/testkit/long"
 )
 
 // apiRequest returns a distributed API request for a function of the module
@@ -28,7 +27,6 @@ func apiRequest(function, kind, args string) string {
 // agent. The master runs the first two and synchronises the results to the worker. The
 // worker sends the restart message itself.
 func TestChanges_AskedOnAWorker(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	port := freeport.New(t)
 	m, w := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)

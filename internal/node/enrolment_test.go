@@ -22,7 +22,6 @@ import (
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
-	"testudo/internal/testkit/long"
 )
 
 // enrolmentHome creates a node directory and returns its configuration, with enrolment
@@ -233,7 +232,6 @@ func TestEnrolment_CannotStart(t *testing.T) {
 // enrolment port nor the socket. The master forwards its workers' requests to the
 // program that serves that socket instead.
 func TestEnrolment_NotEmbedded(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	tests := map[string]func(c *config.Config){
 		"no section": func(c *config.Config) { c.Auth.Present = false },

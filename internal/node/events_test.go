@@ -24,7 +24,6 @@ import (
 	"testudo/internal/platform/status/export"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
-	"testudo/internal/testkit/long"
 )
 
 const (
@@ -149,7 +148,6 @@ func wrongMetrics(n *Node) (wrong []string) {
 
 // /metrics and /status account for the events that a node receives.
 func TestMetrics_Events(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	n := run(t, eventHome(t, goodRules))
 	awaitReady(t, n)

@@ -94,7 +94,7 @@ func (p filePair) change(round int, least map[string]allocations) {
 // A change costs a master and its worker about as much among many groups as among ten. The test
 // counts the allocations of the whole process, so it can't run in parallel.
 func TestFiles_CostOfAChangeIsFlat(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "compares costs on large trees of files")
 	if testing.Short() {
 		t.Skip("the race detector changes the allocations")
 	}

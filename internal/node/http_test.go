@@ -14,12 +14,10 @@ import (
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
 // TestHTTP follows one node through a restart, a taken port and a broken api.yaml.
 func TestHTTP(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	cluster := apitest.Start(t, apitest.Options{Alone: true})
 	n := cluster.Master()

@@ -9,11 +9,9 @@ import (
 	"testudo/internal/node/preflight"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
-	"testudo/internal/testkit/long"
 )
 
 func TestHAProxy_MasterReachesAgentsOfWorkers(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}

@@ -155,7 +155,6 @@ func TestStatus_Agents(t *testing.T) {
 
 // Once a node is ready, every group directory has its row in the database.
 func TestReady_GroupsOfAFirstStart(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	port := freeport.New(t)
 	master, worker := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)

@@ -13,13 +13,11 @@ import (
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
-	"testudo/internal/testkit/long"
 )
 
 // A worker with a fixed, newer version raises the master's version. The master then raises
 // the version of a worker whose setting is "auto".
 func TestRelease_SpreadsWithoutARestart(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := site{t, freeport.New(t), check.NewLog()}
 	existing := s.home("m", config.Master)
@@ -69,7 +67,6 @@ func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 
 // A new worker follows a new master, and an older worker joins without lowering the version.
 func TestRelease_OfANewCluster(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := site{t, freeport.New(t), check.NewLog()}
 	master, _ := s.start(s.home("m", config.Master))

@@ -21,7 +21,6 @@ import (
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 )
 
@@ -105,7 +104,6 @@ func (s site) nextCommand(commands <-chan string) string {
 }
 
 func TestResponses_FromEventToCommand(t *testing.T) {
-	long.Only(t)
 	// Not parallel: a starting program briefly holds the ports that other tests have closed.
 	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}
@@ -161,7 +159,6 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 // "__marker__", which must be removed, because the distributed API would take it for an
 // encoded object.
 func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}
@@ -183,7 +180,6 @@ func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
 }
 
 func TestRestart_OnlyWithAValidConfiguration(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}

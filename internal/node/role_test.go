@@ -27,7 +27,6 @@ import (
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/ledgertest"
-	"testudo/internal/testkit/long"
 )
 
 // changingNode is a running node whose roles the test chooses, in place of an election.
@@ -268,7 +267,6 @@ func (c stalledConn) Write(p []byte) (int, error) {
 // Both roles stop while a request waits for a peer that never answers. The client is told
 // to repeat its request.
 func TestRoles_StopWithADeadPeer(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	for _, asker := range []config.Role{config.Master, config.Worker} {
 		t.Run(string(asker), func(t *testing.T) {

@@ -16,7 +16,6 @@ import (
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
-	"testudo/internal/testkit/long"
 )
 
 // A rule and a list uploaded through a worker are written on the master and then
@@ -128,7 +127,6 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 
 // A MITRE database written on the master gives a running worker's alerts other names.
 func TestRuleset_MitreDatabase(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	port := freeport.New(t)
 	m, w := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)

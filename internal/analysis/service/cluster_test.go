@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"testudo/internal/platform/status"
-	"testudo/internal/testkit/long"
 )
 
 // countingRules is testRules plus a rule that counts one user's events across the
@@ -73,7 +72,6 @@ func FuzzCountSightings(f *testing.F) {
 }
 
 func TestService_FullMemoryIsReported(t *testing.T) {
-	long.Only(t)
 	c := newCountingConfig(t)
 	c.Health, c.MemoryBytes, c.Settings.MemorySize = status.NewBoard(), 64<<10, 0
 	s, _ := start(t, c)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 const (
@@ -34,7 +33,6 @@ correlation: {type: event_count, rules: second, group-by: dstuser, timespan: 1s,
 // Each rule raises its own alert beside the XML rule's. A correlation's window closes without a
 // further event.
 func TestSigma_Alerts(t *testing.T) {
-	long.Only(t)
 	c := newConfig(newHome(t))
 	writeFile(t, c.Home, sigmaFile, sigmaRules)
 	s, stop := start(t, c)

@@ -10,7 +10,6 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 func submit(t *testing.T, s *Service, agent, events int) {
@@ -27,7 +26,6 @@ func countAlerts(t *testing.T, home, text string) int {
 
 // Under <eps>, a flood is named, delays no other agent, and stays in the spool at a stop.
 func TestService_Flood(t *testing.T) {
-	long.Only(t)
 	c := newConfig(newHome(t))
 	c.Health, c.Settings.EPS, c.Settings.Options.EventThreads = status.NewBoard(), config.EPSLimit{Maximum: 50, Timeframe: 1}, 2
 	s, stop := start(t, c)

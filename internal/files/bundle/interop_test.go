@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"testing"
 
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
 
 	"github.com/google/go-cmp/cmp"
@@ -86,7 +85,6 @@ json.dump(out, sys.stdout)
 `
 
 func TestPython_ReadsOurPackages(t *testing.T) {
-	long.Only(t)
 	if testing.Short() {
 		t.Skip("slow; skipped with -short")
 	}

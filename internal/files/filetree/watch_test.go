@@ -13,7 +13,6 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 // watching starts Watch and returns two functions. The function notified waits for a
@@ -67,7 +66,6 @@ func watching(h home, tree *Tree) (notified, quiet func() bool) {
 }
 
 func TestWatch_ReportsTargetsOfLinks(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	h, disk := newHome(t), newHome(t).write("keys", "1", "rule", "2")
 	h.link(disk.path("keys"), "etc/client.keys")
@@ -84,7 +82,6 @@ func TestWatch_ReportsTargetsOfLinks(t *testing.T) {
 }
 
 func TestWatch_ReportsChanges(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	h := newHome(t).write("etc/shared/g/a", "1", "etc/rules/dir/b", "2", "etc/client.keys", "3", "etc/rules/dir2/c/d", "4")
 	notified, quiet := watching(h, h.open())

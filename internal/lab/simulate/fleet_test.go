@@ -17,7 +17,6 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/simulate"
-	"testudo/internal/testkit/long"
 )
 
 // fleetKeys returns the keys of n agents.
@@ -106,7 +105,6 @@ func (s *fakeNode) Submit(_ context.Context, event []byte) error {
 // When a node stops, its agents move to the other node, and every event is archived
 // exactly once.
 func TestFleet_FindsEveryEventOnce(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	keys := fleetKeys(8)
 	first, second := newFakeNode(t, keys), newFakeNode(t, keys)

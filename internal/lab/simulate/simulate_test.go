@@ -146,7 +146,6 @@ func runSimulation(t *testing.T, o simulate.Options) simulate.Report {
 }
 
 func TestSimulation_Converges(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	master, w1, w2 := serve(t, "m", true), serve(t, "w1", false), serve(t, "w2", false)
 	exchange(t, master, w1, w2)
@@ -180,7 +179,6 @@ func TestSimulation_Converges(t *testing.T) {
 
 // The simulation detects a cluster that doesn't synchronise.
 func TestSimulation_DoesNotConverge(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	master, w1 := serve(t, "m", true), serve(t, "w1", false)
 	o := options(master, w1)
@@ -238,7 +236,6 @@ func TestCleanup(t *testing.T) {
 
 // Cancelling the context stops the writes, but the nodes can still be compared.
 func TestSimulation_Interrupted(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	master, w1 := serve(t, "m", true), serve(t, "w1", false)
 	exchange(t, master, w1)

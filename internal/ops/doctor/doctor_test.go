@@ -304,7 +304,6 @@ func TestExamine_BrokenConfigurationSkipsChecks(t *testing.T) {
 }
 
 func TestExamine_BrokenHomes(t *testing.T) {
-	long.Only(t)
 	for _, c := range broken {
 		t.Run(c.name, func(t *testing.T) {
 			b := newHome(t, c.spec)

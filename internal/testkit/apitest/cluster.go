@@ -155,6 +155,8 @@ const APISettings = "api/configuration/api.yaml"
 const apiSettings = `host: %s
 port: %d
 experimental_features: yes
+intervals:
+  request_timeout: 50 # many clusters share the processors
 access:
   max_login_attempts: 10000
   max_request_per_minute: 10000
@@ -193,7 +195,7 @@ func (c *Cluster) WaitReady() {
 // names the condition.
 func (c *Cluster) Wait(condition string, done func() bool) {
 	c.t.Helper()
-	if !check.Poll(patience, 10*time.Millisecond, done) {
+	if !check.PollSparingly(patience, 10*time.Millisecond, done) {
 		c.t.Fatalf("timed out waiting until %s", condition)
 	}
 }

@@ -60,6 +60,8 @@ func (n *Node) Start() {
 	n.mu.Unlock()
 	built := make(chan error, 1)
 	n.running.Go(func() {
+		awaitChildren := watchChildren(t)
+		defer awaitChildren()
 		n.serve(ctx, cfg, built)
 		if err := lock.Release(); err != nil {
 			t.Error(err)
@@ -98,10 +100,12 @@ func (n *Node) serve(ctx context.Context, cfg *config.Config, built chan<- error
 			built <- err
 		}
 		if err == nil {
+			awaitChildren := watchChildren(n.cluster.t)
 			n.setMetrics(o.Metrics)
 			err = running.Run(run)
 			n.setMetrics(nil)
 			running.Close()
+			awaitChildren()
 		}
 		stop()
 		if err != nil && !errors.Is(err, context.Canceled) {

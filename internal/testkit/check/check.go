@@ -32,12 +32,12 @@ func Eventually(t T, what string, holds func() bool) {
 	}
 }
 
-// Within calls problem every 50 ms until it returns "". After limit it ends the test with
-// the last result.
+// Within calls problem until it returns "", with pauses of at least 50 ms. After limit it ends
+// the test with the last result.
 func Within(t T, limit time.Duration, problem func() string) {
 	t.Helper()
 	var last string
-	if !Poll(limit, 50*time.Millisecond, func() bool { last = problem(); return last == "" }) {
+	if !PollSparingly(limit, 50*time.Millisecond, func() bool { last = problem(); return last == "" }) {
 		t.Fatalf("after %v: %s", limit, last)
 	}
 }
@@ -52,4 +52,17 @@ func Poll(limit, pause time.Duration, holds func() bool) bool {
 		}
 	}
 	return true
+}
+
+// PollSparingly is like Poll, for a function that is expensive, such as one that starts a process.
+// Each pause is longer by three times the duration of the last call, but by at most a second.
+func PollSparingly(limit, pause time.Duration, holds func() bool) bool {
+	var took time.Duration
+	return Poll(limit, pause, func() bool {
+		time.Sleep(min(3*took, time.Second))
+		began := time.Now()
+		isTrue := holds()
+		took = time.Since(began)
+		return isTrue
+	})
 }

@@ -178,7 +178,7 @@ func (n *node) slowBy(extra time.Duration) func() {
 
 // Each of the operator's sequences runs once, because few seeds may never choose it.
 func TestOperator_LosesNothing(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "simulates a whole cluster for each of the operator's sequences")
 	for _, kind := range failures {
 		for _, size := range long.Pick([]int{3}, []int{2, 3, 5}) {
 			if !kind.exclusive || kind.losesState && size == 2 {

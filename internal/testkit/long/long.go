@@ -15,12 +15,12 @@ import (
 func Enabled() bool { return os.Getenv("TESTUDO_LONG") == "1" }
 
 // Only skips the test unless TESTUDO_LONG is 1 or "sample". The latter runs every test, but in
-// its small form, which suits the race detector. Use Only for a scenario that can't be made
-// small, provided that a similar one runs by default.
-func Only(t testing.TB) {
+// its small form, which suits the race detector. A new use needs a test whose small form takes
+// more than ten CPU seconds, or waits for minutes. The reason says what makes the test long.
+func Only(t testing.TB, reason string) {
 	t.Helper()
 	if !Enabled() && os.Getenv("TESTUDO_LONG") != "sample" {
-		t.Skip("runs only with TESTUDO_LONG=1")
+		t.Skip("runs only with TESTUDO_LONG=1: " + reason)
 	}
 }
 

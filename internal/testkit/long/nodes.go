@@ -39,6 +39,7 @@ func UseMemory() {
 		return
 	}
 	debug.SetGCPercent(500)
+	_ = os.Setenv("GOGC", "500") // for child processes; can't fail
 	const (
 		dir      = "/dev/shm"
 		room     = 1 << 30

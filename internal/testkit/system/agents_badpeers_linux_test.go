@@ -126,7 +126,6 @@ func (c *badPeers) sendExpectClose(who string, pieces ...[]byte) {
 // A node keeps serving its agents while other peers stay silent or send garbage, single
 // bytes, replayed messages or messages with a wrong key. The log stays short.
 func TestLine_MisbehavingPeers(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	visits := long.Pick(100, 1000)
 	if testing.Short() {

@@ -105,7 +105,6 @@ func enableArchives(n *fleet.Node) error {
 // nodes. One node is killed and another restarted. Every sent event must be in exactly
 // one archive, except for those sent just before a connection broke.
 func TestLine_ThroughLoadBalancer(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	balance := startNginx
 	if _, err := need.Nginx.Find(); err != nil {

@@ -33,7 +33,7 @@ func sendNumberedEvents(t *testing.T, f *fleet.Fleet, addresses ...string) (fini
 		servers = append(servers, fakeagent.Server{Address: address})
 	}
 	agents, err := simulate.NewFleet(simulate.FleetOptions{
-		Keys: enrolment.Keys(), Servers: servers, Rate: 300, RetryInterval: 100 * time.Millisecond, Homes: fleet.Homes(f.Nodes()), Patience: time.Minute,
+		Keys: enrolment.Keys(), Servers: servers, Rate: long.Pick(60.0, 300), RetryInterval: 100 * time.Millisecond, Homes: fleet.Homes(f.Nodes()), Patience: time.Minute,
 	})
 	check.Must(t, err)
 	ctx, stop := context.WithCancel(t.Context())
@@ -84,7 +84,6 @@ func runCtl(t *testing.T, n *fleet.Node, args ...string) string {
 
 // Agents that list all nodes are spread, leave a drained node, and return to it.
 func TestDrain_AgentsWithSeveralServers(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	f := startCluster(t, fleet.Options{Workers: 2, Prepare: enableArchives})
 	master, a, b := f.Master(), f.Workers()[0], f.Workers()[1]
@@ -125,7 +124,7 @@ func TestDrain_AgentsWithSeveralServers(t *testing.T) {
 // A node gets its share back after a stop, and after "ctl restart", with nothing but a plain
 // load balancer (nginx if installed) in front.
 func TestRestart_AgentsReturn(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "restarts two nodes under the load of 60 agents")
 	t.Parallel()
 	f := startCluster(t, fleet.Options{Workers: 2, Prepare: enableArchives})
 	master, a := f.Master(), f.Workers()[0]

@@ -233,7 +233,6 @@ func (e *enrolTest) kill(n *fleet.Node) {
 // agent is locked out. In the end all nodes have the same keys and the same agents in
 // their databases.
 func TestEnrolment_History(t *testing.T) {
-	long.Only(t)
 	t.Parallel() // much of the time is spent waiting for nodes
 	span, clients := long.Pick(1500*time.Millisecond, 25*time.Second), long.Pick(4, 24)
 	if testing.Short() {
@@ -266,7 +265,6 @@ func TestEnrolment_History(t *testing.T) {
 
 // New keys reach the other nodes even while agents enrol continuously.
 func TestEnrolment_KeysSpreadMeanwhile(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	e := newEnrolTest(t, 2, 1)
 	rounds := long.Pick(2, 5)

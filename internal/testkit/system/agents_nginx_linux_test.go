@@ -147,11 +147,11 @@ func TestEnrolment_ThroughNginx(t *testing.T) {
 // The worker that answers an enrolment knows the new key immediately, without waiting
 // for the next file synchronisation.
 func TestEnrolment_KnownAtOnce(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	e := newEnrolTest(t, 1, 1)
 	w, late := e.f.Workers()[0], 0
-	for i := range 100 {
+	count := long.Pick(30, 100)
+	for i := range count {
 		name := fmt.Sprintf("agent-%03d", i)
 		r := e.h.Enrol(within(t, 20*time.Second), enrolAddress(w), keyhistory.Registration{Agent: name, Node: w.Name, Name: name})
 		if r.Outcome != keyhistory.Done {
@@ -172,7 +172,7 @@ func TestEnrolment_KnownAtOnce(t *testing.T) {
 	// Tolerate a few late keys: a key is missing briefly if an older client.keys from
 	// the master has just overwritten it.
 	if late > 10 {
-		t.Errorf("%d of 100 keys were not known at once", late)
+		t.Errorf("%d of %d keys were not known at once", late, count)
 	}
 	e.verdict()
 	verify(t, e.f)

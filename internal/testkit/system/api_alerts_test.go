@@ -88,10 +88,14 @@ func wantRefusal(t *testing.T, err error, status int, text string) *client.Error
 	return refusal
 }
 
-func TestAlerts_JoinedWorkers(t *testing.T) { checkAlerts(t, true) }
+func TestAlerts_JoinedWorkers(t *testing.T) {
+	t.Parallel()
+	checkAlerts(t, true)
+}
 
 func TestAlerts_SharedKey(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "a variant of TestAlerts_JoinedWorkers")
+	t.Parallel()
 	checkAlerts(t, false)
 }
 
@@ -225,7 +229,7 @@ func checkMissingAlerts(t *testing.T, c *apitest.Cluster, api *client.Client, of
 
 // The alerts are so large that they need several pages, also on the local socket.
 func TestAlerts_WithoutCluster(t *testing.T) {
-	long.Only(t)
+	// Not parallel: the node must send megabytes within the search's timeout.
 	n := apitest.Start(t, apitest.Options{
 		Alone: true, FewRules: true, Prepare: func(n *apitest.Node) { storeAlerts(n, 3<<20) },
 		Configure: func(_ *apitest.Node, c *config.Config) { c.Cluster.Disabled, c.DistributedAPI = true, false },

@@ -26,7 +26,6 @@ import (
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 // These tests follow the tables of docs/reference/identities.md#what-a-compromised-worker-can-still-do.
@@ -318,7 +317,6 @@ func checkNames(t *testing.T, v victim) {
 // A real joined worker has the agents' keys and none of the masters' secrets. Its API and its
 // local commands work as docs/reference/identities.md says.
 func TestJoinedWorker(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	v := startVictim(t, apitest.Options{Joined: true})
 	worker := v.Nodes[1]
@@ -379,7 +377,6 @@ func TestJoinedWorker(t *testing.T) {
 }
 
 func TestCompromisedWorker_CantVote(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	c := apitest.Start(t, apitest.Options{Alone: true, Eligible: 1, FewRules: true})
 	own := c.Join("evil", t.TempDir())

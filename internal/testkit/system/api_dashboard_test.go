@@ -171,7 +171,7 @@ func TestDashboard(t *testing.T) {
 	}{{"4.7", true}, {"4.14", true}, {"4.7", false}, {"4.14", false}} {
 		t.Run(fmt.Sprint(run), func(t *testing.T) {
 			if !run.alone || run.release == "4.7" {
-				long.Only(t)
+				long.Only(t, "a variant of the run with 4.14 on one node; the four take 20 CPU seconds")
 			}
 			t.Parallel()
 			d := startForDashboard(t, run.release, run.alone)
@@ -213,7 +213,6 @@ func (d *dashboard) checkLogs(t *testing.T) {
 // The dashboard saves the configuration, restarts the cluster and waits for four daemons. The
 // UUID that Wazuh has left in the home survives that.
 func TestDashboard_Restart(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	const id = "7d0c3a52-61be-4f0e-9a55-0b6f1f3c9e21"
 	c := apitest.Start(t, apitest.Options{Newest: true, FewRules: true, Prepare: func(n *apitest.Node) {
@@ -243,7 +242,6 @@ func TestDashboard_Restart(t *testing.T) {
 
 // The next master has the UUID of the first, although nobody has asked for it before.
 func TestDashboard_UUIDSurvivesFailover(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	const file = "api/configuration/security/installation_uid"
 	c := apitest.Start(t, apitest.Options{Newest: true, FewRules: true, Eligible: 3, Prepare: func(n *apitest.Node) { n.Write(file, "id-of-"+n.Name) }})

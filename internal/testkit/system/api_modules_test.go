@@ -19,7 +19,6 @@ import (
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
 // moduleEvents holds events for the modules and tables that agentmodel doesn't simulate.
@@ -76,7 +75,6 @@ func reportModules(t *testing.T, c *apitest.Cluster) {
 // The API's answers about an agent's modules match the contract, and each query filter
 // selects by the JSON member with the same name.
 func TestModuleData(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	c := apitest.Start(t, apitest.Options{Alone: true, FewRules: true, Prepare: func(n *apitest.Node) { n.Write(layout.Keys, apitest.AgentKey(1).Line()) }})
 	reportModules(t, c)

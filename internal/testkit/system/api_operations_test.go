@@ -47,13 +47,12 @@ func sendOperation(c *apitest.Client, op *contract.Operation, target, body strin
 }
 
 func TestOperations_OnRealNodes(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "a variant of TestOperations_OnJoinedNodes")
 	t.Parallel()
 	checkOperations(t, false)
 }
 
 func TestOperations_OnJoinedNodes(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	checkOperations(t, true)
 }

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
 const (
@@ -18,7 +17,6 @@ const (
 // TestTokens_OnRealNodes checks over HTTPS that a token is valid on all nodes until it is
 // revoked, works again after a restart of the master, and is never logged.
 func TestTokens_OnRealNodes(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	c := apitest.Start(t, apitest.Options{FewRules: true, Prepare: func(n *apitest.Node) {
 		n.Replace(apitest.APISettings, "max_login_attempts: 10000", "max_login_attempts: 1")

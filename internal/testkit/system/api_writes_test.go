@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
 // writeResult is the API's answer to a request that modifies something.
@@ -46,7 +45,6 @@ const (
 )
 
 func TestWrite_WaitsForEveryNode(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	cluster := apitest.Start(t, apitest.Options{FewRules: true})
 	client := cluster.Nodes[1].Admin()

@@ -63,7 +63,7 @@ func allocated() uint64 {
 // timeout, whose status 500 fails the test. The test isn't parallel, because it measures
 // the allocations of the whole process.
 func TestBadInput_XMLBombs(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "measures the memory of the process, so no other test can run meanwhile")
 	const mostBytes = 1000 * bombSize // generous, since the nodes parse a stored file about ten times in all
 	w := startTarget(t, apitest.Users{})
 	outside, check := w.plantCanaries()
@@ -104,7 +104,6 @@ var markers = []string{
 }
 
 func TestBadInput_TypeMarkers(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	w := startTarget(t, apitest.Users{})
 	w.addOperator()

@@ -34,7 +34,7 @@ func (s *apiSession) checkValid(r apiRequest) {
 
 // Each operation gets a valid request, and then requests with one flaw each.
 func TestBadInput_EveryFlaw(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "sends flawed requests to every operation, and restarts nodes")
 	onMasterAndWorker(t, func(s *apiSession) {
 		for _, op := range operations() {
 			valid := s.valid(op)
@@ -106,7 +106,6 @@ func TestBadInput_NodeGone(t *testing.T) {
 }
 
 func TestBadInput_MasterGone(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	w := startTarget(t, apitest.Users{})
 	s := w.logIn(w.Nodes[1], apitest.User, apitest.UserPassword)

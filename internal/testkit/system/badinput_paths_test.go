@@ -10,7 +10,6 @@ import (
 
 	"testudo/internal/api/contract"
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
 // canary is a marker text in files that no request may read, change or delete. The files
@@ -121,7 +120,6 @@ func traversalsOf(valid apiRequest, values []string) (all []apiRequest) {
 // No request may reach a canary file. The requests go to a worker, which covers both the
 // functions that it runs itself and those that it forwards.
 func TestBadInput_PathTraversal(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	w := startTarget(t, apitest.Users{})
 	w.addOperator()

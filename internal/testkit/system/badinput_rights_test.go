@@ -18,7 +18,6 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
 // state returns a snapshot of everything that a refused request must not change: all nodes'
@@ -167,7 +166,6 @@ func (s *apiSession) checkDenied(r apiRequest) {
 }
 
 func TestBadInput_UserWithoutRights(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	for _, users := range []apitest.Users{
 		{Mode: rbac.White, Policies: []json.RawMessage{}},

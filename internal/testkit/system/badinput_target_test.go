@@ -298,8 +298,8 @@ func onMasterAndWorker(t *testing.T, test func(s *apiSession)) {
 	t.Parallel()
 	for i, name := range []string{"master", "worker"} {
 		t.Run(name, func(t *testing.T) {
-			if name == "master" { // by default test only the worker, which forwards most requests to the master
-				long.Only(t)
+			if name == "master" {
+				long.Only(t, "a variant of the run on a worker, which forwards most requests to the master")
 			}
 			t.Parallel()
 			w := startTarget(t, apitest.Users{})

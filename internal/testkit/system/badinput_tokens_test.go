@@ -14,7 +14,6 @@ import (
 
 	"testudo/internal/api/contract"
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
 // forge returns flawed variants of a valid token, keyed by a description of the flaw. It
@@ -60,7 +59,6 @@ func (w *targetCluster) forge(good string) (bad map[string]string, correct strin
 }
 
 func TestBadInput_BadTokens(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	w := startTarget(t, apitest.Users{})
 	w.addOperator()

@@ -11,7 +11,7 @@ import (
 )
 
 func TestBenchAgents_MeasuresRealNodes(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	t.Parallel()
 	runs := long.Pick(1, 2)
 	var steps []string

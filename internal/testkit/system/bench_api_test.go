@@ -10,7 +10,7 @@ import (
 )
 
 func TestBenchAPI_MeasuresARealCluster(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	takeTurns(t)
 	report, err := bench.API(t.Context(), bench.APIOptions{Agents: 600, Clients: []int{2}, Crowd: 20, Pagers: 3, Time: 20 * time.Millisecond})
 	if err != nil {

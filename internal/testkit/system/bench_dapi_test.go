@@ -10,7 +10,7 @@ import (
 )
 
 func TestBenchDAPI_MeasuresARealCluster(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	report, err := bench.DAPI(t.Context(), bench.DAPIOptions{Agents: 30, Clients: []int{1, 3}, Time: 20 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 )
 
 func TestBenchEnrol_MeasuresRealNodes(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	takeTurns(t)
 	dir := shortdir.New(t)
 	var steps []string

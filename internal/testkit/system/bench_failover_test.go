@@ -12,7 +12,7 @@ import (
 )
 
 func TestBenchFailover_KillsARealMaster(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	t.Parallel() // most of the time is spent waiting for the election
 	dir := shortdir.New(t)
 	r, err := bench.Failover(t.Context(), bench.FailoverOptions{Kills: 1, Enrolments: 20, Uploads: 2, Agents: 6, Events: 50, Dir: dir})
@@ -35,7 +35,7 @@ func TestBenchFailover_KillsARealMaster(t *testing.T) {
 }
 
 func TestBenchElectionCost_MeasuresBothClusters(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	t.Parallel()
 	dir := shortdir.New(t)
 	r, err := bench.ElectionCost(t.Context(), bench.ElectionCostOptions{Rounds: 1, Clients: []int{2}, Enrolments: 30, Changes: 1, Dir: dir})

@@ -31,7 +31,7 @@ func measureIndexer(t *testing.T, o bench.IndexerOptions) {
 }
 
 func TestBenchIndexer_MeasuresARealNode(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	measureIndexer(t, bench.IndexerOptions{})
 }
 

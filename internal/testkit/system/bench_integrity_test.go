@@ -11,7 +11,7 @@ import (
 )
 
 func TestBenchIntegrity_MeasuresARealCluster(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	t.Parallel()
 	var steps []string
 	parts := 0

@@ -12,7 +12,7 @@ import (
 )
 
 func TestBenchLine_MeasuresARealNode(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	var steps []string
 	r, err := bench.Line(t.Context(), bench.LineOptions{
 		Agents: 5, Mix: eventmix.Logs, Time: 300 * time.Millisecond, Rounds: 1, Dir: shortdir.New(t),

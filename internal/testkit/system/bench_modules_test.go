@@ -24,7 +24,7 @@ func TestBenchModules_MeasuresARealNode(t *testing.T) {
 	} {
 		t.Run(tt.mix, func(t *testing.T) {
 			if i > 0 {
-				long.Only(t)
+				long.Only(t, "a variant of the mix fim")
 			}
 			t.Parallel()
 			r, err := bench.Modules(t.Context(), bench.ModuleOptions{
@@ -49,7 +49,7 @@ func TestBenchModules_MeasuresARealNode(t *testing.T) {
 }
 
 func TestBenchInventory_MeasuresARealNode(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	t.Parallel()
 	r, err := bench.Inventory(t.Context(), bench.InventoryOptions{Agents: 5, Rows: 200, Dir: shortdir.New(t)})
 	if err != nil {

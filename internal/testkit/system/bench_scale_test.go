@@ -33,7 +33,7 @@ func runScale(t *testing.T, program string, agents []int, rows ...string) *bench
 }
 
 func TestBenchScale_MeasuresRealClusters(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		agents  []int
@@ -68,7 +68,7 @@ func TestBenchScale_MeasuresRealClusters(t *testing.T) {
 }
 
 func TestBenchScale_CountsEventsAndAgents(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	takeTurns(t)
 	r := runScale(t, "", nil, "kill", "disk", "return")
 	got := map[string]float64{}

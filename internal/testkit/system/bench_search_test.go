@@ -12,7 +12,7 @@ import (
 )
 
 func TestBenchSearch_MeasuresARealNode(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	r, err := bench.Search(t.Context(), bench.SearchOptions{Alerts: []int{3000, 6000}, Time: 20 * time.Millisecond, Dir: shortdir.New(t)})
 	check.Must(t, err)
 	if r.AlertBytes < 700 || r.Alone.Median <= 0 || r.WithScans.Median <= 0 || len(r.Runs) != 2 {

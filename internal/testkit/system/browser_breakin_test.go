@@ -109,7 +109,7 @@ func startWithPast(t *testing.T, alerts []pastAlert) *apitest.Cluster {
 }
 
 func TestBrowser_BreakInAmongNoise(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "searches 200,000 alerts in a browser")
 	t.Parallel()
 	b := openTab(t)
 	noise := long.Pick(6_000, 200_000)

@@ -11,11 +11,9 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
 func TestBrowser_Office(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	b := openTab(t)
 	o := startOffice(t)

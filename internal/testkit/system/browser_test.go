@@ -26,7 +26,6 @@ const hurry = `if (location.hash === '#hurry') {
 }`
 
 func TestBrowser(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	b := openTab(t)
 	s := startSite(t)

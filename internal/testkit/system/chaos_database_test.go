@@ -339,7 +339,6 @@ func externalListener(n *fleet.Node) error {
 // If a node is killed during writes to its agent database, every write answered "ok"
 // survives the restart and the file is intact.
 func TestDatabase_KilledInWriteBursts(t *testing.T) {
-	long.Only(t)
 	t.Parallel() // much of the time is spent waiting for a node to start
 	kills := long.Pick(6, 200)
 	if testing.Short() {

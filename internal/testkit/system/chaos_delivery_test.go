@@ -13,13 +13,11 @@ import (
 
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 // A node is killed while a mail server and a webhook have an alert but haven't answered. It
 // repeats neither these deliveries nor the active response, and logs all three.
 func TestKill_Deliveries(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	posts := check.NewLog()
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

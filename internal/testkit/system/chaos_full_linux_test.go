@@ -77,7 +77,6 @@ func randomBytes(t *testing.T, size int) []byte {
 // the log and in the recorded file sync states, and the worker recovers when space is
 // available again.
 func TestFull_DiskOfTheWorker(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	for i, tc := range []struct {
 		name, sub string
@@ -91,7 +90,7 @@ func TestFull_DiskOfTheWorker(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			if i > 0 {
-				long.Only(t)
+				long.Only(t, "a variant of the first case")
 			}
 			f, _, dir := clusterWithSmallDisk(t, "worker1", tc.sub, tc.kib)
 			fullDisk(t, f, dir, tc.ownLog, tc.states)

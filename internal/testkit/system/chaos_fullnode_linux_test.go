@@ -123,14 +123,13 @@ func fullLog(n *fleet.Node) string {
 // readable and intact. The node keeps running, logs the problem and recovers when space
 // is available again.
 func TestFull_DiskOfTheNode(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
-	for _, tc := range []struct{ name, node, sub string }{
+	for _, tc := range long.Sample([]struct{ name, node, sub string }{
 		{"a worker's databases", "worker1", "queue/db"},
 		{"all of a worker", "worker1", "."},
 		{"a master's databases", "master", "queue/db"},
 		{"all of a master", "master", "."},
-	} {
+	}, 3) {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel() // most of the time is spent waiting
 			f, n, dir := clusterWithSmallDisk(t, tc.node, tc.sub, diskKiB)

@@ -33,7 +33,7 @@ import (
 // end, each alert in the nodes' files is in the index exactly once. TESTUDO_ALERTS sets the
 // number of alerts.
 func TestOpenSearch_IndexesEachAlertOnce(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "starts OpenSearch")
 	total, err := strconv.Atoi(cmp.Or(os.Getenv("TESTUDO_ALERTS"), "30000"))
 	check.Must(t, err)
 	s := startIndexing(t)

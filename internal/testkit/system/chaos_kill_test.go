@@ -122,7 +122,7 @@ func (k *killer) kill(t *testing.T, n, worker *fleet.Node) {
 // Nodes are killed at random moments, including start-up, and restarted at once. No
 // file is ever partly written, and the cluster converges in the end.
 func TestKill_AtRandomInstants(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "rewrites large files until a kill hits a transfer, for about 20 CPU seconds")
 	t.Parallel() // much of the time is spent waiting for a node to start
 	kills, span := long.Pick(6, 200), long.Pick(2*time.Second, 75*time.Second)
 	if testing.Short() {

@@ -13,7 +13,6 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 )
 
@@ -62,7 +61,6 @@ func copyProgram(to string) error {
 // recorded sync state gives the reason, and synchronisation resumes once access is
 // restored.
 func TestPermission_DeniedOnEitherEnd(t *testing.T) {
-	long.Only(t)
 	uid, gid, _ := home.Identity()
 	f := startCluster(t, fleet.Options{Workers: 1, Program: asAccount(t), Prepare: func(n *fleet.Node) error {
 		// The wazuh account must be able to enter the temporary directory that holds

@@ -134,8 +134,14 @@ func (l *numbered) send(interval time.Duration) (stop func()) {
 // metric returns the value of a metric, given its name without the prefix.
 func (l *numbered) metric(name string) int {
 	l.t.Helper()
-	page, err := l.node.Get(l.t.Context(), "/metrics")
-	check.Must(l.t, err)
+	var page []byte
+	check.Within(l.t, patience, func() string { // a request can time out at full load
+		var err error
+		if page, err = l.node.Get(l.t.Context(), "/metrics"); err != nil {
+			return err.Error()
+		}
+		return ""
+	})
 	_, rest, found := strings.Cut(string(page), "\ntestudo_"+name+" ")
 	value, err := strconv.ParseFloat(rest[:max(0, strings.IndexByte(rest, '\n'))], 64)
 	if !found || err != nil {
@@ -223,7 +229,7 @@ func sumOfSources(bySource map[string]int, prefix string) (total int) {
 // every second round it is killed again while it analyses its backlog. TESTUDO_KILLS sets the
 // number of rounds.
 func TestKill_EventsAtFullLoad(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "keeps all processors busy while it kills nodes")
 	rounds, err := strconv.Atoi(os.Getenv("TESTUDO_KILLS"))
 	if err != nil {
 		rounds = 2
@@ -260,7 +266,6 @@ func TestKill_EventsAtFullLoad(t *testing.T) {
 // A node with a full disk isn't ready and sends its agents away. It recovers by itself, and has
 // lost no event. TESTUDO_FULL_FOR sets how long the disk stays full, such as "60s".
 func TestFull_EventsWait(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	duration, err := time.ParseDuration(os.Getenv("TESTUDO_FULL_FOR"))
 	if err != nil {

@@ -15,7 +15,6 @@ import (
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 // syncRows is the number of rows in the tables that the agents synchronise.
@@ -163,7 +162,6 @@ func (a *syncingAgent) changeSilently() {
 // first, in which the agent sends all rows, and a later one, in which it splits ranges to
 // find the changed rows.
 func TestTables_AgreeAfterInterruptedSynchronisation(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	keys := make([]agent.Key, 6)
 	lines := ""

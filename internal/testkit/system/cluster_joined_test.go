@@ -48,7 +48,6 @@ func (s *mailServer) mailTortoises(n *fleet.Node) error {
 // Settings that were changed on the master stay in force on the other joined nodes when it
 // is killed. The next master holds a broken change, and can roll a good one back.
 func TestJoined_OneConfiguration(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	mail := startMailServer(t)
 	f := startWithRules(t, fleet.Options{Workers: 2, Masters: 3, Join: true, Prepare: mail.mailTortoises})
@@ -99,7 +98,6 @@ func TestJoined_OneConfiguration(t *testing.T) {
 // The shared key and the authority change while agents send events. No agent loses its
 // connection or an event, and the cluster survives a failover afterwards.
 func TestJoined_RotationUnderLoad(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	f := startWithRules(t, fleet.Options{Workers: 3, Masters: 3, Join: true})
 	count := long.Pick(20, 1000)

@@ -19,7 +19,6 @@ import (
 // A node removes crash leftovers from queue/cluster, even if it is repeatedly killed
 // while doing so.
 func TestLife_KilledWhileCleaning(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	f := newCluster(t, fleet.Options{})
 	master := f.Master()
@@ -58,7 +57,6 @@ func TestLife_KilledWhileCleaning(t *testing.T) {
 }
 
 func TestLife_SecondInstanceIsRefused(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	f := startCluster(t, fleet.Options{Workers: 1})
 	master := f.Master()
@@ -84,7 +82,7 @@ func TestLife_SecondInstanceIsRefused(t *testing.T) {
 
 // A master or worker exits within seconds of a SIGTERM during a synchronisation.
 func TestLife_TerminatedDuringASync(t *testing.T) {
-	long.Only(t)
+	// Not parallel: the test measures time.
 	f := startCluster(t, fleet.Options{Workers: 1})
 	master, worker := f.Master(), f.Workers()[0]
 	w := newFileWriter(master.Home, seedOf(t))
@@ -124,7 +122,6 @@ func TestLife_TerminatedDuringASync(t *testing.T) {
 }
 
 func TestLife_LogIsReopenedOnHangup(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	f := startCluster(t, fleet.Options{Workers: 1})
 	master := f.Master()

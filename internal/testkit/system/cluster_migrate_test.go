@@ -19,7 +19,6 @@ import (
 // A cluster with a shared key moves to identities while agents enrol and send events. Afterwards
 // it works without the key, and its settings follow the master.
 func TestMigrate(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	migrate(t, fleet.Options{Workers: 1})
 }

@@ -139,7 +139,6 @@ func checkStorySize(t *testing.T, shown *transcript, missing int) {
 }
 
 func TestDemo_InterruptedLeavesNothing(t *testing.T) {
-	long.Only(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	shown, wait := startDemo(ctx, t, demo.Options{Once: true, Verbose: true})
@@ -160,7 +159,7 @@ func TestDemo_InterruptedLeavesNothing(t *testing.T) {
 
 // After the last step, the demo keeps running and restarts a node that the user kills.
 func TestDemo_KeepsRunning(t *testing.T) {
-	long.Only(t) // slow: the demo first repeats all steps of TestDemo_Once
+	long.Only(t, "first repeats all of TestDemo_Once")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	shown, wait := startDemo(ctx, t, demo.Options{Keep: true})
@@ -187,7 +186,7 @@ func TestDemo_KeepsRunning(t *testing.T) {
 
 // The command that --verbose suggests for the API works.
 func TestDemo_CurlLine(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "first repeats all of TestDemo_Once")
 	need.Curl.Require(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

@@ -61,7 +61,7 @@ var routineLine = regexp.MustCompile(`INFO: .*\[(Local integrity|Integrity|Agent
 // or outlives it. It returns nil in the outer test, which must then return.
 func newEngine(t *testing.T, gateway string) *engine {
 	const marker = "TESTUDO_TEST_ENGINE"
-	long.Only(t)
+	long.Only(t, "runs a whole deployment, with a namespace for each container")
 	for _, n := range []*need.Need{need.Root, need.Mount, need.NetworkNamespace, need.Namespaces} {
 		n.Require(t)
 	}

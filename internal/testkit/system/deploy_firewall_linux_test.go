@@ -16,7 +16,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
@@ -168,7 +167,6 @@ func (l *lan) checkRefusals() {
 }
 
 func TestFirewall_FromLogLineToBlock(t *testing.T) {
-	long.Only(t)
 	need.Nftables.Require(t)
 	need.Root.Require(t)
 	need.NetworkNamespace.Require(t)

@@ -32,7 +32,6 @@ func monitoringFile(t *testing.T, name string) string {
 }
 
 func TestMonitoring_UnitTestsOfRules(t *testing.T) {
-	long.Only(t)
 	need.Prometheus.Require(t)
 	t.Parallel()
 	cmd := exec.CommandContext(t.Context(), "promtool", "test", "rules", "alerts_test.yml")
@@ -121,7 +120,7 @@ func shippedQueries(t *testing.T) (queries []string) {
 // Prometheus can answer everything that packaging/monitoring asks. The rules are quiet while the
 // cluster is healthy, and report the loss of a worker and of the majority.
 func TestMonitoring_WithPrometheus(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "runs Prometheus beside a cluster, and waits for its alerts")
 	need.Prometheus.Require(t)
 	destination, err := net.ListenPacket("udp", "127.0.0.1:0")
 	check.Must(t, err)

@@ -36,7 +36,6 @@ type player struct {
 }
 
 func newPlayer(t *testing.T, o apitest.FixtureOptions) *player {
-	o.Prepare = func(n *apitest.Node) { n.Append(apitest.APISettings, "intervals:\n  request_timeout: 50\n") } // a long timeout, because the machine may be busy
 	o.FewRules = true
 	f := apitest.StartFixture(t, o)
 	return &player{t: t, fixture: f, client: f.Master().Client(), variables: newVariables(), revoked: true}

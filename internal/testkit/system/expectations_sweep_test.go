@@ -60,7 +60,7 @@ func sampleLine(op *contract.Operation, more map[string]any) *expectation {
 // internal error or violate the contract. This shows that the API functions accept the
 // contract's arguments.
 func TestExpectations_EveryParameter(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "sends a request for every parameter of every operation")
 	t.Parallel()
 	p := newPlayer(t, apitest.FixtureOptions{Users: apitest.Users{Extra: true}})
 	p.client = p.fixture.Nodes[1].Client()

@@ -65,7 +65,7 @@ func playAll(t *testing.T, modules []*expectationModule) {
 	for _, m := range modules {
 		t.Run(m.name, func(t *testing.T) {
 			if !slices.Contains(sampledModules, m.name) {
-				long.Only(t)
+				long.Only(t, "each module needs a new cluster, and many load Wazuh's ruleset")
 			}
 			t.Parallel()
 			p := newPlayer(t, m.fixtureOptions(t))

@@ -12,11 +12,10 @@ import (
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
-func TestAdd_AFailedImportKeepsTheFixedMaster(t *testing.T) {
-	long.Only(t)
+func TestFailoverAdd_AFailedImportKeepsTheFixedMaster(t *testing.T) {
+	// Not parallel: a node reopens its port, which another test's child process could hold.
 	c := startElectionWith(t, apitest.Options{Alone: true})
 	master, add := c.Master(), failover.Request{Op: failover.OpAdd}
 	c.enrol(master, "before")
@@ -44,8 +43,8 @@ func TestAdd_AFailedImportKeepsTheFixedMaster(t *testing.T) {
 	c.wantNoElection(master)
 }
 
-func TestAdd_CorrectsAWrongAddress(t *testing.T) {
-	long.Only(t)
+func TestFailoverAdd_CorrectsAWrongAddress(t *testing.T) {
+	// Not parallel: a node reopens its port, which another test's child process could hold.
 	c := startElection(t, 1)
 	master, worker := c.Nodes[0], c.Nodes[1]
 	worker.Write(home.MastersKeyPath, master.Read(home.MastersKeyPath))

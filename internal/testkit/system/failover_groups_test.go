@@ -6,13 +6,12 @@ import (
 	"testing"
 
 	"testudo/internal/node/failover"
-	"testudo/internal/testkit/long"
 )
 
 // An editor's backup files stay on the node where they were made. They must neither change
 // a group nor bring back a deleted one.
 func TestFailover_GroupsIgnoreExcludedFiles(t *testing.T) {
-	long.Only(t)
+	t.Parallel()
 	c := startElection(t, 3)
 	master := c.master(c.Nodes...)
 	next := c.others(master)[0]

@@ -12,13 +12,12 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
 // Only the elected master talks to HAProxy, and it re-enables a server that its predecessor
 // left drained.
 func TestFailover_NewMasterTakesOverHAProxy(t *testing.T) {
-	long.Only(t)
+	t.Parallel()
 	answers := map[string]string{
 		"version": `1`, "global": `{"data":{"hard_stop_after":1}}`, "backends": `{"data":[{"name":"wazuh_reporting"}]}`, "frontends": `{}`,
 		"servers": `{"data":[{"name":"s"}]}`, "native": `[{"stats":[{"name":"s","stats":{"status":"DRAIN"}}]}]`,

@@ -7,11 +7,10 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/node/failover"
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
-func TestJoinedWorker_StartsAlthoughItIsListed(t *testing.T) {
-	long.Only(t)
+func TestFailoverJoinedWorker_StartsAlthoughItIsListed(t *testing.T) {
+	t.Parallel()
 	c := startElectionWith(t, apitest.Options{Eligible: 1, Joined: true, Configure: func(n *apitest.Node, cfg *config.Config) {
 		if n.Name != apitest.MasterName {
 			cfg.Testudo.Masters = append(cfg.Testudo.Masters, config.MasterEntry{Name: n.Name, Address: n.ClusterAddress})
@@ -22,8 +21,8 @@ func TestJoinedWorker_StartsAlthoughItIsListed(t *testing.T) {
 	}
 }
 
-func TestAdd_SaysThatAFailedPromotionLeavesTheWorkerTrusted(t *testing.T) {
-	long.Only(t)
+func TestFailoverAdd_SaysThatAFailedPromotionLeavesTheWorkerTrusted(t *testing.T) {
+	t.Parallel()
 	c := startElectionWith(t, apitest.Options{Eligible: 1, Joined: true})
 	worker := c.Nodes[1]
 	add := failover.Request{Op: failover.OpAdd, Name: worker.Name, Address: strings.Replace(worker.ClusterAddress, "127.0.0.1", "127.0.0.2", 1)}

@@ -108,7 +108,7 @@ func TestElection_MasterFails(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			if tt.cluster.Witness {
-				long.Only(t)
+				long.Only(t, "a variant of TestFailoverWitness_LetsTwoNodesFailOver")
 			}
 			t.Parallel()
 			f := startCluster(t, tt.cluster)

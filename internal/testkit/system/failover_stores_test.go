@@ -11,7 +11,6 @@ import (
 
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 // breakDir makes a directory unusable, even for root, until the returned function is called.
@@ -30,8 +29,8 @@ func (c electionCluster) waitLog(n *apitest.Node, text string) {
 	c.Wait(n.Name+" logs "+text, func() bool { return strings.Contains(n.Log(), text) })
 }
 
-func TestStores_MasterHandsOverOnlyToAHealthyNode(t *testing.T) {
-	long.Only(t)
+func TestFailoverStores_MasterHandsOverOnlyToAHealthyNode(t *testing.T) {
+	t.Parallel()
 	c := startElection(t, 3)
 	old := c.master(c.Nodes...)
 	rest := c.others(old)
@@ -55,8 +54,8 @@ func TestStores_MasterHandsOverOnlyToAHealthyNode(t *testing.T) {
 
 // A master also hands over if real writes fail while the probe succeeds. Here the writes
 // fail because another program has locked the database.
-func TestStores_MasterHandsOverWhenWritesFail(t *testing.T) {
-	long.Only(t) // slow: a write must time out on the lock, and then failTime must pass
+func TestFailoverStores_MasterHandsOverWhenWritesFail(t *testing.T) {
+	t.Parallel()
 	c := startElection(t, 3)
 	old := c.master(c.Nodes...)
 	client := c.admin(old)

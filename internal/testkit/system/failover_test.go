@@ -16,7 +16,6 @@ import (
 	"testudo/internal/node/failover"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/freeport"
-	"testudo/internal/testkit/long"
 )
 
 const ownRuleFile = "etc/rules/own.xml"
@@ -26,6 +25,7 @@ func ownRule(text string) string {
 }
 
 func TestFailover_KeepsWhatWasAcknowledged(t *testing.T) {
+	t.Parallel()
 	c := startElection(t, 3)
 	old := c.master(c.Nodes...)
 	rest := c.others(old)
@@ -69,7 +69,7 @@ func TestFailover_KeepsWhatWasAcknowledged(t *testing.T) {
 }
 
 func TestFailover_EditsCountOnlyOnTheMaster(t *testing.T) {
-	long.Only(t)
+	t.Parallel()
 	c := startElection(t, 3)
 	first := c.master(c.Nodes...)
 	next := c.others(first)[0]
@@ -96,7 +96,7 @@ func TestFailover_EditsCountOnlyOnTheMaster(t *testing.T) {
 }
 
 func TestFailover_ReplicatesKeysWithoutEnrolment(t *testing.T) {
-	long.Only(t)
+	t.Parallel()
 	disable := func(_ *apitest.Node, c *config.Config) { c.Auth.Disabled = true }
 	c := startElectionWith(t, apitest.Options{Eligible: 3, Configure: disable})
 	c.waitMembers(c.Nodes[0], 3)
@@ -111,8 +111,8 @@ func TestFailover_ReplicatesKeysWithoutEnrolment(t *testing.T) {
 	}
 }
 
-func TestAdd_MigratesARunningClusterAndBack(t *testing.T) {
-	long.Only(t)
+func TestFailoverAdd_MigratesARunningClusterAndBack(t *testing.T) {
+	// Not parallel: a node reopens its port, which another test's child process could hold.
 	c := startElection(t, 0)
 	master, workers := c.Nodes[0], c.Nodes[1:]
 	c.enrol(master, "before")
@@ -156,8 +156,8 @@ func TestAdd_MigratesARunningClusterAndBack(t *testing.T) {
 	}
 }
 
-func TestPromote_OvercomesALostMajority(t *testing.T) {
-	long.Only(t)
+func TestFailoverPromote_OvercomesALostMajority(t *testing.T) {
+	t.Parallel()
 	c := startElection(t, 3)
 	master := c.master(c.Nodes...)
 	survivor, lost := c.others(master)[0], c.others(master)[1]
@@ -180,8 +180,8 @@ func TestPromote_OvercomesALostMajority(t *testing.T) {
 	c.waitKey("later", survivor, lost)
 }
 
-func TestRestore_TakesAllNodesBack(t *testing.T) {
-	long.Only(t)
+func TestFailoverRestore_TakesAllNodesBack(t *testing.T) {
+	t.Parallel()
 	c := startElection(t, 3)
 	c.enrol(c.Nodes[0], "saved")
 	file := filepath.Join(t.TempDir(), "ledger")
@@ -199,8 +199,8 @@ func TestRestore_TakesAllNodesBack(t *testing.T) {
 	c.waitKey("saved", c.Nodes...)
 }
 
-func TestRunWitness_LetsTwoNodesFailOver(t *testing.T) {
-	long.Only(t)
+func TestFailoverWitness_LetsTwoNodesFailOver(t *testing.T) {
+	t.Parallel()
 	c := startElection(t, 2)
 	master, standby, worker := c.Nodes[0], c.Nodes[1], c.Nodes[2]
 	address := fmt.Sprintf("127.0.0.1:%d", freeport.New(t))
@@ -231,8 +231,8 @@ func TestRunWitness_LetsTwoNodesFailOver(t *testing.T) {
 	c.waitKey("after", standby, worker)
 }
 
-func TestNew_AMasterThatLostItsStateDoesNotLead(t *testing.T) {
-	long.Only(t)
+func TestFailover_AMasterThatLostItsStateDoesNotLead(t *testing.T) {
+	t.Parallel()
 	c := startElection(t, 3)
 	founder := c.Master()
 	founder.Stop()

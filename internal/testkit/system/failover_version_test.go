@@ -8,13 +8,12 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
 // A new master gets the cluster's version from the ledger, even if it never saw that
 // version as a standby.
 func TestFailover_KeepsTheVersion(t *testing.T) {
-	long.Only(t)
+	t.Parallel()
 	c := startElection(t, 3)
 	pinned := c.others(c.master(c.Nodes...))[0]
 	pinned.Stop()
@@ -40,7 +39,7 @@ func TestFailover_KeepsTheVersion(t *testing.T) {
 }
 
 func TestFailover_KeepsTheVersionOfANewCluster(t *testing.T) {
-	long.Only(t)
+	t.Parallel()
 	c := startElectionWith(t, apitest.Options{Eligible: 3, Newest: true})
 	c.waitMembers(c.Nodes[0], 3)
 	first := c.master(c.Nodes...)

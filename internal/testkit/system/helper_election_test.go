@@ -22,9 +22,8 @@ type electionCluster struct {
 	t *testing.T
 }
 
-// startElectionWith marks the test as parallel, and starts a cluster.
+// startElectionWith starts a cluster with few rules.
 func startElectionWith(t *testing.T, o apitest.Options) electionCluster {
-	t.Parallel()
 	o.FewRules = true
 	return electionCluster{apitest.Start(t, o), t}
 }

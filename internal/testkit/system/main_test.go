@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(soakVariable) == "" { // a soak needs a real disk
 		long.UseMemory()
 	}
-	long.Parallel(long.Pick(8, 3))
+	long.Parallel(long.Pick(6, 3))
 	goleak.VerifyTestMain(m)
 }
 

@@ -16,7 +16,7 @@ import (
 func TestPage_OnARealCluster(t *testing.T) { checkRealCluster(t, apitest.Options{Joined: true}) }
 
 func TestPage_OnARealClusterWithTheKey(t *testing.T) {
-	long.Only(t)
+	long.Only(t, "a variant of TestPage_OnARealCluster")
 	checkRealCluster(t, apitest.Options{})
 }
 

@@ -15,7 +15,6 @@ import (
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 const (
@@ -105,7 +104,6 @@ func (o *office) total(target string) int {
 }
 
 func TestPage_Office(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	o := startOffice(t)
 	admin := visit(t, o.Nodes[2], apitest.Admin, apitest.AdminPassword)

@@ -56,6 +56,7 @@ func (s shown) find(pattern string) string {
 }
 
 func TestSlowSearch_CancelAndContinue(t *testing.T) {
+	t.Parallel()
 	v := withSlowNode(t)
 	first := v.get("/page/alerts?query=a+b").expect(200, "Searching: 25 %", "Searching for alerts", "!No alert", "!0 alerts")
 	cancelled := v.get(first.find(`href="([^"]*)">Cancel`)).expect(200, "cancelled at 50 %", "Stopped searching", "!No alert")
@@ -72,6 +73,7 @@ func TestSlowSearch_CancelAndContinue(t *testing.T) {
 }
 
 func TestSlowSearch_OverviewContinuesItAndKeepsTheResult(t *testing.T) {
+	t.Parallel()
 	v := withSlowNode(t)
 	v.get("/").expect(200, "Searching for high alerts", "The search is at 25 %", "0+ medium")
 	v.get("/").expect(200, "The search is at 50 %")

@@ -17,7 +17,6 @@ import (
 	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/long"
 )
 
 // alertsOf returns the ids of the rules of a node's alerts, in order.
@@ -117,7 +116,6 @@ func failedLogon(user string) string {
 }
 
 func TestPage_Silence(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	o := startOffice(t)
 	admin := visit(t, o.Nodes[1], apitest.Admin, apitest.AdminPassword)

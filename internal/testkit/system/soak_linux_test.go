@@ -37,7 +37,7 @@ func TestSoak(t *testing.T) {
 	s := &soak{t: t, random: rand.New(rand.NewPCG(seedOf(t), 0)), pace: 100 * time.Millisecond, round: 2 * time.Second}
 	rounds := 3
 	if text := os.Getenv(soakVariable); text == "" {
-		long.Only(t)
+		long.Only(t, "runs a cluster with every service under load, and kills its nodes")
 	} else {
 		duration, err := time.ParseDuration(text)
 		check.Must(t, err)

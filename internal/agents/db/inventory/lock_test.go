@@ -7,7 +7,6 @@ import (
 
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 // holdLock runs statements on the file of agent 1 as another program would, and keeps
@@ -33,7 +32,6 @@ func holdLock(t *testing.T, s *Store, statements ...string) (release func()) {
 
 // Another program's lock makes a write fail instead of hang, and loses nothing.
 func TestCommit_AnotherProgramsLock(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	reading := []string{"BEGIN", "SELECT * FROM metadata"}
 	tests := []struct {
@@ -68,7 +66,6 @@ func TestCommit_AnotherProgramsLock(t *testing.T) {
 }
 
 func TestSQL_AnotherProgramsLock(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := openStore(t, Options{})
 	check.Must(t, addHotfix(t, s, 1, "0"))

@@ -12,7 +12,6 @@ import (
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/installation/agent"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 func insertCheck(id int, result string) string {
@@ -74,7 +73,6 @@ func randomCommand(r *rand.Rand) string {
 // from a reference database without a cache. Agents are sometimes removed, to simulate the
 // reuse of an id.
 func TestQuery_CacheChangesNoReply(t *testing.T) {
-	long.Only(t)
 	for _, maxResults := range []int{0, 4} {
 		r, ctx := rand.New(rand.NewPCG(1, uint64(maxResults))), t.Context()
 		s := openStore(t, Options{MaxOpen: 1, MaxResults: maxResults, Writable: true})

@@ -15,7 +15,6 @@ import (
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
-	longtest "testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 )
 
@@ -133,7 +132,6 @@ func TestRead_EveryRowGetsItsOwnUsableID(t *testing.T) {
 }
 
 func TestRead_CountsRowsBeyondTheLimit(t *testing.T) {
-	longtest.Only(t)
 	commands := make([]string, 5)
 	for i := range commands { // each of these bytes takes six in a document
 		commands[i] = insert("packages", fmt.Sprintf(`"name":"%d","vendor":"%s"`, i, strings.Repeat("\xff", maxTableBytes/6/2)))

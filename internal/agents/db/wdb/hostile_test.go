@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"testudo/internal/platform/jsontext"
-	"testudo/internal/testkit/long"
 )
 
 func (w *world) raw() *net.UnixConn {
@@ -140,7 +139,6 @@ func TestServer_QueryTime(t *testing.T) {
 // The AgentQueries limit blocks only "agent ID sql" requests, not other requests for
 // the agent.
 func TestServer_AgentQueriesBlockOnlyEachOther(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	w := newWorld(t, Options{QueryTime: time.Second, AgentQueries: 2})
 	const statement, record = "agent 0 sql select count(*) as n from sys_hotfixes", `agent 0 dbsync hotfixes INSERTED {"hotfix":"KB1","checksum":"x"}`

@@ -12,7 +12,6 @@ import (
 
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 func TestClaim_SecondAgentWithOneKey(t *testing.T) {
@@ -118,7 +117,6 @@ func TestKeys_ChangeWhileRunning(t *testing.T) {
 // TestKeys_ArriveLate checks that an agent isn't refused if it connects shortly before
 // its new key arrives from another node.
 func TestKeys_ArriveLate(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	queries := make(chan string, 10)
 	n := start(t, threeKeys, func(_ *node, c *Config) {

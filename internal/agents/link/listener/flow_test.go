@@ -13,7 +13,6 @@ import (
 
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 // TestSubmit_AnalysisIsBehind blocks the analysis engine and checks that control
@@ -205,7 +204,6 @@ func TestFrames_InPieces(t *testing.T) {
 const worstCase = envelope.MaxMessage
 
 func TestPending_AreBounded(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	n := start(t, threeKeys, func(_ *node, c *Config) { c.MaxPending = 2 })
 	silent := []*client{n.dial("tcp", threeKeys), n.dial("tcp", threeKeys), n.dial("tcp", threeKeys)}

@@ -10,7 +10,6 @@ import (
 
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 // writeUntilBlocked sends numbered events until the listener stops reading, and returns
@@ -137,7 +136,6 @@ func TestPing_AnswersArentRead(t *testing.T) {
 // connection to close) and 1,000 malformed events. All must be counted, the log must be
 // rate-limited, and valid events must still arrive.
 func TestRefusals_Many(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	n := start(t, threeKeys, nil)
 	good := n.dial("tcp", line(threeKeys, 2))

@@ -48,7 +48,6 @@ func TestTurnAway_ReadsWhatWasSent(t *testing.T) {
 }
 
 func TestTurnAway_OldAgentSeesTheEnd(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	n := start(t, threeKeys, nil)
 	c := n.dial("tcp", threeKeys)

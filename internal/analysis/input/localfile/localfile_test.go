@@ -175,7 +175,6 @@ func TestRun_ResumesAfterStop(t *testing.T) {
 }
 
 func TestRun_Commands(t *testing.T) {
-	long.Only(t)
 	for _, test := range []struct {
 		section string
 		want    []string

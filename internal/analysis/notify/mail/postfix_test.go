@@ -19,7 +19,6 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
@@ -166,7 +165,6 @@ func forwardLogs(t *testing.T, c *config.Mail, logs []string) *forward.Pool {
 }
 
 func TestPostfix(t *testing.T) {
-	long.Only(t)
 	need.Postfix.Require(t)
 	need.Root.Require(t)
 	p := startPostfix(t)

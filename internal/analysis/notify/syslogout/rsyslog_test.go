@@ -17,7 +17,6 @@ import (
 	"testudo/internal/platform/credential"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 )
 
@@ -33,7 +32,6 @@ type rsyslog struct {
 
 func newRsyslog(t *testing.T, protocol string) *rsyslog {
 	t.Helper()
-	long.Only(t)
 	r := &rsyslog{t: t, program: need.Rsyslog.Require(t), dir: t.TempDir(), port: freeport.New(t)}
 	input := `module(load="imtcp")`
 	if protocol == "tls" {

@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
-
-	"testudo/internal/testkit/long"
 )
 
 // fillerCases lists patterns, each with a text and the last group of the match as libpcre2
@@ -70,7 +68,6 @@ func BenchmarkFiller(b *testing.B) {
 }
 
 func TestEnd_GivesUp(t *testing.T) {
-	long.Only(t)
 	for limit, test := range map[string]struct{ pattern, text string }{
 		"steps":             {`(a+)+\1(?<!a)`, strings.Repeat("a", 100)},
 		"endless recursion": {`(?R)a`, "a"},

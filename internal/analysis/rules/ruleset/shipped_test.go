@@ -112,7 +112,6 @@ func TestShipped_TechniquesHaveNames(t *testing.T) {
 // Wazuh's ruleset must fire that id too, or a parent that never fires in Testudo's. Known
 // exceptions are listed in testdata/differences-*.txt.
 func TestShipped_IDsMeanTheSameAsInTheOriginal(t *testing.T) {
-	long.Only(t)
 	theirs := original(t)
 	w, ours := shipped(t)
 	silent := make(map[string]bool)

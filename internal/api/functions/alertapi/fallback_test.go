@@ -14,7 +14,6 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 // useIndexer gives the world's first node an indexer, and returns its settings.
@@ -143,7 +142,6 @@ func TestIndexersAlertsAreCheckedAgain(t *testing.T) {
 }
 
 func TestSlowIndexerIsAskedOnceAndCancelled(t *testing.T) {
-	long.Only(t)
 	cancelled := make(chan struct{})
 	url, requests := fakeIndexer(t, func(_ http.ResponseWriter, r *http.Request, _ string) {
 		<-r.Context().Done()

@@ -18,7 +18,6 @@ import (
 
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 )
 
@@ -193,7 +192,6 @@ func TestHeaderLimits(t *testing.T) {
 }
 
 func TestIdleConnectionIsClosed(t *testing.T) {
-	long.Only(t)
 	f := start(t, "", func(c *Config) { c.Limits.IdleTime = moment })
 	for proto, change := range protocols {
 		c := f.client(change)

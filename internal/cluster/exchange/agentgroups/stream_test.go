@@ -15,7 +15,6 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/membership"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -178,7 +177,6 @@ func TestStream_KeepsTheGroupsUntilTheyAreRescued(t *testing.T) {
 // A new worker gets all memberships in pieces. It doesn't get a confirmed piece again, and stores
 // each membership when the agent and its groups are there.
 func TestStream_NewWorker(t *testing.T) {
-	long.Only(t)
 	if testing.Short() {
 		t.Skip("thousands of rows: not with -short")
 	}

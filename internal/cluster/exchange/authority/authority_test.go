@@ -18,11 +18,9 @@ import (
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/ledgertest"
-	"testudo/internal/testkit/long"
 )
 
 func TestJoin_NamesTheCauseOfARefusal(t *testing.T) {
-	long.Only(t)
 	m := newNode(t, "a").lead(nil)
 	m.joined("taken", identity.Worker)
 	newNode(t, "old").connected(m)

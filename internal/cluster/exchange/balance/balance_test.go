@@ -15,7 +15,6 @@ import (
 
 	"testudo/internal/installation/identity"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -168,7 +167,6 @@ func (m *model) outcome() (agents []int, _ Progress) {
 }
 
 func TestRebalance(t *testing.T) {
-	long.Only(t)
 	for _, c := range []struct {
 		name       string
 		route      func(*model, int, bool) (int, time.Duration)

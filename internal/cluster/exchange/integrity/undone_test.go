@@ -12,12 +12,10 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 // The keys of a million and a half agents exceed maxArchived.
 func TestUndoer_SavesLargeKeysWhole(t *testing.T) {
-	long.Only(t)
 	const size = maxArchived + 1
 	dir := t.TempDir()
 	keys := filepath.Join(dir, layout.Keys)
