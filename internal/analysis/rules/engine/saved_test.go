@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -152,5 +153,23 @@ func mustSucceed(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// The records are those of c's file memory.N in cli/testdata/cluster-2bbb832b.tar.gz: a snapshot,
+// and two knocks. Only a test that chooses the time can add a third within the rule's timeframe.
+func TestMemory_RestoresReleasedRecords(t *testing.T) {
+	e := newEngine(t, t.TempDir(), `<rule id="100100" level="4"><match>knock</match><description>A knock</description></rule>
+<rule id="100101" level="10" frequency="3" timeframe="99999"><if_matched_sid>100100</if_matched_sid><description>Three knocks</description></rule>`)
+	records, err := hex.DecodeString("009fc969dc43240cf6" +
+		"0202e0e80502c8a6a3b30d0002451142b77b02e0b9c916ae26bccf91a802000a6b6e6f636b" +
+		"0202e0e80504c8a6a3b30d0002451142b77b02e0b9c916ae26bccf91a802000a6b6e6f636b")
+	mustSucceed(t, err)
+	w := e.Worker()
+	mustSucceed(t, e.Memory([]*Worker{w}, nil).Restore(func(apply func([]byte) error) error { return apply(records) }))
+	third := new(event.Event)
+	mustSucceed(t, third.Parse("1:door:knock", time.Date(2026, 12, 30, 3, 0, 0, 0, time.UTC), "fixture"))
+	if v := w.Process(third); v.Rule == nil || v.Rule.ID != 100101 {
+		t.Errorf("the third knock gives %+v", v)
 	}
 }
