@@ -30,7 +30,7 @@ const (
 	accountID  = 4244
 )
 
-// ownersHomes are the homes of testdata/owners.txt.
+// ownersHomes are the homes of testdata/owners.list.
 var ownersHomes = []string{"m", "r", "b", "w"}
 
 // TestOwners_UsersHome checks that root leaves only the user's files in a user's home.
@@ -88,13 +88,13 @@ func TestOwners_ScriptHasEveryCommand(t *testing.T) {
 	script := strings.Join(ownersScript(t), "\n")
 	for _, verb := range verbsBelow(model()) {
 		if name := verb.Path(); verb.Leaf() && !exempt.MatchString(name) && !strings.Contains(script, "testudo "+name) {
-			t.Errorf("testdata/owners.txt doesn't run %q; add it there, or exempt it here", name)
+			t.Errorf("testdata/owners.list doesn't run %q; add it there, or exempt it here", name)
 		}
 	}
 }
 
 func ownersScript(t *testing.T) []string {
-	text, err := os.ReadFile("testdata/owners.txt")
+	text, err := os.ReadFile("testdata/owners.list")
 	check.Must(t, err)
 	return slices.DeleteFunc(strings.Split(string(text), "\n"), func(line string) bool { return line == "" || line[0] == '#' })
 }
