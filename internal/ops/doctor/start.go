@@ -3,7 +3,6 @@ package doctor
 import (
 	"cmp"
 	"context"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -43,7 +42,7 @@ func (x *exam) start(ctx context.Context) {
 		return // the running node is Wazuh's wazuh-clusterd, not Testudo
 	}
 	own := slices.Clone(x.Findings)
-	for _, p := range x.preflight(ctx) {
+	for _, p := range preflight.Check(ctx, x.cfg, x.Running) {
 		word, _, _ := strings.Cut(p.Path, ".")
 		check, severity := cmp.Or(checkOfSetting[word], "configuration"), Warning
 		if p.Severity == config.SeverityError {
@@ -65,16 +64,6 @@ func (x *exam) start(ctx context.Context) {
 		x.add(check, severity, strings.TrimSuffix(p.String(), ".")+".", "Correct it; 'testudo node -t' checks it again.").
 			quoting(p.Text).about(thisNode, conditionsOfSetting[p.Path]...)
 	}
-}
-
-// preflight checks the home as the node's account. preflight.Check does so by itself only
-// for home.Account.
-func (x *exam) preflight(ctx context.Context) (problems []config.Problem) {
-	check := func() { problems = preflight.Check(ctx, x.cfg, x.Running) }
-	if usual, _, _ := home.Identity(); os.Geteuid() != 0 || x.Running || x.uid == usual || home.RunAs(x.uid, x.gid, check) != nil {
-		check()
-	}
-	return problems
 }
 
 // pathOrAddress matches words such as etc/client.keys and 0.0.0.0:1516.

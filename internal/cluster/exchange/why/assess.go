@@ -210,8 +210,9 @@ func (a *Assessment) isExplained(p Problem, all []Problem) bool {
 		if p.Name == MemberUnwell.Name && cause.Node == p.Node && cause.Severity == Critical {
 			return true // any critical condition makes a member unready
 		}
-		isMutual := slices.Contains(cause.CoveredBy, p.Name) // neither would be shown
-		return slices.Contains(p.CoveredBy, cause.Name) && (cause.Node == p.Node || cause.Shared) && cause.Severity >= p.Severity && !isMutual
+		isMutual := slices.Contains(cause.CoveredBy, p.Name)            // neither would be shown
+		reaches := cause.Node == p.Node || cause.Shared && !p.namesNode // no worker may hide the loss of another node
+		return slices.Contains(p.CoveredBy, cause.Name) && reaches && cause.Severity >= p.Severity && !isMutual
 	})
 }
 

@@ -76,6 +76,10 @@ func TestAssess_EachFaultOnce(t *testing.T) {
 		"absent, because it is refused": {reportsOf(func(w *world) {
 			w.absent, w.refusals = []member.Departure{departure("w2")}, []member.Refusal{refused("w2", fault.WrongCluster)}
 		}), "node-refused [w2] down"},
+		"a worker's claim about others": {
+			[]Report{frozen, raising("v", status.Declaration{Name: NodeRefused.Name, Severity: Warning, Shared: true})},
+			"node-down [w] no answer; node-refused [v] has problems",
+		},
 		"a name used twice": {reportsOf(func(w *world) { w.refusals = []member.Refusal{refused("w1", fault.DuplicateName)} }), "node-refused [w1] has problems"},
 	} {
 		if got := describeProblems(Assess(c.reports)); got != c.want {
