@@ -26,6 +26,7 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/tcpport"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/indexertest"
@@ -205,7 +206,7 @@ func ready(ts *testscript.TestScript, _ bool, args []string) {
 
 // lockHolder returns the process ID in the lock file of the node in dir.
 func lockHolder(ts *testscript.TestScript, dir string) int {
-	number, _, _ := strings.Cut(strings.TrimSpace(ts.ReadFile(filepath.Join(dir, home.LockPath))), " ")
+	number, _, _ := strings.Cut(strings.TrimSpace(ts.ReadFile(filepath.Join(dir, layout.Lock))), " ")
 	pid, err := strconv.Atoi(number)
 	ts.Check(err)
 	return pid

@@ -214,13 +214,13 @@ func mastersSummary(cfg *config.Config) string {
 	if _, listed := cfg.OwnMasterEntry(); !listed {
 		return ""
 	}
-	path := filepath.Join(cfg.Home, home.MastersKeyPath)
+	path := filepath.Join(cfg.Home, layout.MastersKey)
 	if _, err := os.Lstat(path); err != nil {
-		return fmt.Sprintf("Before this node starts, copy %s from the first master to %s.", home.MastersKeyPath, path)
+		return fmt.Sprintf("Before this node starts, copy %s from the first master to %s.", layout.MastersKey, path)
 	}
 	if cfg.Cluster.Role != config.Master {
 		return "This node joins the other master-eligible nodes when it starts."
 	}
 	return "This node founds the cluster once a majority of --masters runs; if that cluster exists, it joins, and the cluster's passwords apply. " +
-		"Create the others with --role worker, the same --masters, and --masters-key-file with a copy of " + home.MastersKeyPath + "."
+		"Create the others with --role worker, the same --masters, and --masters-key-file with a copy of " + layout.MastersKey + "."
 }

@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/owned"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
@@ -30,7 +31,7 @@ func TestHandOver(t *testing.T) {
 	write(elsewhere)
 	mine := write(filepath.Join(dir, "queue/db/cluster.db"))
 	wal := write(filepath.Join(dir, "queue/db/cluster.db-wal"))
-	lock := write(filepath.Join(dir, LockPath))
+	lock := write(filepath.Join(dir, layout.Lock))
 	other := write(filepath.Join(dir, "queue/db/mitre.db"))
 	if err := os.Link(elsewhere, filepath.Join(dir, "queue/db/testudo-linked")); err != nil {
 		t.Fatal(err)

@@ -20,11 +20,6 @@ const Account = "wazuh"
 const (
 	Socket      = "c-internal.sock" // name of the local socket in layout.ClusterDir
 	LocalSocket = layout.ClusterDir + "/" + Socket
-	LockPath    = layout.Lock
-
-	MastersDir     = layout.MastersDir // the election state of a master-eligible node
-	MastersKeyPath = layout.MastersKey // the secret that master-eligible nodes share
-
 )
 
 // topMode is the mode of the home's own directory.
@@ -64,7 +59,7 @@ func skeleton() []directory {
 		{layout.DatabaseDir, 0o770, true},
 		{layout.DiffDir, 0o750, true},
 		{layout.FirstSeenDir, 0o750, true},
-		{MastersDir, 0o750, true},
+		{layout.MastersDir, 0o750, true},
 		{layout.CountersDir, 0o770, true},
 		{layout.SocketDir, 0o770, true},
 		{"queue/tasks", 0o770, true},

@@ -51,7 +51,7 @@ func lockFor(dir string, node int, program string) (*DirLock, error) {
 	if _, err := makeDirectories(root, leadingTo(layout.RunDir)); err != nil {
 		return nil, err
 	}
-	file, err := ForNode(root).OpenFile(LockPath, os.O_RDWR|os.O_CREATE, 0o640)
+	file, err := ForNode(root).OpenFile(layout.Lock, os.O_RDWR|os.O_CREATE, 0o640)
 	if err != nil {
 		return nil, fmt.Errorf("lock home: %w", err)
 	}
@@ -82,7 +82,7 @@ func lock(file *os.File) error {
 // StartedAs returns the program name under which a node was last started in the
 // installation directory dir. It returns "" if that name was "testudo" or is unknown.
 func StartedAs(dir string) string {
-	file, err := os.Open(filepath.Join(dir, LockPath))
+	file, err := os.Open(filepath.Join(dir, layout.Lock))
 	if err != nil {
 		return ""
 	}
@@ -94,14 +94,14 @@ func StartedAs(dir string) string {
 // WasReserved reports whether the lock on an installation directory was last taken with
 // Reserve.
 func WasReserved(dir string) bool {
-	text, _ := os.ReadFile(filepath.Join(dir, LockPath))
+	text, _ := os.ReadFile(filepath.Join(dir, layout.Lock))
 	return strings.HasPrefix(string(text), "0")
 }
 
 // LockHolder reports whether a node holds the lock on an installation directory, and
 // returns its pid if that is known. It writes nothing.
 func LockHolder(dir string) (pid int, isHeld bool) {
-	file, err := os.Open(filepath.Join(dir, LockPath))
+	file, err := os.Open(filepath.Join(dir, layout.Lock))
 	if err != nil {
 		return 0, false
 	}
@@ -117,7 +117,7 @@ func LockHolder(dir string) (pid int, isHeld bool) {
 // reads /proc/locks: the node's account can write any pid into the lock file, and trying to take
 // the lock could make a starting node fail.
 func LockOwner(dir string) (int, error) {
-	path := filepath.Join(dir, LockPath)
+	path := filepath.Join(dir, layout.Lock)
 	var file unix.Stat_t
 	var locks []byte
 	err := unix.Stat(path, &file)
@@ -194,7 +194,7 @@ func writeHolder(file *os.File, pid int, as string) error {
 
 // Renew takes the lock again if the lock file was deleted or replaced.
 func (h *DirLock) Renew() error {
-	if openfile.HasName(h.file, filepath.Join(h.dir, LockPath)) {
+	if openfile.HasName(h.file, filepath.Join(h.dir, layout.Lock)) {
 		return nil
 	}
 	renewed, err := LockAs(h.dir, h.program)

@@ -191,7 +191,7 @@ func (s Spec) files() ([]starterFile, error) {
 		files = slices.Insert(files, len(files)-3, starterFile{path.Join(DefaultGroupDir, name), 0o660, true, nil})
 	}
 	if s.MastersKey != "" {
-		files = slices.Insert(files, 0, starterFile{MastersKeyPath, 0o640, false, []byte(s.MastersKey.Reveal() + "\n")})
+		files = slices.Insert(files, 0, starterFile{layout.MastersKey, 0o640, false, []byte(s.MastersKey.Reveal() + "\n")})
 	}
 	if overrides, err := s.overrides(); err != nil {
 		return nil, err

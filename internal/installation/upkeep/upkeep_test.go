@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -71,7 +72,7 @@ func (s *site) wantConditions(want string) {
 }
 
 func TestKeeper_RestoresDeletedFiles(t *testing.T) {
-	for _, name := range []string{"queue/db/wdb", "queue/db", "queue", home.LockPath, "var/run", "logs", "backup/db"} {
+	for _, name := range []string{"queue/db/wdb", "queue/db", "queue", layout.Lock, "var/run", "logs", "backup/db"} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t)
 			check.Must(s.t, os.RemoveAll(filepath.Join(s.dir, name)), s.round(s.t.Context(), time.Now()), s.round(s.t.Context(), time.Now()))

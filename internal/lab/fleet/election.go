@@ -14,7 +14,7 @@ import (
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/poll"
 	"testudo/internal/node/failover"
 )
@@ -49,7 +49,7 @@ func (f *Fleet) makeWitness(n *Node, key config.Secret) error {
 		return fmt.Errorf("make the directory of the witness: %w", err)
 	}
 	f.add(n)
-	return os.WriteFile(filepath.Join(n.Home, filepath.Base(home.MastersKeyPath)), []byte(key.Reveal()+"\n"), 0o600)
+	return os.WriteFile(filepath.Join(n.Home, filepath.Base(layout.MastersKey)), []byte(key.Reveal()+"\n"), 0o600)
 }
 
 func (n *Node) witnessArguments() []string {

@@ -13,7 +13,6 @@ import (
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
@@ -22,7 +21,7 @@ import (
 
 // AddressPath is the file with the address at which the others reach this node. It is
 // needed because a node that was added while running has no entry in testudo.yaml.
-const AddressPath = home.MastersDir + "/address"
+const AddressPath = layout.MastersDir + "/address"
 
 func (c *Controller) path(name string) string { return filepath.Join(c.cfg.Node.Home, name) }
 
@@ -59,7 +58,7 @@ func (c *Controller) electionAddress() (string, error) {
 	if own, ok := cfg.OwnMasterEntry(); ok {
 		return own.Address, nil
 	}
-	if replica.HasState(c.path(home.MastersDir)) {
+	if replica.HasState(c.path(layout.MastersDir)) {
 		address, err := savedAddress(cfg)
 		if err != nil {
 			return "", fmt.Errorf("%w; add this node to the list \"masters\" in %s", err, layout.Settings)
@@ -84,7 +83,7 @@ func (c *Controller) electionAddress() (string, error) {
 
 // JoinedAddress returns the address of a node that has state in the election, or else "".
 func JoinedAddress(cfg *config.Config) string {
-	if !replica.HasState(filepath.Join(cfg.Home, home.MastersDir)) {
+	if !replica.HasState(filepath.Join(cfg.Home, layout.MastersDir)) {
 		return ""
 	} else if own, ok := cfg.OwnMasterEntry(); ok {
 		return own.Address
@@ -120,16 +119,16 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 	}
 	_, isListed := cfg.OwnMasterEntry()
 	mayFound := isListed && c.fixedMaster.Load()
-	if mayFound && !replica.HasState(c.path(home.MastersDir)) {
+	if mayFound && !replica.HasState(c.path(layout.MastersDir)) {
 		if created, err := c.ensureKey(); err != nil {
 			return err
 		} else if created {
-			c.cfg.Log.Warn("Created " + home.MastersKeyPath + ". Copy it to the other master-eligible nodes, or replace it with theirs.")
+			c.cfg.Log.Warn("Created " + layout.MastersKey + ". Copy it to the other master-eligible nodes, or replace it with theirs.")
 		}
 	}
-	port := portConfig{bind: bind, keyPath: c.path(home.MastersKeyPath), identity: c.cfg.Identity, helloTimeout: cfg.Testudo.Limits.HelloTimeout, descriptors: c.cfg.Descriptors}
+	port := portConfig{bind: bind, keyPath: c.path(layout.MastersKey), identity: c.cfg.Identity, helloTimeout: cfg.Testudo.Limits.HelloTimeout, descriptors: c.cfg.Descriptors}
 	e, err := openElection(ctx, port, replica.Config{
-		Dir: c.path(home.MastersDir), Cluster: cfg.Cluster.Name, Name: c.name(), Address: address,
+		Dir: c.path(layout.MastersDir), Cluster: cfg.Cluster.Name, Name: c.name(), Address: address,
 		Seeds: addresses(slices.Concat(listed(cfg), others)), MayFound: mayFound, Timeout: cfg.Testudo.Limits.ElectionTimeout,
 		Log: c.cfg.Log, Metrics: c.cfg.Metrics, Health: c.cfg.Health, Readiness: c.readiness, Feed: &c.feed,
 	}, c.announce)
@@ -177,10 +176,10 @@ func addresses(list []findmaster.Master) []string {
 // the election goes on.
 func (c *Controller) leaveElection(e *election) error {
 	if err := e.replica.Disband(); err != nil {
-		if replica.HasState(c.path(home.MastersDir)) {
+		if replica.HasState(c.path(layout.MastersDir)) {
 			return err
 		}
-		c.cfg.Log.Warn("Can't delete all files of the election; empty "+home.MastersDir+" by hand.", slog.Any("error", err))
+		c.cfg.Log.Warn("Can't delete all files of the election; empty "+layout.MastersDir+" by hand.", slog.Any("error", err))
 	}
 	e.stop()
 	c.election.Store(nil)

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -29,7 +29,7 @@ func (c *Controller) foundFor(ctx context.Context, name, address string) (*repli
 	if created, err := c.ensureKey(); err != nil {
 		return nil, err
 	} else if created {
-		return nil, fmt.Errorf("%s didn't exist and was created; copy it to %s, with the same owner and mode, and repeat the command", c.path(home.MastersKeyPath), name)
+		return nil, fmt.Errorf("%s didn't exist and was created; copy it to %s, with the same owner and mode, and repeat the command", c.path(layout.MastersKey), name)
 	}
 	before := c.cfg.Workers()
 	if err := c.found(ctx, address); err != nil {
@@ -69,7 +69,7 @@ func (c *Controller) ensureKey() (created bool, err error) {
 	if c.cfg.Identity.Has() {
 		return false, nil
 	}
-	_, err = masterport.CreateKey(c.path(home.MastersKeyPath))
+	_, err = masterport.CreateKey(c.path(layout.MastersKey))
 	if errors.Is(err, fs.ErrExist) {
 		return false, nil
 	}

@@ -10,7 +10,6 @@ import (
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
@@ -24,7 +23,7 @@ func isEligible(cfg *config.Config) bool {
 }
 
 func hasElectionState(cfg *config.Config) bool {
-	return replica.HasState(filepath.Join(cfg.Home, home.MastersDir))
+	return replica.HasState(filepath.Join(cfg.Home, layout.MastersDir))
 }
 
 // identity checks the node's identity, if it has one.
@@ -50,12 +49,12 @@ func (c *check) masters() {
 	if err := c.cfg.CheckEligible(); err != nil {
 		c.add(config.SeverityError, config.MastersSetting, layout.Settings, err.Error())
 	}
-	_, err := masterport.ReadKey(filepath.Join(c.cfg.Home, home.MastersKeyPath))
+	_, err := masterport.ReadKey(filepath.Join(c.cfg.Home, layout.MastersKey))
 	switch {
-	case err == nil, identity.Exists(c.cfg.Home), errors.Is(err, fs.ErrPermission) && c.isHandedOver(home.MastersKeyPath):
+	case err == nil, identity.Exists(c.cfg.Home), errors.Is(err, fs.ErrPermission) && c.isHandedOver(layout.MastersKey):
 	case errors.Is(err, fs.ErrNotExist) && c.cfg.Cluster.Role == config.Master && !hasElectionState(c.cfg): // not a problem: the first master creates the key
 	default:
-		c.add(config.SeverityError, config.MastersSetting, home.MastersKeyPath, err.Error())
+		c.add(config.SeverityError, config.MastersSetting, layout.MastersKey, err.Error())
 	}
 }
 

@@ -27,7 +27,7 @@ import (
 // writtenPaths returns the paths that a node must be able to write, parents first.
 // Directories end in a slash.
 func writtenPaths(cfg *config.Config) []string {
-	paths := []string{"logs/", layout.ClusterLog, layout.RunDir + "/", home.LockPath, layout.ClusterDir + "/", layout.DatabaseDir + "/", layout.ClusterDB}
+	paths := []string{"logs/", layout.ClusterLog, layout.RunDir + "/", layout.Lock, layout.ClusterDir + "/", layout.DatabaseDir + "/", layout.ClusterDB}
 	if cfg.Runs(config.AgentDBService) {
 		paths = append(paths, layout.GlobalDB, layout.DatabaseDir+"/.global.db.lock")
 	}
@@ -35,7 +35,7 @@ func writtenPaths(cfg *config.Config) []string {
 		paths = append(paths, layout.SocketDir+"/")
 	}
 	if isEligible(cfg) {
-		paths = append(paths, home.MastersDir+"/")
+		paths = append(paths, layout.MastersDir+"/")
 	}
 	if cfg.Enrols() && (cfg.Cluster.Role != config.Worker || isEligible(cfg)) {
 		paths = append(paths, layout.Keys, layout.KeysLock, layout.KeysOpenLock)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
@@ -39,7 +40,7 @@ func TestNodeIdentity_IgnoresRecordedPID(t *testing.T) {
 	hold, err := home.Lock(dir)
 	check.Must(t, err)
 	defer hold.Release()
-	check.Must(t, os.WriteFile(filepath.Join(dir, home.LockPath), []byte("1\n"), 0o640))
+	check.Must(t, os.WriteFile(filepath.Join(dir, layout.Lock), []byte("1\n"), 0o640))
 	if pid, err := home.LockOwner(dir); pid != os.Getpid() {
 		t.Errorf("the lock belongs to process %d, %v", pid, err)
 	}

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
-	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/screen"
 )
@@ -39,7 +39,7 @@ func SavedMasters(dir string) []findmaster.Master {
 // its state still counts, because it joins again when it starts.
 func HasJoined(cfg *config.Config) bool {
 	isOwn := func(m findmaster.Master) bool { return m.Name == cfg.Cluster.NodeName }
-	return replica.HasState(filepath.Join(cfg.Home, home.MastersDir)) ||
+	return replica.HasState(filepath.Join(cfg.Home, layout.MastersDir)) ||
 		cfg.Cluster.Role == config.Master && slices.ContainsFunc(SavedMasters(cfg.Home), isOwn)
 }
 

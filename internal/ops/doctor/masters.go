@@ -14,7 +14,6 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
@@ -60,15 +59,15 @@ func (x *exam) masters(ctx context.Context) {
 
 // mastersKey checks that the masters' key is usable. The "files" check tests its mode.
 func (x *exam) mastersKey() {
-	switch _, err := masterport.ReadKey(filepath.Join(x.Home, home.MastersKeyPath)); {
+	switch _, err := masterport.ReadKey(filepath.Join(x.Home, layout.MastersKey)); {
 	case identity.Exists(x.Home): // the node votes with its certificate
 	case errors.Is(err, fs.ErrNotExist):
-		x.fail("Copy it from another master-eligible node, with the same owner and mode.", "%s is missing, and a master-eligible node doesn't start without it.", home.MastersKeyPath)
+		x.fail("Copy it from another master-eligible node, with the same owner and mode.", "%s is missing, and a master-eligible node doesn't start without it.", layout.MastersKey)
 	case errors.Is(err, fs.ErrPermission): // the "files" check reports it
 	case err != nil:
-		x.fail("Copy it from another master-eligible node.", "%s isn't a key of 64 hexadecimal digits.", home.MastersKeyPath)
+		x.fail("Copy it from another master-eligible node.", "%s isn't a key of 64 hexadecimal digits.", layout.MastersKey)
 	default:
-		x.fine("%s has the right form.", home.MastersKeyPath)
+		x.fine("%s has the right form.", layout.MastersKey)
 	}
 }
 

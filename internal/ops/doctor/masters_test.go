@@ -10,6 +10,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 	"testudo/internal/testkit/freeport"
 )
@@ -24,8 +25,8 @@ func newEligibleHome(t *testing.T) *testHome {
 
 func TestMasters_StoppedNode(t *testing.T) {
 	b := newEligibleHome(t)
-	b.write(home.MastersKeyPath, "secret\n")
-	b.chmod(home.MastersKeyPath, 0o644)
+	b.write(layout.MastersKey, "secret\n")
+	b.chmod(layout.MastersKey, 0o644)
 	r := Examine(t.Context(), b.dir)
 	wantFinding(t, r, "masters", Error, "etc/masters.key isn't a key", "Copy it")
 	wantFinding(t, r, "files", Warning, "Any user can read etc/masters.key", "chmod o-r")

@@ -37,13 +37,13 @@ func (x *exam) newest() (at time.Time, path string) {
 var secrets = map[string]string{
 	config.ConfPath: "the cluster's key", layout.Keys: "the keys of all agents", layout.GlobalDB: "the keys of all agents",
 	layout.EnrolPrivateKey: "the private key of this node's certificate", layout.EnrolPassword: "the enrolment password",
-	home.MastersKeyPath: "the secret of the master-eligible nodes", identity.Path: "this node's private key",
+	layout.MastersKey: "the secret of the master-eligible nodes", identity.Path: "this node's private key",
 	ledger.StorePath(ledger.Identity): "the key of the certificate authority",
 }
 
 // neededFiles lists the files that a node must be able to read.
 var neededFiles = []string{config.ConfPath, layout.Settings, layout.Keys, config.OptionsPath, layout.LocalInternalOptions, layout.GlobalDB, layout.ClusterDB,
-	layout.EnrolCertificate, layout.EnrolPrivateKey, layout.EnrolPassword, home.MastersKeyPath, identity.Path}
+	layout.EnrolCertificate, layout.EnrolPrivateKey, layout.EnrolPassword, layout.MastersKey, identity.Path}
 
 // files checks the owners and permissions of the node's directories and files.
 func (x *exam) files(context.Context) {

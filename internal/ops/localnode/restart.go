@@ -107,7 +107,7 @@ func (p *Process) restartWitness(ctx context.Context, timeout time.Duration) err
 	if p.pid == 0 {
 		return errors.New("the witness's process isn't visible here; run this command in its container")
 	}
-	lock := filepath.Join(p.dir, home.LockPath)
+	lock := filepath.Join(p.dir, layout.Lock)
 	before, err := os.Stat(lock)
 	if err == nil {
 		err = syscall.Kill(p.pid, RestartSignal)

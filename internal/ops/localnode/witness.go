@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 )
 
@@ -61,7 +61,7 @@ func (w *Witness) UseIdentity() error {
 func (w *Witness) Settings() (cfg failover.WitnessConfig, err error) {
 	cfg = failover.WitnessConfig{
 		Dir: w.Dir, Cluster: cmp.Or(w.Cluster, "wazuh"), Name: w.Name, Timeout: w.ElectionTimeout,
-		KeyFile: cmp.Or(w.KeyFile, filepath.Join(w.Dir, filepath.Base(home.MastersKeyPath))),
+		KeyFile: cmp.Or(w.KeyFile, filepath.Join(w.Dir, filepath.Base(layout.MastersKey))),
 	}
 	if w.Dir == "" || w.Name == "" || w.Address == "" || len(w.Join) == 0 {
 		return cfg, errors.New("--dir, --name, --address and --join are required, unless 'testudo join' has made the directory")

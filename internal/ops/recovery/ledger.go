@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/backup"
@@ -39,7 +38,7 @@ func saveLedger(ctx context.Context, s backup.Source) error {
 	}
 	defer release()
 	return writeForNode(s.Dir, s.Ledger, func(w io.Writer) error {
-		return replica.BackupStopped(replica.Config{Dir: filepath.Join(s.Dir, home.MastersDir), Cluster: s.Manifest.Cluster, Name: s.Manifest.Node}, w)
+		return replica.BackupStopped(replica.Config{Dir: filepath.Join(s.Dir, layout.MastersDir), Cluster: s.Manifest.Cluster, Name: s.Manifest.Node}, w)
 	})
 }
 

@@ -90,7 +90,7 @@ func (p *Plan) renewTarget() (err error) {
 // targetFor checks that the archive fits the home, and decides which of the home's files stay.
 func targetFor(dir string, b *backup.Contents, keysFile string) (t backup.Target, err error) {
 	t = backup.Target{Dir: dir, Extra: map[string][]byte{}}
-	now, hasElection := localnode.Describe(dir), replica.HasState(filepath.Join(dir, home.MastersDir))
+	now, hasElection := localnode.Describe(dir), replica.HasState(filepath.Join(dir, layout.MastersDir))
 	isSame := now.Node == b.Node && (now.Kind == "" || now.Cluster == b.Cluster && (now.Kind == backup.Witness) == (b.Kind == backup.Witness))
 	isUsed := now.Key != "" || hasElection || len(agentadmin.AgentNames(dir)) > 0 // more than a new installation
 	switch {
@@ -128,7 +128,7 @@ func targetFor(dir string, b *backup.Contents, keysFile string) (t backup.Target
 	}
 	if b.Address != "" && !hasElection {
 		name, text := replica.EmptyState(b.Cluster, b.Node)
-		t.Extra[path.Join(home.MastersDir, name)], t.Extra[failover.AddressPath] = text, []byte(b.Address+"\n")
+		t.Extra[path.Join(layout.MastersDir, name)], t.Extra[failover.AddressPath] = text, []byte(b.Address+"\n")
 	}
 	return t, err
 }

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/owned"
@@ -120,7 +121,7 @@ func (o *Join) planAgain(cfg *config.Config, token identity.Token) (plan joinPla
 	}
 	plan.name, plan.save = name, func(j identity.Joined) error {
 		return home.Rejoin(dir, nodeAddress(j.Via), func() error {
-			if err := setAsideElection(filepath.Join(dir, home.MastersDir)); err != nil {
+			if err := setAsideElection(filepath.Join(dir, layout.MastersDir)); err != nil {
 				return err
 			}
 			if !j.Self.Role.Votes() {
@@ -143,7 +144,7 @@ func mastersSecrets(dir string, wasMaster bool) (paths []string) {
 			}
 		}
 	}
-	add(filepath.Join(home.MastersDir, beforeJoin), home.MastersKeyPath, ledger.StorePath(ledger.Identity), ledger.StorePath(ledger.SharedKey))
+	add(filepath.Join(layout.MastersDir, beforeJoin), layout.MastersKey, ledger.StorePath(ledger.Identity), ledger.StorePath(ledger.SharedKey))
 	if wasMaster || len(paths) > 0 {
 		add(userdb.PrivateKeyFile, userdb.File, userdb.PasswordsFile)
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
 )
@@ -165,14 +164,14 @@ func (s *sim) addRemoved() {
 
 func (n *node) wipe() func() {
 	n.kill()
-	check.Must(n.sim.t, os.RemoveAll(filepath.Join(n.home, home.MastersDir)))
+	check.Must(n.sim.t, os.RemoveAll(filepath.Join(n.home, layout.MastersDir)))
 	return n.restart
 }
 
 // damage inverts a byte in each page of the log, the vote or the snapshot.
 func (n *node) damage() func() {
 	n.kill()
-	paths, err := filepath.Glob(filepath.Join(n.home, home.MastersDir, "raft-*", "*"))
+	paths, err := filepath.Glob(filepath.Join(n.home, layout.MastersDir, "raft-*", "*"))
 	check.Must(n.sim.t, err)
 	path := oneOf(n.sim.rand, paths...)
 	data, err := os.ReadFile(path)

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/election/replica/logstore"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/testkit/check"
 )
@@ -89,7 +89,7 @@ func (n *node) start() {
 func (p *process) openReplica() (err error) {
 	n, s := p.node, p.sim
 	p.replica, err = replica.Open(replica.Config{
-		Dir: filepath.Join(n.home, home.MastersDir), Cluster: "wazuh", Name: n.name, Address: n.address,
+		Dir: filepath.Join(n.home, layout.MastersDir), Cluster: "wazuh", Name: n.name, Address: n.address,
 		Witness: n.witness, Seeds: s.addresses(), MayFound: n == s.nodes[0],
 		Net: p.port, NoSync: true, Disk: p.disk, CompactBytes: s.compactBytes, Log: p.log, Feed: &p.feed,
 	})

@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
@@ -112,12 +112,12 @@ func connectAgents(t *testing.T, f *fleet.Fleet, count int) (agents *simulate.Fl
 // shareMastersKey creates etc/masters.key on the master and copies it to the workers.
 func shareMastersKey(t *testing.T, master *fleet.Node, workers []*fleet.Node) {
 	t.Helper()
-	path := filepath.Join(master.Home, home.MastersKeyPath)
+	path := filepath.Join(master.Home, layout.MastersKey)
 	_, err := masterport.CreateKey(path)
 	check.Must(t, err)
 	key, err := os.ReadFile(path)
 	check.Must(t, err)
 	for _, n := range workers {
-		check.Must(t, os.WriteFile(filepath.Join(n.Home, home.MastersKeyPath), key, 0o640))
+		check.Must(t, os.WriteFile(filepath.Join(n.Home, layout.MastersKey), key, 0o640))
 	}
 }

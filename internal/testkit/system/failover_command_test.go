@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"testudo/internal/api/access/userdb"
-	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
@@ -47,7 +46,7 @@ func TestFailoverAdd_CorrectsAWrongAddress(t *testing.T) {
 	// Not parallel: a node reopens its port, which another test's child process could hold.
 	c := startElection(t, 1)
 	master, worker := c.Nodes[0], c.Nodes[1]
-	worker.Write(home.MastersKeyPath, master.Read(home.MastersKeyPath))
+	worker.Write(layout.MastersKey, master.Read(layout.MastersKey))
 	// Use an address with the worker's port, but with a host at which nobody can reach the
 	// worker.
 	wrong := strings.Replace(worker.ClusterAddress, "127.0.0.1", "127.0.0.2", 1)
@@ -87,8 +86,8 @@ func (c electionCluster) waitMode(n *apitest.Node, mode string) {
 // wantNoElection fails if n has a file that would make it master-eligible at its next start.
 func (c electionCluster) wantNoElection(n *apitest.Node) {
 	c.t.Helper()
-	if left, err := os.ReadDir(n.Path(home.MastersDir)); err != nil || len(left) > 0 {
-		c.t.Errorf("%s of %s has %v, error %v; want it empty", home.MastersDir, n.Name, left, err)
+	if left, err := os.ReadDir(n.Path(layout.MastersDir)); err != nil || len(left) > 0 {
+		c.t.Errorf("%s of %s has %v, error %v; want it empty", layout.MastersDir, n.Name, left, err)
 	}
 	c.waitContent(layout.KnownMasters, "address", false, n)
 }

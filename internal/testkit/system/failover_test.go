@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 	"testudo/internal/testkit/apitest"
@@ -124,7 +123,7 @@ func TestFailoverAdd_MigratesARunningClusterAndBack(t *testing.T) {
 	c.refuse(master, add(workers[0]), "copy it to worker1")
 	c.refuse(master, add(workers[0]), "masters.key is missing")
 	for _, w := range workers {
-		w.Write(home.MastersKeyPath, master.Read(home.MastersKeyPath))
+		w.Write(layout.MastersKey, master.Read(layout.MastersKey))
 		c.run(master, add(w))
 	}
 	c.waitMembers(master, 3)
@@ -168,7 +167,7 @@ func TestFailoverPromote_OvercomesALostMajority(t *testing.T) {
 	c.Wait("the survivor has no majority", func() bool { return !c.status(survivor).Replica.Majority })
 
 	c.refuse(survivor, failover.Request{Op: failover.OpPromote}, "--force")
-	if err := os.RemoveAll(lost.Path(home.MastersDir)); err != nil {
+	if err := os.RemoveAll(lost.Path(layout.MastersDir)); err != nil {
 		t.Fatal(err)
 	}
 	lost.Start()
@@ -211,7 +210,7 @@ func TestFailoverWitness_LetsTwoNodesFailOver(t *testing.T) {
 	witness.Go(func() {
 		err := failover.RunWitness(ctx, failover.WitnessConfig{
 			Dir: t.TempDir(), Cluster: apitest.ClusterName, Name: "witness", Listen: address, Address: address,
-			KeyFile: master.Path(home.MastersKeyPath), Join: []string{master.ClusterAddress},
+			KeyFile: master.Path(layout.MastersKey), Join: []string{master.ClusterAddress},
 		})
 		if err != nil {
 			t.Error(err)
@@ -237,7 +236,7 @@ func TestFailover_AMasterThatLostItsStateDoesNotLead(t *testing.T) {
 	founder := c.Master()
 	founder.Stop()
 	c.enrol(c.Nodes[1], "meanwhile")
-	if err := os.RemoveAll(founder.Path(home.MastersDir)); err != nil {
+	if err := os.RemoveAll(founder.Path(layout.MastersDir)); err != nil {
 		t.Fatal(err)
 	}
 	founder.Write(layout.Settings, strings.NewReplacer("\nmasters:", "\n#", "\n  - {name", "\n#").Replace(founder.Read(layout.Settings)))
