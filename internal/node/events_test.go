@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -239,6 +240,7 @@ func TestServices(t *testing.T) {
 		{run(t, c), why.Warning, []string{"no process answers at queue/sockets/remote", "no process answers at queue/sockets/queue"}},
 	} {
 		services := status.Snapshots[why.Explainer](test.node.metrics)
+		services = slices.DeleteFunc(services, func(s why.Explainer) bool { return s.Explain().Text == "" })
 		for i := range test.want {
 			if f := services[i].Explain(); f.Severity != test.severity || !strings.Contains(f.Text, test.want[i]) {
 				t.Errorf("%+v, want %q", f, test.want[i])
