@@ -118,7 +118,7 @@ func (h handover) giveFiles(pattern string) error {
 // to the parent directory, so that a symbolic link in the tree can't reach the home's executables.
 func (h handover) giveTree(tree string) error {
 	if info, err := h.root.Lstat(tree); err != nil || !info.IsDir() {
-		return nil //nolint:nilerr // the node creates the directory itself
+		return nil // the node creates the directory itself
 	}
 	parent, err := h.root.OpenRoot(path.Dir(tree))
 	if err != nil {

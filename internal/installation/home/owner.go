@@ -28,6 +28,7 @@ func Open(dir string) (confine.Dir, error) {
 // home it is, else Account, else root.
 func Owner(dir string) owned.Owner {
 	usual := account()
+	dir = filepath.Clean(dir)
 	info, err := os.Stat(dir)
 	if err != nil {
 		return usual

@@ -70,7 +70,7 @@ func (a *Admin) AddGroup(ctx context.Context, name string) (dir string, err erro
 	if way != ctl.ByFiles {
 		return "", a.node.Advise(a.node.CreateGroup(ctx, name))
 	}
-	err = a.editGroup(ctx, name, func(root confine.Dir, name string) error { return groups.Create(root, name) })
+	err = a.editGroup(ctx, name, groups.Create)
 	return filepath.Join(a.node.Where, layout.SharedDir, name), err
 }
 

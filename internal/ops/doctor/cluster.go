@@ -70,13 +70,16 @@ func (x *exam) sharedKey(ctx context.Context, states []rollout.State) {
 // simply run first, because it needs to know from the "process" check whether the node
 // answers.
 func clusterFirst(findings []Finding) []Finding {
-	var lost, rest []Finding
+	var reported, checked, rest []Finding
 	for _, f := range findings {
-		if f.Check == clusterCheck {
-			lost = append(lost, f)
-		} else {
+		switch {
+		case f.Check != clusterCheck:
 			rest = append(rest, f)
+		case f.Name != "": // such as a lost node
+			reported = append(reported, f)
+		default:
+			checked = append(checked, f)
 		}
 	}
-	return slices.Concat(lost, rest)
+	return slices.Concat(reported, checked, rest)
 }

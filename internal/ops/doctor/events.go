@@ -24,7 +24,7 @@ func (x *exam) agents(ctx context.Context) {
 		x.fine("Agents don't connect to this node: etc/ossec.conf has no section <remote> for them.")
 	case secure.TCP:
 		if reason := x.whyTurnsAway(ctx); reason != "" {
-			x.warn("'testudo doctor "+x.Node+"' shows details.", "The node has closed its agents' port, because %s.", reason).about(thisNode, "drained")
+			x.warn(seeDetails(x.Node), "The node has closed its agents' port, because %s.", reason).about(thisNode, "drained")
 			return
 		}
 		x.port(ctx, "agents'", secure.Address(), Error,

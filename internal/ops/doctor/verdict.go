@@ -38,9 +38,13 @@ func (x *exam) verdict(ctx context.Context) {
 
 // addProblem adds a finding for p, unless a check has already described that fault in more detail.
 func (x *exam) addProblem(p why.Problem) {
+	remedy := cmp.Or(p.Remedy, seeDetails(p.Node))
 	for i := range x.Findings {
 		if f := &x.Findings[i]; f.Severity != Fine && f.Name == "" && f.describes(p, x.Node) {
 			f.Name = p.Name
+			if f.Remedy == seeDetails(x.Node) {
+				f.Remedy = remedy
+			}
 			f.Severity = max(f.Severity, Severity(p.Severity))
 			return
 		}
@@ -52,6 +56,8 @@ func (x *exam) addProblem(p why.Problem) {
 	case p.Kind == "" && slices.Contains(p.Nodes, x.Node):
 		check = nodeCheck
 	}
-	remedy := cmp.Or(p.Remedy, "'testudo doctor "+p.Node+"' shows details.")
 	x.add(check, Severity(p.Severity), p.Line(), remedy).Name = p.Name
 }
+
+// seeDetails returns the remedy of a finding that has no better one.
+func seeDetails(node string) string { return "'testudo doctor " + node + "' shows details." }

@@ -24,11 +24,12 @@ func (f *filter) destination(perHour int) Destination {
 		shown := make([]*Alert, len(alerts))
 		for i, a := range alerts {
 			shown[i] = a
-			if a.Withheld {
+			switch {
+			case a.Withheld:
 				shown[i] = &Alert{Description: "notice"}
-			} else if a.Description == "bad" {
+			case a.Description == "bad":
 				return Rejected(errTest)
-			} else if a.Description == "doubtful" {
+			case a.Description == "doubtful":
 				return Ambiguous(errTest, 0)
 			}
 		}

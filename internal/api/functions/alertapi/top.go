@@ -141,15 +141,16 @@ func (c *topCounter) add(s *scanner, read blockValues) {
 	default:
 		c.eachKey(s, s.block.Sources(), s.block.Source, func(source, _, n int) {
 			name := s.block.Name(source)
-			if field == alertquery.AgentID {
+			switch {
+			case field == alertquery.AgentID:
 				v := c.entry([]byte(s.block.Agent(source).String()))
 				v.count += n
 				if v.label == "" {
 					v.label = shorten(name, maxDescription)
 				}
-			} else if len(name) == 0 {
+			case len(name) == 0:
 				c.missing += n
-			} else {
+			default:
 				s.digits = appendValue(s.digits[:0], name)
 				c.entry(s.digits).count += n
 			}

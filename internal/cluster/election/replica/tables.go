@@ -269,11 +269,12 @@ func readTables(r io.Reader) (*tables, error) {
 	scanner.Buffer(make([]byte, 64<<10), ledger.MaxCommit)
 	scanner.Split(func(data []byte, atEOF bool) (int, []byte, error) {
 		d.rest, d.failed = data, false
-		if begun {
+		switch {
+		case begun:
 			c = d.change()
-		} else if string(d.take(uint64(len(tablesMagic)))) == tablesMagic {
+		case string(d.take(uint64(len(tablesMagic)))) == tablesMagic:
 			t.lineage, t.index = d.number(), d.number()
-		} else {
+		default:
 			d.fail()
 		}
 		switch {
