@@ -103,7 +103,6 @@ func TestHealthAlerts_JoinedCluster(t *testing.T) {
 	chat.expect(t, "new-master happened", "node-down began "+master.Name)
 }
 
-
 func TestHealthAlerts_FixedMaster(t *testing.T) {
 	t.Parallel()
 	chat := startChat(t)
