@@ -1,8 +1,10 @@
 package ossecxml
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 )
 
@@ -59,7 +61,7 @@ func (p *parser) document() error {
 			}
 		}
 		if err := p.step(); err != nil {
-			return err
+			return p.withoutSecret(err)
 		}
 	}
 	if n := len(p.stack); n > 0 {
@@ -67,6 +69,22 @@ func (p *parser) document() error {
 		return &SyntaxError{Line: top.element.Line, Text: fmt.Sprintf("element <%s> is never closed", top.written)}
 	}
 	return nil
+}
+
+// secretName matches the elements of a configuration whose text may hold a secret.
+var secretName = regexp.MustCompile(`^(.*(key|password|secret|token|_url)|options|arguments|header|body|environment)$`)
+
+// withoutSecret replaces an error inside a secret. After an unescaped '<', the error would quote a
+// part of the secret as the name of a tag.
+func (p *parser) withoutSecret(err error) error {
+	for _, open := range p.stack {
+		e := open.element
+		isInSecret := e.Line == p.line && secretName.MatchString(e.Name) && strings.HasSuffix(p.stack[0].element.Name, "_config")
+		if isInSecret && !errors.Is(err, ErrLimit) {
+			return p.errorf("element <%s> is not well-formed; check its closing tag, and write a '<' in its text as &lt;", open.written)
+		}
+	}
+	return err
 }
 
 // step reads one comment, one tag, one entity or one run of plain text.

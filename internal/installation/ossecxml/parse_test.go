@@ -221,3 +221,12 @@ func TestParseConf_FindsStrayText(t *testing.T) {
 		t.Errorf("%d lines are reported", len(got))
 	}
 }
+
+func TestParse_ErrorsQuoteNoSecret(t *testing.T) {
+	for _, secret := range []string{"a<hidden", "a<hidden>b", "a</hidden", "a<bc hidden"} {
+		_, err := Parse(strings.NewReader("<ossec_config><api_key>"+secret+"</api_key></ossec_config>"), Limits{})
+		if err == nil || strings.Contains(err.Error(), "hidden") || !strings.Contains(err.Error(), "<api_key>") {
+			t.Errorf("%s: %v", secret, err)
+		}
+	}
+}
