@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/dayfile"
+	"testudo/internal/analysis/event"
 	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/jsontext"
 )
@@ -66,6 +67,26 @@ type head struct {
 func (a *Alert) Tree() cjson.Value {
 	root, _ := new(cjson.Document).Parse(a.Record)
 	return root
+}
+
+// HealthField returns a field of an alert about the cluster's health, such as "state". It returns ""
+// for any other alert, and for an agent's imitation. It ignores the rule and the decoder, because
+// those differ with users' rules and with wazuh-analysisd.
+func (a *Alert) HealthField(name string) string {
+	if a.Location != event.HealthSource {
+		return ""
+	}
+	if strings.HasPrefix(a.Record, textStart) {
+		if strings.HasPrefix(a.Origin, "(") {
+			return ""
+		}
+		return lastLine(a.Details, "\ncluster_health."+name+": ")
+	}
+	root := a.Tree()
+	if root.Get("agent").Get("id").Text() != event.NodeID {
+		return ""
+	}
+	return root.Get("data").Get("cluster_health").Get(name).Text()
 }
 
 // Credit returns a line such as "Sigma rule UUID by AUTHOR", or "" if the alert has neither.

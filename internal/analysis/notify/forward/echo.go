@@ -17,29 +17,9 @@ import (
 // echoed lists the conditions that an attempt to deliver an alert can raise.
 var echoed = []status.Declaration{alertsUndelivered, alertsBehind, alertsHeld, alertsReduced, alertsLost}
 
-// isEcho reports whether a is an echo. It ignores the rule and the decoder, because those differ
-// with users' rules and with wazuh-analysisd.
 func (a *Alert) isEcho() bool {
-	if a.Location != event.HealthSource {
-		return false
-	}
-	condition := a.healthCondition()
+	condition := a.HealthField("condition")
 	return slices.ContainsFunc(echoed, func(d status.Declaration) bool { return strings.HasPrefix(condition, d.Name) })
-}
-
-// healthCondition returns the condition that the alert names, or "" if an agent has sent the event.
-func (a *Alert) healthCondition() string {
-	if strings.HasPrefix(a.Record, textStart) {
-		if strings.HasPrefix(a.Origin, "(") {
-			return ""
-		}
-		return lastLine(a.Details, "\ncluster_health.condition: ")
-	}
-	root := a.Tree()
-	if root.Get("agent").Get("id").Text() != event.NodeID {
-		return ""
-	}
-	return root.Get("data").Get("cluster_health").Get("condition").Text()
 }
 
 func countEchoes(alerts []*Alert) (n int) {

@@ -16,8 +16,12 @@ const anEcho = "alerts-lost:other"
 // healthRecord returns the alert that the analysis writes when a condition ends. If isAgent is
 // set, it returns an agent's imitation.
 func (s *testHome) healthRecord(condition, description string, isAgent bool) string {
+	h := event.Health{State: event.HealthEnded, Condition: condition}
+	if condition == "node-down" {
+		h.Severity = "critical"
+	}
 	var e event.Event
-	check.Must(s.t, e.Parse(string(event.Health{State: event.HealthEnded, Condition: condition}.Message()), time.Now(), "m"))
+	check.Must(s.t, e.Parse(string(h.Message()), time.Now(), "m"))
 	e.DecodeHealth()
 	if isAgent {
 		e.AgentID = "007"
@@ -115,6 +119,22 @@ func TestEcho_HourlyLimit(t *testing.T) {
 		s.alert("c")
 		s.expect(5*time.Minute, "ended+b+c")
 		s.expectStatus(Status{Delivered: 4})
+	})
+}
+
+func TestHourlyLimit_LostNodeIsUrgent(t *testing.T) {
+	forBothSources(t, func(s *testHome) {
+		s.start(Destination{PerHour: 1})
+		s.alert("a")
+		s.expect(time.Second, "a")
+		for range urgentPerHour {
+			s.write(s.healthRecord("node-down", "imitation", true))
+			s.expect(5 * time.Second)
+			s.write(s.healthRecord("node-down", "lost", false))
+			s.expect(2*time.Second, "imitation+lost")
+		}
+		s.write(s.healthRecord("node-down", "one too many", false))
+		s.expect(time.Minute)
 	})
 }
 

@@ -26,6 +26,9 @@ const (
 	maxGroupAlerts = 1000
 	maxGroupBytes  = 2 << 20
 
+	// urgentPerHour is the number of deliveries beyond Destination.PerHour for urgent alerts.
+	urgentPerHour = 6
+
 	// maxUnwanted is the number of unwanted records after which a Forwarder saves its position
 	// and checks whether it should stop.
 	maxUnwanted = 4096
@@ -246,8 +249,8 @@ func (f *Forwarder) extend(ctx context.Context, alerts []*Alert) []*Alert {
 	return alerts
 }
 
-// waitForQuota waits until the hourly limit allows another delivery. It returns alerts, with those
-// that it has read to find out whether only echoes wait.
+// waitForQuota waits until the hourly limit allows another delivery. It returns alerts, and the
+// alerts that have arrived meanwhile.
 func (f *Forwarder) waitForQuota(ctx context.Context, alerts []*Alert) []*Alert {
 	if f.d.PerHour == 0 {
 		return alerts
@@ -267,17 +270,21 @@ func (f *Forwarder) waitForQuota(ctx context.Context, alerts []*Alert) []*Alert 
 			f.log.Info("The hourly limit is reached; further alerts are sent together in the next hour.", "limit", f.d.PerHour)
 		}
 		f.held = true
-		if areEchoes(alerts) {
-			alerts = f.extend(ctx, alerts)
+		alerts = f.extend(ctx, alerts)
+		if f.state.Sent < f.d.PerHour+urgentPerHour && slices.ContainsFunc(alerts, (*Alert).isUrgent) {
+			break
 		}
 		if !areEchoes(alerts) {
 			f.o.Health.Raise(condition, "Alerts for "+f.d.Name+" wait for the next hour, because the hourly limit is reached.",
 				"If that is too late, raise <email_maxperhour> or <email_alert_level>.")
 		}
-		f.wait(ctx, min(time.Until(hour.Add(time.Hour)), maxPause)) // wake up regularly, in case the system clock changes
+		f.wait(ctx, min(time.Until(hour.Add(time.Hour)), time.Second)) // an urgent alert may arrive, or the system clock may change
 	}
 	return alerts
 }
+
+// isUrgent reports whether a is about a critical problem of the cluster, such as a lost node.
+func (a *Alert) isUrgent() bool { return a.HealthField("severity") == status.Critical.String() }
 
 // wait saves the position and sleeps.
 func (f *Forwarder) wait(ctx context.Context, d time.Duration) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/platform/cjson"
 )
@@ -46,8 +47,12 @@ func (m *message) host() string {
 	return cmp.Or(m.root.Get("agentless").Get("host").Text(), m.root.Get("agent").Get("name").Text(), "unknown")
 }
 
-// grade returns how many of the ascending levels the alert reaches.
+// grade returns how many of the ascending levels the alert reaches. The end of a problem of the
+// cluster reaches none: it has the level of the beginning only so that filters pass both.
 func (m *message) grade(levels ...int) int {
+	if m.HealthField("state") == string(event.HealthEnded) {
+		return 0
+	}
 	n, _ := slices.BinarySearch(levels, m.Level+1)
 	return n
 }

@@ -67,6 +67,16 @@ func TestServices_Bodies(t *testing.T) {
 	}
 }
 
+func TestServices_EndOfAProblemIsGreen(t *testing.T) {
+	for state, colour := range map[string]string{"began": "danger", "ended": "good"} {
+		alert := `{"timestamp":"2026-12-18T21:38:02.882+0000","rule":{"level":12,"description":"d","id":"182"},"agent":{"id":"000"},` +
+			`"data":{"cluster_health":{"state":"` + state + `"}},"location":"testudo-health"}`
+		if body := posted(t, config.Integration{Name: "slack"}, alert).body; !strings.Contains(body, `"color":"`+colour) {
+			t.Errorf("%s: %s", state, body)
+		}
+	}
+}
+
 func TestServices_Limits(t *testing.T) {
 	units := func(text string) int { return len(utf16.Encode([]rune(text))) }
 	for _, filler := range []string{"\x01", "😀", "*"} {

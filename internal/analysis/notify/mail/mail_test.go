@@ -71,6 +71,8 @@ Message-ID: <ID@example.com>
 
 func TestContent(t *testing.T) {
 	text, _ := forward.Text.Parse("** Alert 1.0: mail  - sshd,\n2026 Dec 18 21:38:02 (web-01) any->auth.log\nRule: 5712 (level 10) -> 'Bad.'\nSrc IP: 192.0.2.7\nUser: root\nthe log\n")
+	health, _ := forward.JSON.Parse(`{"timestamp":"2026-12-18T21:38:02.882+0000","rule":{"level":12,"description":"w is back","id":"182"},` +
+		`"agent":{"id":"000","name":"m"},"data":{"cluster_health":{"state":"ended"}},"location":"testudo-health"}`)
 	for _, test := range []struct {
 		name          string
 		settings      config.Mail
@@ -94,6 +96,7 @@ func TestContent(t *testing.T) {
 			part: "File: /etc/a\r\nEvent: modified\r\nChanged attributes: size,md5\r\nSize after: 5\r\n\r\nAttributes\r\n - Size: 5\r\n - Inode: 77\r\n" +
 				"- (Audit) User name: bob\r\nTags:\r\n - t\r\n",
 		},
+		{name: "the cluster's health", alert: health, subject: "Wazuh notification - m->testudo-health - Alert level 12 - w is back"},
 		{name: "deep fields", alert: alert(t, 7, "d", `"a":{"b":{"c":{"d":{"e":{"f":{"g":1}}}}}}`), part: "\tG: 1\r\n"},
 		{
 			name: "no log", alert: alert(t, 7, "d", `"decoder":{},"data":{"win":{"id":4625,"list":["a",2]}}`),

@@ -154,6 +154,8 @@ func content(c *config.Mail, format config.MailFormat, alerts []*forward.Alert) 
 	subject = fmt.Sprintf("Wazuh notification - %s - Alert level %d", origin, top.Level)
 	if c.FullSubject {
 		subject = fmt.Sprintf("Wazuh alert - %s - Level %d - %s", origin, top.Level, top.Description)
+	} else if top.HealthField("state") != "" { // the level doesn't tell a problem's beginning from its end
+		subject += " - " + top.Description
 	}
 	return subject, b.String()
 }
