@@ -8,6 +8,7 @@ import (
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/alarm"
 	"testudo/internal/node/checkup"
+	"testudo/internal/node/preflight"
 	"testudo/internal/node/report"
 )
 
@@ -17,7 +18,7 @@ func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() str
 	s := new(service)
 	b.checks = checkup.New(checkup.Config{
 		Settings: b.withCurrentKey, Unread: func() []string { return b.restarts.State().Unread },
-		WhyNotReady: whyNotReady, Identity: b.identity, Health: b.health,
+		WhyNotReady: whyNotReady, Obstacles: preflight.Obstacles, Identity: b.identity, Health: b.health,
 	})
 	s.show(snapshotOf("", func() report.Exposure { return report.Exposure{Settings: b.current()} }))
 	s.run("checks", b.checks.Run)

@@ -107,7 +107,8 @@ func (c *cluster) nodeVerdict(n nodeRow, tasks []task) verdict {
 	v := verdict{Tone: n.Status.Tone}
 	switch {
 	case n.State == why.Gone:
-		v.Title, v.Lead, v.Time = "is down.", "The master lost contact with it", n.Since
+		v.Title = "is down."
+		v.lostSince(n.Since)
 		v.Text = "This page shows what the master knows about it."
 	case n.State == why.Refused:
 		v.Title, v.Lead, v.Time = "is refused by the master.", "It first tried to join", n.Since

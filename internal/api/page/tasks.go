@@ -95,7 +95,8 @@ func (c *cluster) task(p why.Problem) task {
 		t.Text = append(t.Text, "Until it catches up, it may use old keys, rules or settings of groups.")
 		t.Steps = append(t.Steps, step{"To see what it waits for, run this on " + c.MasterName() + ":", "testudo doctor " + n.Name})
 	case fault != nil:
-		t = c.withFault(t, fault, n.Vitals)
+		t = withFault(t, fault, n.Vitals)
+		t.Steps = []step{{Text: "Correct " + fault.Path + " on " + c.placeOfRepair(p) + "."}}
 		t.Nodes = p.Nodes
 	default:
 		t.Nodes = p.Nodes
@@ -132,12 +133,22 @@ func (c *cluster) downTask(p why.Problem, n *survey.Node, details *link) task {
 	t := task{Tone: bad, Title: "Bring back " + n.Name, Text: []string{p.Text}, Link: details, Steps: []step{
 		{Text: "Check that its machine (" + n.Address + ") and the node run. Start them if they don’t."},
 		{"If they run, ask the node why it isn’t connected. On " + n.Name + ":", "testudo doctor"},
-		{"If it has left for good, run this on " + c.MasterName() + ":", "testudo ctl forget " + n.Name},
 	}}
 	if p.Election {
-		t.Steps = append(t.Steps, step{"If it has left for good, also remove it from the election:", "testudo ctl masters remove " + n.Name})
+		t.Steps = append(t.Steps, step{"If it has left for good and used the shared key, first remove it from the election:", "testudo ctl masters remove " + n.Name})
 	}
+	t.Steps = append(t.Steps, step{"If it has left for good, run this on " + c.MasterName() + ":", "testudo ctl forget " + n.Name})
 	return t
+}
+
+// placeOfRepair returns the nodes on which to correct a broken file. That is the master, unless its
+// own copy is known to be good.
+func (c *cluster) placeOfRepair(p why.Problem) string {
+	m := c.Master()
+	if m == nil || m.Vitals == nil || m.Vitals.Ruleset == nil || faultOf(p, m.Vitals) != nil {
+		return c.MasterName()
+	}
+	return why.ListNodes(p.Nodes)
 }
 
 // faultTitle says which file has an error, and where.
@@ -162,10 +173,9 @@ func faultEffect(f *survey.Fault) string {
 
 // withFault returns t as the task for a broken file. v holds the vitals of the node that has the
 // file.
-func (c *cluster) withFault(t task, f *survey.Fault, v *survey.Vitals) task {
+func withFault(t task, f *survey.Fault, v *survey.Vitals) task {
 	t.Title = faultTitle(f)
 	t.Text = []string{faultEffect(f)}
-	t.Steps = []step{{Text: "Correct " + f.Path + " on " + c.MasterName() + "."}}
 	t.Link = &link{"See the line and the reason", prefix + "rules"}
 	if group, _ := splitGroupFile(f.Path); group != "" {
 		t.Link.Path = groupPath(group)

@@ -51,6 +51,9 @@ func (c *cluster) verdict(tasks []task) verdict {
 	if tasks[0].Tone == bad {
 		v.Tone, v.Title, v.Text = bad, subject+" works only in part. "+things, "The most urgent comes first."
 	}
+	if c.health.Unchecked != nil {
+		v.Text += " " + why.UncheckedNote(c.health.Unchecked)
+	}
 	return v
 }
 
@@ -96,7 +99,7 @@ func (c *cluster) downVerdict(down []string) verdict {
 	v := verdict{Tone: bad, Short: capitalise(spelled(len(down))) + " nodes are down"}
 	if len(down) == 1 {
 		v.Short = down[0] + " is down"
-		v.Lead, v.Time = "The master lost contact with it", c.Find(down[0]).Since
+		v.lostSince(c.Find(down[0]).Since)
 	}
 	v.Title = v.Short + "."
 	if others := c.names(why.Well); len(others) == 1 {
@@ -106,6 +109,14 @@ func (c *cluster) downVerdict(down []string) verdict {
 	}
 	v.Text += "Agents move to another node only if they know its address or use a load balancer."
 	return v
+}
+
+// lostSince says when the master lost a node. The time is zero for a node that an elected master has never met.
+func (v *verdict) lostSince(since time.Time) {
+	if !since.IsZero() {
+		v.Lead = "The master lost contact with it"
+		v.Time = since
+	}
 }
 
 // badge returns the state that other pages show in their header, or nil if all is well or

@@ -50,7 +50,7 @@ func (c *Doctor) Run(e *command.Env) error {
 	if c.JSON {
 		err = command.WriteJSON(e.Out, report)
 	} else {
-		err = e.Print(doctorText(report))
+		err = e.Print(c.text(report))
 	}
 	switch {
 	case err != nil:
@@ -99,7 +99,7 @@ func (c *Doctor) explain(e *command.Env) error {
 	return command.CodeError(code)
 }
 
-func doctorText(r doctor.Report) string {
+func (c *Doctor) text(r doctor.Report) string {
 	marks := map[doctor.Severity]string{doctor.Fine: "ok", doctor.Warning: " !", doctor.Error: "!!"}
 	var b strings.Builder
 	count := map[doctor.Severity]int{}
@@ -109,6 +109,9 @@ func doctorText(r doctor.Report) string {
 		if f.Remedy != "" {
 			fmt.Fprintf(&b, "%21s%s\n", "to do: ", screen.Printable(f.Remedy))
 		}
+	}
+	if c.Problems && r.Unchecked != nil { // otherwise a finding says it
+		fmt.Fprintln(&b, screen.Printable(why.UncheckedNote(r.Unchecked)))
 	}
 	if r.Worst == doctor.Fine {
 		fmt.Fprintf(&b, "%s is fine.\n", screen.Printable(r.Home))

@@ -144,7 +144,7 @@ func (b *book) begin(now time.Time, v view, p why.Problem, submit func(event.Hea
 func (b *book) hasRoom(p why.Problem) bool {
 	ofNode := 0
 	for _, r := range b.records {
-		if len(r.Nodes) > 0 && r.Nodes[0] == p.Node {
+		if slices.Contains(r.Nodes, p.Node) {
 			ofNode++
 		}
 	}

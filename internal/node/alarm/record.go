@@ -3,6 +3,7 @@ package alarm
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,7 +28,8 @@ type record struct {
 
 // newRecord returns the record of p. old is its previous one, or nil.
 func newRecord(p why.Problem, severity why.Severity, since time.Time, old *record) *record {
-	r := &record{Name: p.Name, Title: cmp.Or(p.Title, "The node has raised "+p.Name), Nodes: p.Nodes, Severity: severity, Since: since}
+	r := &record{Name: p.Name, Title: cmp.Or(p.Title, "The node has raised "+p.Name), Severity: severity, Since: since}
+	r.Nodes = slices.Sorted(slices.Values(p.Nodes))
 	if old == nil {
 		return r
 	}
@@ -75,6 +77,9 @@ func (r *record) heading() string {
 
 func (r *record) began(p why.Problem) event.Health {
 	e := r.event(event.HealthBegan, r.heading())
+	if isLoss(r.Name) && r.Severity == why.Note {
+		e.Summary += " (stopped on purpose, or still starting)"
+	}
 	e.Detail = p.Text
 	e.Remedy = p.Remedy
 	if r.Repeats > 0 {
@@ -91,7 +96,7 @@ func (r *record) ended() event.Health {
 	case r.Name == why.NodeDown.Name:
 		title = "The node is back"
 	case r.Name == why.NoMaster.Name:
-		title = "The node has a master again"
+		title = "The master answers again"
 	}
 	e := r.event(event.HealthEnded, title)
 	e.Detail = fmt.Sprintf("The problem %s lasted %s.", r.Name, max(r.awaySince.Sub(r.Since), 0).Round(time.Second))

@@ -28,7 +28,7 @@ func ownView(a why.Assessment, duty why.Duty) view {
 	v := view{a, duty.Rank}
 	v.Problems = nil
 	for _, p := range a.Problems {
-		if duty.Own || p.Name == why.NoMaster.Name {
+		if duty.Own || p.Name == why.NoMaster.Name || duty.Mute && p.Name == why.MasterMute.Name {
 			v.Problems = append(v.Problems, p)
 		} else {
 			v.Hidden = append(v.Hidden, p)

@@ -1,5 +1,5 @@
 // Package checkup has the quick checks with which a node judges itself: its files of settings, its
-// disks, its certificates and its readiness. A running node raises the results as conditions, and
+// disks, its keys and certificates, and its readiness. A running node raises the results as conditions, and
 // "testudo doctor" calls the same checks. All are warnings, so that the node stays ready and can
 // still be elected.
 package checkup
@@ -25,7 +25,7 @@ const (
 	startTime = 30 * time.Second
 )
 
-// notReady means that the node hasn't been ready for agents for 30 s, and that no critical condition
+// notReady means that the node hasn't been ready for agents for 30 s, and no critical condition
 // says why (docs/monitoring.md#send-agents-only-to-ready-nodes).
 var notReady = status.Declaration{
 	Name: "not-ready", Severity: status.Warning, Title: "The node isn't ready for agents",
@@ -34,9 +34,10 @@ var notReady = status.Declaration{
 
 // Config configures a Checker. Its functions aren't called until the node runs.
 type Config struct {
-	Settings    func() *config.Config // returns the settings that are in force
-	Unread      func() []string       // returns the files with changes that the node hasn't read
-	WhyNotReady func() string         // returns "" if the node is ready
+	Settings    func() *config.Config                 // returns the settings that are in force
+	Unread      func() []string                       // returns the files with changes that the node hasn't read
+	WhyNotReady func() string                         // returns "" if the node is ready
+	Obstacles   func(*config.Config) []config.Problem // see preflight.Obstacles
 	Identity    *identity.Holder
 	Health      *status.Board
 }
@@ -46,13 +47,14 @@ type Checker struct {
 	cfg   Config
 	board *status.Board // holds only the Checker's conditions
 
-	mu       sync.Mutex
-	files    restart.Files // as they were when problems and unread were found
-	read     time.Time
-	problems []config.Problem
-	unread   []string
-	loaded   []Certificate // as they were at the start or the last reload
-	wasReady time.Time
+	mu        sync.Mutex
+	files     restart.Files // as they were at the time read
+	read      time.Time
+	problems  []config.Problem
+	obstacles []config.Problem
+	unread    []string
+	loaded    []Certificate // as they were at the start or the last reload
+	wasReady  time.Time
 }
 
 // New returns the Checker of a node that has just loaded its settings and certificates.
@@ -87,6 +89,8 @@ func (c *Checker) check(maxAge time.Duration) {
 	raised := c.cfg.Health.All()
 	c.readSettings(running, maxAge)
 	found := settingsConditions(c.problems, c.unread, raised)
+	found = append(found, startConditions(c.obstacles, c.cfg.Identity, running.Home)...)
+	found = append(found, Unprotected(running.Home)...)
 	for _, disk := range Disks(running.Home) {
 		found = append(found, disk.Conditions()...)
 	}
@@ -104,12 +108,14 @@ func (c *Checker) readSettings(running *config.Config, maxAge time.Duration) {
 		return
 	}
 	files := restart.Read(running)
-	if files.Equal(c.files) && time.Since(c.read) < maxAge {
+	isCurrent := files.Equal(c.files) && time.Since(c.read) < maxAge
+	if isCurrent && len(c.obstacles) == 0 { // an obstacle may be a key that is just being replaced
 		return
 	}
 	c.files = files
 	c.read = time.Now()
 	_, c.problems = running.Reread()
+	c.obstacles = c.cfg.Obstacles(running)
 	c.unread = c.cfg.Unread()
 }
 

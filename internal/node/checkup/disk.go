@@ -14,7 +14,7 @@ var (
 	// diskLow means that the file system of a directory has less than 5 % free, or less than both
 	// 10 % and 1 GiB.
 	diskLow = status.Declaration{Name: "disk-low:", Subject: "DIRECTORY", Severity: status.Warning, Title: "Little disk space is left"}
-	// inodesLow means that it has less than 5 % of its inodes free, or less than both 10 % and 10,000.
+	// inodesLow means that the file system has less than 5 % of its inodes free, or less than both 10 % and 10,000.
 	inodesLow = status.Declaration{Name: "inodes-low:", Subject: "DIRECTORY", Severity: status.Warning, Title: "The disk has room for few more files"}
 )
 

@@ -16,3 +16,15 @@ func StartProblems(ctx context.Context, cfg *config.Config, problems []config.Pr
 	}
 	return slices.Concat(problems, Check(ctx, cfg, stayRoot))
 }
+
+// Obstacles returns the errors that would stop the next start of the calling node, which runs with
+// cfg. It makes only the quick checks: those of permissions, keys and certificates.
+func Obstacles(cfg *config.Config) []config.Problem {
+	c := &check{cfg: cfg, running: true}
+	c.files()
+	c.enrolment()
+	c.syslogCertificates()
+	c.identity()
+	c.masters()
+	return slices.DeleteFunc(c.problems, func(p config.Problem) bool { return p.Severity != config.SeverityError })
+}

@@ -21,7 +21,7 @@ func (x *exam) api(ctx context.Context) {
 	}
 	settings := &x.cfg.API
 	for _, port := range settings.Ports() {
-		x.port(ctx, "API", port.Address, Warning, "Stop the other program, or set another port in "+config.APIConfPath+".")
+		x.port(ctx, "API", port.Address, Warning, "Stop the other program, or set another port in "+config.APIConfPath+".", "api-unserved")
 	}
 	if !settings.HTTPS.Enabled {
 		return

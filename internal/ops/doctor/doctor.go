@@ -31,6 +31,8 @@ type Report struct {
 	Running  bool      `json:"running"` // the node's socket accepts connections
 	Worst    Severity  `json:"worst"`
 	Findings []Finding `json:"findings"`
+	// Unchecked lists the nodes that may have further problems; see why.Assessment.
+	Unchecked []string `json:"unchecked,omitempty"`
 }
 
 // exam holds the state of one call to Examine.
@@ -101,7 +103,7 @@ func Glance(ctx context.Context, dir string) Report {
 	x.cfg, x.problems = preflight.ReadAgain(ctx, x.cfg, x.problems)
 	x.configuration(ctx)
 	x.disk(ctx)
-	if !config.HasErrors(x.problems) && !x.cfg.Cluster.Disabled {
+	if !x.isUnusable() {
 		x.openEnrolment()
 	}
 	x.Findings = slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Severity == Fine })
@@ -175,6 +177,9 @@ func (x *exam) done() Report {
 // answers reports whether a node runs and answers requests.
 func (x *exam) answers() bool { return x.Running && !x.stuck }
 
+// isUnusable reports whether no node starts with the configuration on disk.
+func (x *exam) isUnusable() bool { return config.HasErrors(x.problems) || x.cfg.Cluster.Disabled }
+
 // isWorker reports whether the node is a worker. A master-eligible node counts as a worker
 // only if it has reported that role.
 func (x *exam) isWorker() bool { return x.Role == string(config.Worker) }
@@ -200,7 +205,8 @@ func (x *exam) configuration(context.Context) {
 		}
 	}
 	if x.cfg.Cluster.Disabled && !config.HasErrors(x.problems) {
-		x.fail("Edit etc/ossec.conf; "+preflight.EnableHint(x.cfg)+".", "The cluster is disabled: no node runs with this configuration.")
+		x.fail("Edit etc/ossec.conf; "+preflight.EnableHint(x.cfg)+".", "The cluster is disabled: no node runs with this configuration.").
+			about(thisNode, checkup.SettingsInvalid.Name, "settings-held")
 	}
 	if len(x.Findings) == n {
 		x.fine("The configuration is valid: %s %s of cluster %s.", ctl.ConfiguredRole(x.cfg), x.Node, x.cfg.Cluster.Name)
@@ -219,7 +225,7 @@ const minDistinct = 7
 func (x *exam) key(context.Context) {
 	const remedy = "Generate one with 'openssl rand -hex 16' and set it as <key> on all nodes of the cluster."
 	key := x.cfg.Cluster.Key.Reveal()
-	if key == "" && config.HasErrors(x.problems) {
+	if key == "" && x.isUnusable() {
 		return // the configuration is broken, which another check reports
 	}
 	if key == "" && !x.cfg.NeedsKey() {
@@ -292,7 +298,7 @@ func (x *exam) process(ctx context.Context) {
 	case !x.Running, x.stuck:
 	case err != nil:
 		x.fail("See logs/cluster.log.", "The node answers with an error: %s.", err)
-	case config.HasErrors(x.problems): // an invalid configuration has only default names
+	case x.isUnusable(): // such a configuration may have only default names
 		x.Node, x.Role = cfg.Node, cfg.Type
 	case cfg.Node != x.Node || cfg.Type != x.Role || cfg.Cluster != x.cfg.Cluster.Name:
 		x.warn("Restart the node to apply the current etc/ossec.conf.",

@@ -133,7 +133,7 @@ func (x *exam) ports(ctx context.Context) {
 			"Stop the other program, or set another <port> on all nodes of the cluster.")
 	}
 	if address := x.cfg.Testudo.Metrics.Address; address != "" {
-		x.port(ctx, "metrics", address, Warning, "Stop the other program, or set another metrics.address in etc/testudo.yaml.")
+		x.port(ctx, "metrics", address, Warning, "Stop the other program, or set another metrics.address in etc/testudo.yaml.", "metrics-unserved")
 	}
 }
 
@@ -148,15 +148,15 @@ func (x *exam) master(ctx context.Context, address string) {
 }
 
 // port checks one of the node's ports. If the node is running, the port must accept
-// connections; otherwise it must be free.
-func (x *exam) port(ctx context.Context, what, address string, severity Severity, remedy string) {
+// connections; otherwise it must be free. A running node raises conditions if it can't open the port.
+func (x *exam) port(ctx context.Context, what, address string, severity Severity, remedy string, conditions ...string) {
 	if x.stuck {
 		return // a hung node's kernel still accepts connections, so dialling proves nothing
 	}
 	if x.Running {
 		if err := x.dial(ctx, "tcp", dialAddress(address)); err != nil {
 			x.add("", severity, fmt.Sprintf("The node is running, but does not answer on its %s port %s: %s.", what, address, dialReason(err)),
-				"See logs/cluster.log, then restart the node.")
+				"See logs/cluster.log, then restart the node.").about(thisNode, conditions...)
 			return
 		}
 		x.fine("The %s port %s answers.", what, address)

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/node/checkup"
 	"testudo/internal/node/preflight"
 )
 
@@ -35,7 +36,7 @@ func isMainService(setting string) bool {
 // disagree. It skips a problem if the matching check already has a finding about the
 // same file or address that is at least as severe.
 func (x *exam) start(ctx context.Context) {
-	if ctx.Err() != nil || config.HasErrors(x.problems) || x.cfg.Cluster.Disabled {
+	if ctx.Err() != nil || x.isUnusable() {
 		return
 	}
 	if _, isOurs := home.LockHolder(x.Home); x.Running && !isOurs {
@@ -54,9 +55,13 @@ func (x *exam) start(ctx context.Context) {
 		} else if p.Path == "indexer" { // p.File only holds the setting
 			subject = cmp.Or(pathOrAddress.FindString(p.Text), p.Text)
 		}
-		isKnown := slices.ContainsFunc(own, func(f Finding) bool {
+		covers := func(f Finding) bool {
 			return f.Check == check && f.Severity >= severity && strings.Contains(f.Text, subject)
-		})
+		}
+		isKnown := slices.ContainsFunc(own, covers)
+		if isKnown && severity == Error {
+			x.Findings[slices.IndexFunc(x.Findings, covers)].about(thisNode, checkup.StartBlocked.Name)
+		}
 		if isKnown || p.Severity == config.SeverityInfo || word == "version" || isMainService(p.Path) { // other checks report on these settings
 			continue
 		}

@@ -41,18 +41,17 @@ var secrets = map[string]string{
 	ledger.StorePath(ledger.Identity): "the key of the certificate authority",
 }
 
-// neededFiles lists the files that a node must be able to read.
-var neededFiles = []string{config.ConfPath, layout.Settings, layout.Keys, config.OptionsPath, layout.LocalInternalOptions, layout.GlobalDB, layout.ClusterDB,
-	layout.EnrolCertificate, layout.EnrolPrivateKey, layout.EnrolPassword, layout.MastersKey, identity.Path}
-
 // files checks the owners and permissions of the node's directories and files.
 func (x *exam) files(context.Context) {
 	n := len(x.Findings)
 	for _, d := range home.Directories() {
 		x.directory(d)
 	}
-	for _, name := range neededFiles {
+	for _, name := range checkup.TrustedFiles() {
 		x.file(name)
+	}
+	for _, c := range checkup.Unprotected(x.Home) {
+		x.fail(c.Remedy, "%s", c.Detail).about(thisNode, c.Name)
 	}
 	if len(x.Findings) == n {
 		x.fine("The directories and files of the home exist and have the right permissions.")
@@ -77,7 +76,8 @@ func (x *exam) directory(d home.Directory) {
 	owner, group, known := ownerOf(info)
 	if os.Geteuid() == 0 && x.uid != 0 && known && d.IsWritten() {
 		if !writableBy(info.Mode(), owner == x.uid, group == x.gid) {
-			x.fail(x.chownRemedy(d.Path), "The directory %s does not belong to the account %s, so the node can't write there.", d.Path, home.UserName(x.uid))
+			x.fail(x.chownRemedy(d.Path), "The directory %s does not belong to the account %s, so the node can't write there.", d.Path, home.UserName(x.uid)).
+				about(thisNode, checkup.StartBlocked.Name)
 		}
 		return
 	}
@@ -103,9 +103,6 @@ func (x *exam) file(name string) {
 	if !info.Mode().IsRegular() {
 		x.fail("Move it away and put the file back.", "%s is not a regular file.", name)
 		return
-	}
-	if info.Mode().Perm()&0o002 != 0 {
-		x.fail(fmt.Sprintf("chmod o-w %s.", path), "Any user can write the file %s.", name)
 	}
 	if what := secrets[name]; what != "" && info.Mode().Perm()&0o004 != 0 {
 		x.warn(fmt.Sprintf("chmod o-r %s.", path), "Any user can read %s, which holds %s.", name, what)

@@ -24,6 +24,7 @@ func (x *exam) verdict(ctx context.Context) {
 		return
 	}
 	verdict := why.Assess(reports)
+	x.Unchecked = verdict.Unchecked
 	for _, p := range verdict.Problems {
 		x.addProblem(p)
 	}

@@ -117,7 +117,7 @@ var healthFaults = []healthFault{
 	{"a dead worker", "node-down", "Bring back", func(t *testing.T, _, w *fleet.Node) { check.Must(t, w.Kill()) }},
 }
 
-// Faults that only a node with its own settings can have.
+// ownSettingsFaults are the faults of a cluster whose nodes keep their own settings.
 var ownSettingsFaults = []healthFault{
 	{"a worker's broken testudo.yaml", "settings-invalid", "testudo.yaml", func(t *testing.T, _, w *fleet.Node) {
 		replaceFile(t, w, layout.Settings, appending("log: [\n"))
@@ -125,25 +125,30 @@ var ownSettingsFaults = []healthFault{
 	{"a worker's edit without a reload", "settings-unread", "ossec.conf", func(t *testing.T, _, w *fleet.Node) {
 		replaceFile(t, w, config.ConfPath, func(old string) string { return strings.Replace(old, "<log_alert_level>3", "<log_alert_level>4", 1) })
 	}},
+	{"a worker's damaged private key", "start-blocked", layout.EnrolPrivateKey, func(t *testing.T, _, w *fleet.Node) {
+		replaceFile(t, w, layout.EnrolPrivateKey, func(string) string { return "damaged" })
+	}},
+	{"keys that anyone may write", "file-unprotected:" + layout.Keys, "Any user", func(t *testing.T, m, _ *fleet.Node) {
+		check.Must(t, os.Chmod(filepath.Join(m.Home, layout.Keys), 0o642))
+	}},
 }
 
-// The page, status, status --url and doctor each report every fault, once.
-func TestVerdict_EachFaultOnce(t *testing.T) {
+func TestVerdict_JoinedNodes(t *testing.T) { expectEachFaultOnce(t, true, healthFaults) }
+
+func TestVerdict_SharedKey(t *testing.T) { expectEachFaultOnce(t, false, ownSettingsFaults) }
+
+// expectEachFaultOnce checks that the page, status, status --url and doctor each report every fault, once.
+func expectEachFaultOnce(t *testing.T, isJoined bool, faults []healthFault) {
 	t.Parallel()
-	for name, faults := range map[string][]healthFault{"joined": healthFaults, "shared key": ownSettingsFaults} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			f := startWithRules(t, fleet.Options{Workers: 1, Join: name == "joined", API: true})
-			m, w := f.Master(), f.Workers()[0]
-			put(t, m, "etc/rules/tortoise.xml", tortoiseRule)
-			o := newObserver(t, f)
-			for _, fault := range faults {
-				t.Run(fault.name, func(t *testing.T) {
-					o.await(t, nil, "status", "--home", m.Home)
-					fault.cause(t, m, w)
-					o.expectEverywhere(t, fault)
-				})
-			}
+	f := startWithRules(t, fleet.Options{Workers: 1, Join: isJoined, API: true})
+	m, w := f.Master(), f.Workers()[0]
+	put(t, m, "etc/rules/tortoise.xml", tortoiseRule)
+	o := newObserver(t, f)
+	for _, fault := range faults {
+		t.Run(fault.name, func(t *testing.T) {
+			o.await(t, nil, "status", "--home", m.Home)
+			fault.cause(t, m, w)
+			o.expectEverywhere(t, fault)
 		})
 	}
 }

@@ -36,6 +36,7 @@ var sectionUnusable = status.Declaration{
 	Name:     "localfile-unusable",
 	Severity: status.Warning,
 	Title:    "The settings of a local log have a mistake",
+	Shared:   true,
 }
 
 // Options holds the arguments of New.

@@ -44,9 +44,10 @@ func (p Problem) Line() string {
 	return ListNodes(p.Nodes) + ": " + p.Text
 }
 
-// ListNodes joins the first names of nodes, and counts the rest.
+// ListNodes joins the names that come first in the alphabet, and counts the rest.
 func ListNodes(names []string) string {
 	const most = 5
+	names = slices.Sorted(slices.Values(names))
 	if len(names) > most {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 	}
@@ -196,7 +197,8 @@ func named(r Report, f Finding) Finding {
 }
 
 func isSettling(p Problem, now time.Time) bool {
-	return p.Name == FilesBehind.Name && p.Since != nil && !now.IsZero() && now.Sub(*p.Since) < SettleTime
+	isAboutFiles := p.Name == FilesBehind.Name || p.Name == filesLeftOut.Name
+	return isAboutFiles && p.Since != nil && !now.IsZero() && now.Sub(*p.Since) < SettleTime
 }
 
 // isExplained reports whether p only follows from the loss of its node, or from another problem
@@ -274,12 +276,17 @@ func (a *Assessment) addGaps(reports []Report) {
 		}
 	}
 	if a.Unchecked != nil {
-		a.Notes = append(a.Notes, "Not everything is known about "+ListNodes(a.Unchecked)+
-			": Wazuh and older releases don't report disks, certificates and files of settings.")
+		a.Notes = append(a.Notes, UncheckedNote(a.Unchecked))
 	}
 	if a.Abridged != nil {
 		a.Notes = append(a.Notes, "There are more problems on "+ListNodes(a.Abridged)+"; run 'testudo doctor' there.")
 	}
+}
+
+// UncheckedNote says what the verdict lacks about the nodes in Assessment.Unchecked.
+func UncheckedNote(nodes []string) string {
+	return "Not everything is known about " + ListNodes(nodes) +
+		": disks, certificates and files of settings aren't checked if the node or its master runs Wazuh or an older release."
 }
 
 func appendOnce(names []string, name string) []string {

@@ -151,6 +151,36 @@ func TestRound_Duties(t *testing.T) {
 	})
 }
 
+func TestRound_WorkerReportsAMuteMaster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, w := healthyWorld().master(), worker(link{connected: time.Now()}, true, nil)
+		m.cfg.Health = status.NewBoard()
+		pairtest.Connect(t, "w1", false, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
+		synctest.Wait()
+		for _, severity := range []Severity{Critical, Warning} {
+			m.cfg.Health.Raise(status.Declaration{Name: "ruleset-broken", Severity: severity}, "", "")
+			m.Round(t.Context())
+			a, duty := w.Round(t.Context())
+			isMute := severity == Critical
+			if duty.Mute != isMute || strings.Contains(describeProblems(a), MasterMute.Name) != isMute {
+				t.Errorf("%s: got %+v and %q", severity, duty, describeProblems(a))
+			}
+		}
+	})
+}
+
+func TestStamped_SaysWhereToRunCommands(t *testing.T) {
+	const remedy = "Run 'testudo init --force', 'testudo reload' there, and 'testudo ctl undrain w'."
+	for asked, want := range map[string]string{"w": remedy, "m": strings.Replace(remedy, "--force'", "--force' on w", 1)} {
+		r := raising("w", keepAliveLate)
+		r.Findings[0].Remedy = remedy
+		relayed := stamped(asked, stamped(asked, []Report{r}))
+		if got := relayed[0].Findings[0].Remedy; got != want {
+			t.Errorf("%s says %q", asked, got)
+		}
+	}
+}
+
 // FuzzAssess checks that no answer makes Assess panic, or list a note as a problem.
 func FuzzAssess(f *testing.F) {
 	seed, _ := encode(reportsOf(func(w *world) { w.absent = []member.Departure{departure("w2")} }))

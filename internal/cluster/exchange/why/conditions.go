@@ -32,6 +32,8 @@ type conditionsRequest struct {
 	// Rank is set in the master's regular rounds; see Duty.Rank. Otherwise an operator asks, and the
 	// worker first repeats its checks.
 	Rank *int `json:"rank,omitempty"`
+	// Mute is set in the rounds of a master that can't raise alerts.
+	Mute *muteness `json:"mute,omitempty"`
 }
 
 // workerConditions is a worker's reply to protocol.NodeCommand.
@@ -49,6 +51,7 @@ func (w *Worker) conditions(payload []byte) ([]byte, error) {
 	}
 	if request.Rank != nil {
 		w.rank.Store(int64(*request.Rank))
+		w.mute.Store(request.Mute)
 	} else {
 		w.cfg.Recheck()
 	}
@@ -67,8 +70,8 @@ func (w *Worker) conditions(payload []byte) ([]byte, error) {
 }
 
 // addWorkersConditions adds each connected worker's conditions to the report on it. It skips the
-// worker that asks, which adds its own report. ranks is nil unless this is a regular round.
-func (m *Master) addWorkersConditions(ctx context.Context, reports []Report, asker string, ranks map[string]int) {
+// worker that asks, which adds its own report. requests is nil unless this is a regular round.
+func (m *Master) addWorkersConditions(ctx context.Context, reports []Report, asker string, requests map[string]conditionsRequest) {
 	sessions := m.calls.Workers()
 	var asking sync.WaitGroup
 	for i := range reports {
@@ -77,11 +80,7 @@ func (m *Master) addWorkersConditions(ctx context.Context, reports []Report, ask
 		if s == nil || !s.PeerIsTestudo() || r.Node == asker || r.State != Well && r.State != Behind {
 			continue
 		}
-		var request conditionsRequest
-		if ranks != nil {
-			request.Rank = new(ranks[r.Node])
-		}
-		asking.Go(func() { r.askWorker(ctx, s, request) })
+		asking.Go(func() { r.askWorker(ctx, s, requests[r.Node]) })
 	}
 	asking.Wait()
 }

@@ -101,8 +101,11 @@ var (
 	// peerUnreadable means that a peer with another key or clock has tried to connect in the last
 	// minute (docs/troubleshooting.md#find-a-lost-node).
 	peerUnreadable = status.Declaration{Name: "peer-undecryptable", Severity: status.Warning, Title: "A peer can't join the cluster"}
-	// NoMaster means that this node can't reach a master, or that none is elected.
-	NoMaster = status.Declaration{Name: "no-master", Severity: status.Critical, Title: "The node has no master"}
+	// NoMaster means that this node can't reach a master, or none is elected.
+	NoMaster = status.Declaration{Name: "no-master", Severity: status.Critical, Title: "The master is down or can't be reached"}
+	// MasterMute means that the master can't write alerts, so the alerts about the cluster wait. One
+	// worker raises it, and only as an alert: the other reports show the cause.
+	MasterMute = status.Declaration{Name: "master-raises-no-alerts", Severity: status.Critical, Title: "The master can't raise alerts"}
 	// leftOut means that this master-eligible node takes no part in the election (docs/failover.md).
 	leftOut = status.Declaration{
 		Name: "member-left-out", Severity: status.Warning, Title: "The node takes no part in the election", CoveredBy: []string{"masters-node-problem"},
@@ -118,7 +121,7 @@ var (
 		Name: "files-behind", Severity: status.Warning, Title: "The node's files are behind the master's",
 		CoveredBy: []string{"files-left-out", "files-sync-failing", "files-not-applied", "keys-not-applied"},
 	}
-	// filesLeftOut means that some files are too large or unreadable, or that the worker can't store
+	// filesLeftOut means that some files are too large or unreadable, or the worker can't store
 	// them (docs/files.md).
 	filesLeftOut = status.Declaration{
 		Name: "files-left-out", Severity: status.Warning, Title: "Some files don't reach the node", CoveredBy: []string{"files-not-applied"},

@@ -1,6 +1,7 @@
 package why
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -351,10 +353,14 @@ func (m *Master) addFiles(r *Report, worker member.Member, t *integrity.Status) 
 		r.add(Finding{Severity: Note, Since: optionalTime(t.InStepSince), Text: "Its files match the master's."})
 	}
 	if left, total := m.cfg.LeftOut(worker.Name); total > 0 {
-		r.add(Declared(filesLeftOut, Finding{
+		f := Declared(filesLeftOut, Finding{
 			Text:   fmt.Sprintf("%d of the files do not reach it: %s.", total, formatLeftOut(left)),
 			Remedy: fmt.Sprintf("See 'testudo files --node %s --state failed' on the master; make the files smaller or readable, or free disk space on the worker.", worker.Name),
-		}))
+		})
+		if total == 1 && len(left) == 1 && left[0].Path == layout.Keys { // keys travel separately, so they get SettleTime
+			f.Since = optionalTime(cmp.Or(t.BehindSince, worker.Connected))
+		}
+		r.add(f)
 	}
 	if p := t.Problem; p.Exists() {
 		code, advice := codeAndAdvice(asFault(p.Err))

@@ -13,7 +13,7 @@ const RoundInterval = 2 * time.Second
 // loss of this master. Only one goroutine may call it.
 func (m *Master) Round(ctx context.Context) Assessment {
 	reports := m.All()
-	m.addWorkersConditions(ctx, reports, m.cfg.Name, m.rankWorkers(reports))
+	m.addWorkersConditions(ctx, reports, m.cfg.Name, m.assignDuties(reports))
 	m.unfit = nil
 	for _, r := range reports {
 		if !r.Checked && (r.State == Well || r.State == Behind) {
@@ -30,23 +30,56 @@ func (m *Master) Own() Assessment {
 	return Assess([]Report{r})
 }
 
-// rankWorkers returns the Duty.Rank of the connected workers, which is their order of connection.
-// Standbys come first, and rank themselves.
-func (m *Master) rankWorkers(reports []Report) map[string]int {
-	ranks := map[string]int{}
+// assignDuties returns each worker's request in a round. The Duty.Rank of the connected workers is
+// their order of connection. Standbys come first, and rank themselves.
+func (m *Master) assignDuties(reports []Report) map[string]conditionsRequest {
+	requests := map[string]conditionsRequest{}
+	mute := m.muteness()
 	next := 0
 	var standbys []string
 	if e := FindElection(m.cfg.Components); e != nil && len(e.Eligible) > 1 {
-		standbys, next = e.Eligible, 1
+		standbys = e.Eligible
+		next = 1
 	}
 	for _, r := range reports {
-		ranks[r.Node] = next
+		requests[r.Node] = conditionsRequest{Rank: new(next), Mute: mute}
 		isConnected := r.Node != m.cfg.Name && (r.State == Well || r.State == Behind)
-		if isConnected && !slices.Contains(standbys, r.Node) && !slices.Contains(m.unfit, r.Node) {
+		if !isConnected || slices.Contains(m.unfit, r.Node) {
+			continue
+		}
+		if mute != nil && mute.Reporter == "" {
+			mute.Reporter = r.Node
+		}
+		if !slices.Contains(standbys, r.Node) {
 			next++
 		}
 	}
-	return ranks
+	return requests
+}
+
+// muteness says why a master can't raise alerts, and which worker reports that.
+type muteness struct {
+	Master   string `json:"master"`
+	Cause    string `json:"cause"`
+	Reporter string `json:"reporter"`
+}
+
+// muting lists the conditions that, while they are critical, keep events from becoming alerts.
+var muting = []string{"analysis-alerts-not-written", "analysis-not-started", "spool-not-written", "ruleset-broken"}
+
+// muteness returns nil if the master can raise alerts.
+func (m *Master) muteness() *muteness {
+	for _, c := range m.cfg.Health.All() {
+		if c.Severity == Critical && slices.Contains(muting, c.Name) {
+			return &muteness{Master: m.cfg.Name, Cause: c.Title}
+		}
+	}
+	return nil
+}
+
+func (m *muteness) finding() Finding {
+	return FindingOf(MasterMute.With("The master "+m.Master+" reports: "+m.Cause+". All alerts about the cluster wait until that ends.",
+		"Run 'testudo doctor' on the master."))
 }
 
 // Duty says which of its problems a worker must turn into alerts, because no master does.
@@ -55,6 +88,8 @@ type Duty struct {
 	Own bool
 	// Rank is the number of nodes that report the loss of the master before this one.
 	Rank int
+	// Mute is true if this worker reports MasterMute.
+	Mute bool
 }
 
 // roundsFeature is offered by a master that calls Round.
@@ -64,6 +99,10 @@ const roundsFeature = "rounds"
 func (w *Worker) Round(ctx context.Context) (Assessment, Duty) {
 	duty := Duty{Rank: int(w.rank.Load())}
 	reports := []Report{w.Report()}
+	if mute := w.mute.Load(); mute != nil {
+		reports[0].add(mute.finding())
+		duty.Mute = mute.Reporter == w.cfg.Name
+	}
 	if e := FindElection(w.cfg.Components); e.IsVacant() {
 		duty.Rank = max(slices.Index(e.answering, w.cfg.Name), 0)
 	}
@@ -71,6 +110,7 @@ func (w *Worker) Round(ctx context.Context) (Assessment, Duty) {
 	case s == nil:
 	case !s.PeerHas(roundsFeature):
 		duty.Own = true
+		w.mute.Store(nil)
 	case time.Since(s.LastHeard()) > RoundInterval+conditionsTime: // a connection outlives a frozen master by a minute
 		asking, cancel := context.WithTimeout(ctx, conditionsTime)
 		defer cancel()

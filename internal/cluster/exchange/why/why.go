@@ -82,12 +82,16 @@ type Answer struct {
 	Reports []Report `json:"reports"`
 }
 
-// stamped sets the time in the reports of the named node, and returns all reports.
+// stamped finishes the answer of the node called by. It sets the time in that node's reports, and
+// says where to run the commands that other nodes suggest.
 func stamped(by string, reports []Report) []Report {
 	now := time.Now().UTC()
 	for i := range reports {
 		if reports[i].ToldBy == by {
 			reports[i].At = now
+		}
+		if reports[i].Node != by {
+			reports[i].placeCommands()
 		}
 	}
 	return reports

@@ -46,7 +46,10 @@ type WorkerConfig struct {
 type Worker struct {
 	cfg   WorkerConfig
 	calls rollcall.Worker
-	rank  atomic.Int64 // from the master's latest round; see Duty.Rank
+
+	// From the master's latest round.
+	rank atomic.Int64 // see Duty.Rank
+	mute atomic.Pointer[muteness]
 }
 
 // NewWorker returns a Worker. It has no master until Offer gives it a session.
