@@ -138,9 +138,11 @@ func TestMonitoring_WithPrometheus(t *testing.T) {
 
 	var ofConditions []string // these have no series while the cluster is healthy
 	for _, query := range shippedQueries(t) {
-		if strings.HasPrefix(query, "testudo_condition") {
+		switch {
+		case strings.Contains(query, "disk-low:"): // no disk is low here; TestVerdict_JoinedNodes checks the name
+		case strings.HasPrefix(query, "testudo_condition"):
 			ofConditions = append(ofConditions, query)
-		} else {
+		default:
 			p.await(query)
 		}
 	}
