@@ -108,9 +108,9 @@ func startWithPast(t *testing.T, alerts []pastAlert) *apitest.Cluster {
 	}})
 }
 
+// The test runs alone, because an export breaks off if a node takes 4 s for an answer.
 func TestBrowser_BreakInAmongNoise(t *testing.T) {
 	long.Only(t, "searches 200,000 alerts in a browser")
-	t.Parallel()
 	b := openTab(t)
 	noise := long.Pick(6_000, 200_000)
 	c := startWithPast(t, noisyDay(noise))
