@@ -26,9 +26,10 @@ func Open(dir string) (confine.Dir, error) {
 
 // Owner returns the user and group to whom the node's files in dir belong: the ordinary user whose
 // home it is, else Account, else root.
+//
+//nolint:gosec // the operator chooses the home
 func Owner(dir string) owned.Owner {
 	usual := account()
-	dir = filepath.Clean(dir)
 	info, err := os.Stat(dir)
 	if err != nil {
 		return usual

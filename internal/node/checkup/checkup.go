@@ -6,7 +6,9 @@ package checkup
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -100,7 +102,16 @@ func (c *Checker) check(maxAge time.Duration) {
 	}
 	found = append(found, identityConditions(c.cfg.Identity, running.Testudo.Limits.CertificateLifetime, now)...)
 	found = append(found, c.readiness(now)...)
+	for i := range found {
+		found[i].Detail = WithoutHome(found[i].Detail, running.Home)
+	}
 	c.board.Replace(found)
+}
+
+// WithoutHome makes the paths in text relative to the home, whose place the API doesn't reveal.
+func WithoutHome(text, home string) string {
+	prefix := filepath.Clean(home) + "/"
+	return strings.NewReplacer(" "+prefix, " ", `"`+prefix, `"`).Replace(strings.TrimPrefix(text, prefix))
 }
 
 func (c *Checker) readSettings(running *config.Config, maxAge time.Duration) {

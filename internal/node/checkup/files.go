@@ -36,10 +36,9 @@ func TrustedFiles() []string {
 // Unprotected returns a warning for each trusted file that any user may write.
 func Unprotected(home string) (found status.Conditions) {
 	for _, name := range TrustedFiles() {
-		path := filepath.Join(home, name)
-		info, err := os.Stat(path)
+		info, err := os.Stat(filepath.Join(home, name))
 		if err == nil && info.Mode().IsRegular() && info.Mode().Perm()&0o002 != 0 {
-			found = append(found, fileUnprotected.For(name).With("Any user can write the file "+name+".", "Run chmod o-w "+path+"."))
+			found = append(found, fileUnprotected.For(name).With("Any user can write the file "+name+".", "Run chmod o-w "+name+" in the node's home."))
 		}
 	}
 	return found

@@ -201,7 +201,10 @@ func (x *exam) configuration(context.Context) {
 			}
 			x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text).about(thisNode, checkup.SettingsInvalid.Name, "settings-held")
 		case config.SeverityWarning:
-			x.warn("Correct it; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text)
+			warning := x.warn("Correct it; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text)
+			if x.cfg.APIError != nil && strings.HasSuffix(p.File, config.APIConfPath) {
+				warning.about(thisNode, "settings-held")
+			}
 		}
 	}
 	if x.cfg.Cluster.Disabled && !config.HasErrors(x.problems) {

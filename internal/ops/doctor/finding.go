@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/node/checkup"
 	"testudo/internal/platform/status"
 )
 
@@ -71,11 +72,15 @@ func (f *Finding) quoting(text string) *Finding {
 	return f
 }
 
-// describes reports whether the finding, which is about the node self, has the same fault as p.
-func (f *Finding) describes(p why.Problem, self string) bool {
-	isSame := func(c nodeCondition) bool { return c.name == p.Name && slices.Contains(p.Nodes, cmp.Or(c.node, self)) }
-	sharesText := f.quote != "" && (strings.Contains(p.Text, f.quote) || strings.Contains(f.quote, p.Text))
-	return slices.ContainsFunc(f.conditions, isSame) || sharesText && slices.Contains(p.Nodes, self)
+// describes reports whether f has the same fault as p.
+func (x *exam) describes(f *Finding, p why.Problem) bool {
+	isSame := func(c nodeCondition) bool {
+		return c.name == p.Name && slices.Contains(p.Nodes, cmp.Or(c.node, x.Node))
+	}
+	quote := checkup.WithoutHome(f.quote, x.Home)
+	text := checkup.WithoutHome(p.Text, x.Home)
+	sharesText := quote != "" && (strings.Contains(text, quote) || strings.Contains(quote, text))
+	return slices.ContainsFunc(f.conditions, isSame) || sharesText && slices.Contains(p.Nodes, x.Node)
 }
 
 // add appends a finding. The result is valid until the next one is added.

@@ -41,7 +41,7 @@ func (x *exam) verdict(ctx context.Context) {
 func (x *exam) addProblem(p why.Problem) {
 	remedy := cmp.Or(p.Remedy, seeDetails(p.Node))
 	for i := range x.Findings {
-		if f := &x.Findings[i]; f.Severity != Fine && f.Name == "" && f.describes(p, x.Node) {
+		if f := &x.Findings[i]; f.Severity != Fine && f.Name == "" && x.describes(f, p) {
 			f.Name = p.Name
 			if f.Remedy == seeDetails(x.Node) {
 				f.Remedy = remedy

@@ -76,6 +76,9 @@ var healthFaults = []healthFault{
 	{"a broken ossec.conf", "settings-held", "ossec.conf", func(t *testing.T, m, _ *fleet.Node) {
 		replaceFile(t, m, config.ConfPath, appending("<ossec_config><global>"))
 	}},
+	{"a broken api.yaml", "settings-held", "api.yaml", func(t *testing.T, m, _ *fleet.Node) {
+		replaceFile(t, m, config.APIConfPath, appending("port: [\n"))
+	}},
 	{"a broken rule file", "broken-file-held:etc/rules/broken.xml", "broken.xml has an error", func(t *testing.T, m, _ *fleet.Node) {
 		replaceFile(t, m, "etc/rules/broken.xml", appending(`<group name="a"><rule id="100901" level="3"><nonsense/></rule></group>`))
 	}},
