@@ -19,14 +19,16 @@ import (
 func TestAlerts_OpenSearchHasThoseOfADeadNode(t *testing.T) {
 	server := indexertest.Start(t)
 	settings := config.Indexer{Alerts: true, Period: "day", Client: config.IndexerClient{Hosts: []string{server.URL}}}
+	history := map[string]string{}
 	c := apitest.Start(t, apitest.Options{FewRules: true, Joined: true, Prepare: func(n *apitest.Node) {
 		prepareAlerts(n)
+		history[n.Name] = n.Read("logs/alerts/2020/Mar/ossec-alerts-05.json") // a running node compresses it
 		n.Replace(layout.Settings, "\nindexer:\n", fmt.Sprintf("\nindexer:\n  hosts: [%s]\n  alerts: true\n  geoip: false\n", server.URL))
 	}})
 	for _, n := range c.Nodes { // the nodes don't send history by themselves
 		d := indexer.Destinations(indexer.Options{Settings: &settings, Node: n.Name, Log: check.NewLog().Logger()})[0]
 		defer d.Close()
-		for line := range strings.Lines(n.Read("logs/alerts/2020/Mar/ossec-alerts-05.json")) {
+		for line := range strings.Lines(history[n.Name]) {
 			line = strings.Replace(strings.TrimSpace(line), `"rule":`, fmt.Sprintf(`"cluster":{"name":%q,"node":%q},"rule":`, apitest.ClusterName, n.Name), 1)
 			_, _, err := d.Bulk.Add(forward.Record{Text: []byte(line)})
 			check.Must(t, err)
