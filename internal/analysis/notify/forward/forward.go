@@ -61,7 +61,7 @@ type Destination struct {
 
 	Group   bool          // send all waiting alerts together
 	Delay   time.Duration // how long to wait for more alerts before a delivery
-	PerHour int           // deliveries in one clock hour; 0 means no limit
+	PerHour int           // deliveries in one clock hour, plus urgentPerHour; 0 means no limit
 
 	// Splits makes a Rejected group go out in halves, even beyond PerHour. An alert that is
 	// rejected alone is marked as Withheld, and Send must then deliver a notice in its place.

@@ -283,7 +283,7 @@ func (a *Assessment) addGaps(reports []Report) {
 	}
 }
 
-// UncheckedNote says what the verdict lacks about the nodes in Assessment.Unchecked.
+// UncheckedNote returns a sentence that names the checks missing for the given nodes.
 func UncheckedNote(nodes []string) string {
 	return "Not everything is known about " + ListNodes(nodes) +
 		": disks, certificates and files of settings aren't checked if the node or its master runs Wazuh or an older release."
