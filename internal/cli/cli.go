@@ -120,16 +120,15 @@ func Main(args []string, s Streams) int {
 }
 
 func testudo(e *command.Env) error {
-	var grammar root
 	if err := setupcmd.RefuseTokenArgument(e.Args[1:]); err != nil {
 		return err
 	}
-	run, err := parse(e, &grammar, kong.Name("testudo"), kong.Description(about))
+	run, err := parse(e, grammarFor(e.Args[1:]), kong.Name("testudo"), kong.Description(about))
 	if err != nil || run == nil {
 		return err
 	}
 	e.UseVariables(run)
-	e.CompleteHints(run)
+	e.CompleteHints(run, modelFor)
 	return usageOf(run, run.Run(e))
 }
 

@@ -57,11 +57,11 @@ const (
 )
 
 // Run prints the completions.
-func (c *completeCmd) Run(e *command.Env, run *kong.Context) error {
+func (c *completeCmd) Run(e *command.Env) error {
 	words := separateValues(c.Words)
 	before, current := words[:len(words)-1], words[len(words)-1]
 	var b strings.Builder
-	for _, line := range candidates(e.Ctx, run.Model.Node, before, current) {
+	for _, line := range candidates(e.Ctx, model(), before, current) {
 		if line == completeFiles || line == completeDirectories || line != "" && strings.HasPrefix(line, current) {
 			b.WriteString(line + "\n")
 		}

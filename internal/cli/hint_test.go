@@ -12,12 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/alecthomas/kong"
-
 	"testudo/internal/cli/command"
 )
-
-func model() *kong.Node { return kong.Must(new(root)).Model.Node }
 
 // Every testudo command that a message suggests must be valid. It must also be in
 // single quotes, so that hint.go can add the program path and --home.
@@ -25,7 +21,7 @@ func TestMessagesNameRealCommands(t *testing.T) {
 	mention := regexp.MustCompile(`('|[^ ] |  |[("])testudo ([a-z](?: ?[^ '"\n])*)`)
 	formatVerb := regexp.MustCompile(`%(\[\d\])?[sdv]`)
 	verbs, count := model(), 0
-	parsed := map[string]error{} // by command, because each parse builds the whole grammar
+	parsed := map[string]error{} // by command, because each parse builds a parser
 	eachString(t, func(file, text string) {
 		if file == "../cli/completion.go" || file == "../analysis/respond/firewall/nft.go" || file == "../installation/config/reference.go" || strings.HasPrefix(text, "<!--") {
 			return // skip text for generated files and other programs
@@ -37,7 +33,7 @@ func TestMessagesNameRealCommands(t *testing.T) {
 			verb, _ := command.FindVerb(verbs, words)
 			if _, ok := parsed[line]; !ok {
 				e := &command.Env{Out: io.Discard, Err: io.Discard, Args: append([]string{"testudo"}, words...)}
-				_, parsed[line] = parse(e, new(root))
+				_, parsed[line] = parse(e, grammarFor(words))
 			}
 			switch err := parsed[line]; {
 			case err != nil:

@@ -56,11 +56,11 @@ The alerts.
 `
 
 // Run prints the man page in roff format.
-func (*manCmd) Run(e *command.Env, run *kong.Context) error {
+func (*manCmd) Run(e *command.Env) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, manHead, roff(buildinfo.Read().Version), roff(about))
 	heading := ""
-	for _, verb := range visibleVerbs(run.Model.Node) {
+	for _, verb := range visibleVerbs(model()) {
 		if title := groupTitle(verb); title != heading {
 			heading = title
 			fmt.Fprintf(&b, ".SH %s\n", strings.ToUpper(title))

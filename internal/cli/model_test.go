@@ -91,3 +91,22 @@ func TestComplete(t *testing.T) {
 		}
 	}
 }
+
+func TestGrammarFor_HasOnlyTheNamedCommand(t *testing.T) {
+	for _, verb := range model().Children {
+		got := modelFor([]string{verb.Name}).Children
+		if len(got) != 1 || got[0].Summary() != verb.Summary() || got[0].Help != verb.Help {
+			t.Errorf("the grammar for %s has %d commands, starting with %s", verb.Name, len(got), got[0].Summary())
+		}
+	}
+}
+
+func BenchmarkParser(b *testing.B) {
+	for _, word := range []string{"--help", "status", "agents", "ctl"} {
+		b.Run(word, func(b *testing.B) {
+			for b.Loop() {
+				kong.Must(grammarFor([]string{word}))
+			}
+		})
+	}
+}

@@ -140,7 +140,7 @@ func newMachine(t *testing.T, hasAccount bool) *machine {
 	const ports = " --metrics off --enrol-port %d --agent-port %d --api-port %d"
 	port := func() int { return freeport.New(t) }
 	m.env = []string{
-		"PATH=" + os.Getenv("PATH"), "TESTUDO_HOME=m", "TESTUDO_LOCAL_LOGS=false",
+		"PATH=" + os.Getenv("PATH"), "GOGC=" + os.Getenv("GOGC"), "TESTUDO_HOME=m", "TESTUDO_LOCAL_LOGS=false",
 		fmt.Sprintf(flags+ports, "M", "m", port(), port(), port(), port()),
 		fmt.Sprintf(flags+ports, "B", "b", port(), port(), port(), port()),
 		fmt.Sprintf(flags, "W", "w", port()),

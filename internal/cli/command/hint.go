@@ -23,23 +23,24 @@ import (
 // ..." refers to another node and is left unchanged.
 var hintPattern = regexp.MustCompile(`'testudo ([a-z][^'\n]*)'((?: says)? (?:there|on the master|on)\b)?`)
 
-// Hints adds the program path and --home to the commands in messages. A nil *hints
+// Hints adds the program path and --home to the commands in messages. A nil *Hints
 // leaves messages unchanged.
 type Hints struct {
-	root     *kong.Node
+	modelFor func(words []string) *kong.Node
 	program  string // the program's path, quoted for a shell
 	home     string // the home's path, quoted for a shell; "" if --home isn't needed
 	isWorker func() bool
 	dir      string  // like home, but never ""
-	remote   *string // see env.remoteArgs; it replaces --home
+	remote   *string // see Env.remoteArgs; it replaces --home
 }
 
 // verbatimVerbs print log lines and files, which must not be rewritten.
 var verbatimVerbs = []string{"logtest", "replay", "api call", "alerts list", "alerts top", "alerts show", "alerts follow"}
 
-// CompleteHints wraps e.out and e.err so that commands suggested in messages get the
+// CompleteHints wraps e.Out and e.Err so that commands suggested in messages get the
 // program path and --home. It does nothing if the selected command has no --home flag.
-func (e *Env) CompleteHints(run *kong.Context) {
+// modelFor returns a tree of commands that includes the command named by words.
+func (e *Env) CompleteHints(run *kong.Context, modelFor func(words []string) *kong.Node) {
 	value := func(flag string) any {
 		if f := FindFlag(run.Selected(), flag); f != nil {
 			return f.Target.Interface()
@@ -51,7 +52,7 @@ func (e *Env) CompleteHints(run *kong.Context) {
 		return
 	}
 	dir, _ := home.Locate(given)
-	e.Hints = &Hints{root: run.Model.Node, remote: e.remoteArgs, program: programName(e.Args[0]), isWorker: sync.OnceValue(func() bool {
+	e.Hints = &Hints{modelFor: modelFor, remote: e.remoteArgs, program: programName(e.Args[0]), isWorker: sync.OnceValue(func() bool {
 		return e.remoteArgs != nil || run.Selected().Name == "join" || localnode.IsWitness(dir) || localnode.MayBeWorker(dir)
 	})}
 	e.Hints.SetHome(dir)
@@ -105,7 +106,8 @@ func (h *Hints) Complete(text string) string {
 		if place != "" && (!strings.HasSuffix(place, "master") || h.isWorker()) {
 			return hint
 		}
-		verb, rest := FindVerb(h.root, strings.Fields(command))
+		words := strings.Fields(command)
+		verb, rest := FindVerb(h.modelFor(words), words)
 		home := h.home
 		if verb.Name == "replay" { // it has no default home
 			home = h.dir
@@ -121,7 +123,7 @@ func (h *Hints) Complete(text string) string {
 	})
 }
 
-// Completer returns [hints.complete] as a function. If inJSON is set, the inserted
+// Completer returns [Hints.Complete] as a function. If inJSON is set, the inserted
 // paths are escaped for use inside a JSON string.
 func (h *Hints) Completer(inJSON bool) func(string) string {
 	if h == nil || !inJSON {
@@ -140,7 +142,7 @@ func (h *Hints) Completer(inJSON bool) func(string) string {
 }
 
 // HintWriter is an io.Writer that adds the program path and --home to the commands
-// suggested in each write; see hints.complete.
+// suggested in each write; see [Hints.Complete].
 type HintWriter struct {
 	W        io.Writer
 	complete func(string) string
@@ -157,7 +159,7 @@ func (w HintWriter) Write(p []byte) (int, error) {
 // terminal.
 func (w HintWriter) Fd() uintptr {
 	file, _ := w.W.(*os.File)
-	return file.Fd() // if w.w isn't a file, file is nil and Fd returns an invalid descriptor
+	return file.Fd() // if w.W isn't a file, file is nil and Fd returns an invalid descriptor
 }
 
 // QuoteArg quotes a word for a POSIX shell if necessary.

@@ -13,14 +13,14 @@ func TestQuoteArg(t *testing.T) {
 		"/var/ossec": "/var/ossec", "": "''", "a b": "'a b'", "it's": `'it'\''s'`, "$x": "'$x'", "~": "'~'", "blå": "'blå'",
 	} {
 		if got := QuoteArg(word); got != want {
-			t.Errorf("quoteArg(%q) = %s, want %s", word, got, want)
+			t.Errorf("QuoteArg(%q) = %s, want %s", word, got, want)
 		}
 	}
 }
 
 func TestHints(t *testing.T) {
 	worker := false
-	h := &Hints{root: model(), program: "./t", home: "/h", isWorker: func() bool { return worker }}
+	h := &Hints{modelFor: model, program: "./t", home: "/h", isWorker: func() bool { return worker }}
 	for _, c := range []struct {
 		text, want string
 		worker     bool
@@ -44,7 +44,7 @@ func TestHints(t *testing.T) {
 
 func TestHints_SurviveJSONAndShell(t *testing.T) {
 	const dir = `/my "home"/it's $HOME\ & *;#~(blå)`
-	h := &Hints{root: model(), program: "printf %s,", home: EscapeArg(dir)}
+	h := &Hints{modelFor: model, program: "printf %s,", home: EscapeArg(dir)}
 	var hint string
 	if err := json.Unmarshal([]byte(h.Completer(true)(`"'testudo doctor'"`)), &hint); err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func TestHints_SurviveJSONAndShell(t *testing.T) {
 }
 
 // model returns a grammar with each kind of command that hints treat differently.
-func model() *kong.Node {
+func model([]string) *kong.Node {
 	var grammar struct {
 		Doctor, Files, Node HomeFlag `cmd:""`
 		Demo                struct{} `cmd:""`
