@@ -140,7 +140,7 @@ func checkAlerts(t *testing.T, joined bool) {
 		} {
 			request := plain.NewRequest(http.MethodGet, target, "")
 			a := plain.Send(request)
-			if err := apitest.CheckContract(request, a); err != nil || !strings.Contains(string(a.Body), want) {
+			if err := checkContract(request, a); err != nil || !strings.Contains(string(a.Body), want) {
 				t.Errorf("%s: got %s, %v; want %s", target, a.Body, err, want)
 			}
 		}

@@ -102,7 +102,7 @@ func TestModuleData(t *testing.T) {
 			return len(apitest.Items[any](answer)) > 0
 		})
 		t.Run(op.ID, func(t *testing.T) {
-			if err := apitest.CheckContract(request, answer); err != nil {
+			if err := checkContract(request, answer); err != nil {
 				t.Error(err)
 			}
 			call := methodOf(t, api, op, pathValues)

@@ -230,7 +230,7 @@ func (s *apiSession) send(r apiRequest) apiAnswer {
 	if a.Data.Token != "" && r.op.Credentials == contract.Basic {
 		s.noteToken(a.Data.Token)
 	}
-	if err := apitest.CheckContract(sent, a.Answer); err != nil {
+	if err := checkContract(sent, a.Answer); err != nil {
 		s.fail(r, a, "the contract forbids the answer: "+clip(err.Error()))
 	}
 	if slices.Contains(a.codes(), int(fault.Unspecified)) {

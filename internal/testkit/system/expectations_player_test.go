@@ -156,7 +156,7 @@ func (p *player) attempt(l *expectation) (status int, body any, err error) {
 	if err == nil {
 		err = p.compare(l, e, a, body)
 	}
-	if violation := apitest.CheckContract(r, a); violation != nil {
+	if violation := checkContract(r, a); violation != nil {
 		p.t.Errorf("%s: %s %s: the answer violates the contract: %.600v", l.ID, l.Method, l.Path, violation)
 	}
 	if err = errors.Join(e.err, err); err != nil {

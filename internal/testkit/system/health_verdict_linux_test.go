@@ -199,7 +199,7 @@ func (o *observer) await(t *testing.T, want []string, args ...string) {
 	t.Helper()
 	var got []string
 	var output string
-	if !check.Poll(patience, 300*time.Millisecond, func() bool {
+	if !check.PollSparingly(patience, 300*time.Millisecond, func() bool {
 		got, output = o.problems(args...)
 		return slices.Equal(got, want)
 	}) {

@@ -123,7 +123,7 @@ func TestShipped_IDsMeanTheSameAsInTheOriginal(t *testing.T) {
 		known["rule "+strconv.Itoa(r.ID)] = true
 	}
 	listed := differences(t)
-	for _, r := range runCases(t, theirs, w.Tests) {
+	for _, r := range runCases(t, theirs, long.Sample(w.Tests, 8)) {
 		name := filepath.Base(r.File) + " [" + r.Name + "]"
 		for _, f := range r.Failures {
 			if !known[f.Expected] {
@@ -134,6 +134,9 @@ func TestShipped_IDsMeanTheSameAsInTheOriginal(t *testing.T) {
 			}
 			delete(listed, name)
 		}
+	}
+	if !long.Enabled() {
+		return // the sample lacks most of the listed cases
 	}
 	for name := range listed {
 		t.Errorf("%s is listed as a difference but gives the same rule", name)

@@ -1,13 +1,10 @@
-package apitest
+package system
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 
@@ -16,24 +13,19 @@ import (
 	"github.com/getkin/kin-openapi/routers"
 
 	"testudo/internal/api/contract"
+	"testudo/internal/testkit/apitest"
 )
 
 // loadContract reads the contract from the repository that holds the running test.
 var loadContract = sync.OnceValues(func() (*openapi3.T, error) {
 	openapi3filter.RegisterBodyDecoder("application/xml", openapi3filter.PlainBodyDecoder)
-	dir, err := os.Getwd()
-	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if text, err := os.ReadFile(filepath.Join(dir, "api/openapi.yaml")); err == nil {
-			return openapi3.NewLoader().LoadFromData(text)
-		}
-	}
-	return nil, errors.Join(err, errors.New("there is no api/openapi.yaml above the working directory"))
+	return openapi3.NewLoader().LoadFromFile("../../../api/openapi.yaml")
 })
 
-// CheckContract returns an error unless api/openapi.yaml allows the answer's status,
+// checkContract returns an error unless api/openapi.yaml allows the answer's status,
 // headers and body for the request's operation. If the request matches no operation, the
 // status must be 400, 404 or 405.
-func CheckContract(r *http.Request, a Answer) error {
+func checkContract(r *http.Request, a apitest.Answer) error {
 	document, err := loadContract()
 	if err != nil {
 		return err
