@@ -18,10 +18,11 @@ import (
 // brokenRuleset means that decoders, rules or lists can't be loaded; file and line are named. It
 // is a warning if an older ruleset is in use.
 var brokenRuleset = status.Declaration{
-	Name:     "ruleset-broken",
-	Severity: status.Critical,
-	Title:    "The ruleset can't be loaded",
-	Shared:   true,
+	Name:        "ruleset-broken",
+	Severity:    status.Critical,
+	Title:       "The ruleset can't be loaded",
+	StopsAlerts: true,
+	Shared:      true,
 }
 
 // RulesetState describes the ruleset in use.

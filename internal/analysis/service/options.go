@@ -88,9 +88,10 @@ func (s *Service) outputOptions(a *config.Analysis, labels output.Labels) output
 
 // alertsNotWritten means that the files in logs/alerts can't be written (docs/alerts.md#limits).
 var alertsNotWritten = status.Declaration{
-	Name:     "analysis-alerts-not-written",
-	Severity: status.Critical,
-	Title:    "Alerts can't be written",
+	Name:        "analysis-alerts-not-written",
+	Severity:    status.Critical,
+	Title:       "Alerts can't be written",
+	StopsAlerts: true,
 }
 
 // archivesNotWritten means that the files in logs/archives can't be written

@@ -15,9 +15,10 @@ const retryStart = 5 * time.Second
 
 // notStarted means that a log file or socket of the analysis can't be opened; events wait.
 var notStarted = status.Declaration{
-	Name:     "analysis-not-started",
-	Severity: status.Critical,
-	Title:    "The analysis can't start",
+	Name:        "analysis-not-started",
+	Severity:    status.Critical,
+	Title:       "The analysis can't start",
+	StopsAlerts: true,
 }
 
 // waitForFiles opens the files and sockets. If that fails, for instance on a full disk

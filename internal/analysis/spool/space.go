@@ -27,9 +27,10 @@ const (
 // notWritten means that the spool can't take more events, because its files can't be written;
 // senders wait (docs/reference/spool.md).
 var notWritten = status.Declaration{
-	Name:     "spool-not-written",
-	Severity: status.Critical,
-	Title:    "The event spool can't be written",
+	Name:        "spool-not-written",
+	Severity:    status.Critical,
+	Title:       "The event spool can't be written",
+	StopsAlerts: true,
 }
 
 // store appends records to one segment, and reports whether there was room. The caller holds s.mu.

@@ -144,6 +144,19 @@ func TestWatch_PlannedStop(t *testing.T) {
 	})
 }
 
+func TestWatch_RestartEndsNoProblem(t *testing.T) {
+	upFor := func(uptime time.Duration) why.Report {
+		return why.Report{Node: "w", State: why.Well, Uptime: uptime}
+	}
+	inWorld(t, func(w *world) {
+		w.pass(10*time.Second, node("w", diskLow)).pass(10*time.Second, upFor(time.Minute)) // it began after the start
+		w.expect("began warning disk w", "ended warning disk w")
+		w.pass(time.Hour, node("w", stuck)).expect("began warning stuck w")
+		w.pass(time.Minute, upFor(time.Minute)).pass(time.Minute, node("w", stuck)).expect()
+		w.pass(10*time.Second, upFor(noticeTime)).expect("ended warning stuck w")
+	})
+}
+
 func TestWatch_UnknownIsNotOver(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.pass(time.Minute, node("w", diskLow)).expect("began warning disk w")

@@ -154,7 +154,7 @@ func (b *book) hasRoom(p why.Problem) bool {
 // end announces that the problem of a record has stayed away, and later deletes the record.
 func (b *book) end(now time.Time, v view, key string, exists bool, submit func(event.Health) error) error {
 	r := b.records[key]
-	isOrphan := !exists && !v.lists(r.Nodes) && !v.wouldShow(r)
+	isOrphan := !exists && !v.lists(r.Nodes) && !v.wouldShow(r, now)
 	r.isRemoved = isOrphan && (r.isRemoved || b.last.lists(r.Nodes))
 	switch {
 	case !r.isOpen():
@@ -163,7 +163,7 @@ func (b *book) end(now time.Time, v view, key string, exists bool, submit func(e
 		}
 	case isOrphan && !r.isRemoved && now.Sub(r.Since) > orphanTime:
 		b.forget(key)
-	case exists, !v.wouldShow(r) && !r.isRemoved:
+	case exists, !v.wouldShow(r, now) && !r.isRemoved:
 		r.awaySince = time.Time{}
 	case r.awaySince.IsZero():
 		r.awaySince = now

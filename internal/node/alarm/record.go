@@ -57,7 +57,7 @@ func (r *record) quietTime() time.Duration {
 	case isLoss(r.Name):
 		return time.Second
 	}
-	return 5 * time.Second // a node that has restarted needs a moment to notice its problems
+	return 5 * time.Second
 }
 
 func (r *record) event(state event.HealthState, title string) event.Health {

@@ -17,6 +17,10 @@ const (
 	rankDelay     = 15 * time.Minute // for each node that should have reported the loss of the master
 )
 
+// noticeTime is how long a node that has restarted may take to notice a problem again. For example,
+// a destination that hangs fails only after a timeout.
+const noticeTime = 90 * time.Second
+
 // view is the result of one round.
 type view struct {
 	why.Assessment
@@ -59,12 +63,15 @@ func (v view) rate(p why.Problem, age time.Duration) (severity why.Severity, isD
 
 // wouldShow reports whether the view would have the problem of r if it still existed. The problems
 // of a node that doesn't answer are unknown, and not over.
-func (v view) wouldShow(r *record) bool {
+func (v view) wouldShow(r *record, now time.Time) bool {
 	if len(r.Nodes) == 0 || r.Name == why.NodeRefused.Name {
 		return true
 	}
 	return slices.ContainsFunc(r.Nodes, func(node string) bool {
-		return v.Nodes[node].IsPresent() && (isLoss(r.Name) || !slices.Contains(v.Abridged, node))
+		uptime := v.Uptimes[node]
+		mayHaveForgotten := uptime > 0 && uptime < min(noticeTime, now.Sub(r.Since))
+		tellsAll := !mayHaveForgotten && !slices.Contains(v.Abridged, node)
+		return v.Nodes[node].IsPresent() && (isLoss(r.Name) || tellsAll)
 	})
 }
 

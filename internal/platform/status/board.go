@@ -62,6 +62,8 @@ type Board struct{ *conditionSet }
 
 // conditionSet is the state that a Board shares with its scopes.
 type conditionSet struct {
+	created time.Time
+
 	mu         sync.Mutex
 	conditions map[string]Condition
 	raisedBy   map[string]*Board // the Board that raised each entry of conditions
@@ -69,7 +71,15 @@ type conditionSet struct {
 
 // NewBoard returns an empty board.
 func NewBoard() *Board {
-	return &Board{&conditionSet{conditions: make(map[string]Condition), raisedBy: make(map[string]*Board)}}
+	return &Board{&conditionSet{created: time.Now(), conditions: make(map[string]Condition), raisedBy: make(map[string]*Board)}}
+}
+
+// Age returns how long the board has existed, and so how long its node has had to notice problems.
+func (b *Board) Age() time.Duration {
+	if b == nil {
+		return 0
+	}
+	return time.Since(b.created)
 }
 
 // Scope returns another handle to the same board, for components that stop before the node

@@ -29,6 +29,8 @@ type Declaration struct {
 	Shared bool
 	// Planned means that an operator causes the condition on purpose.
 	Planned bool
+	// StopsAlerts means that the node turns no events into alerts while the condition is critical.
+	StopsAlerts bool
 }
 
 // For returns the declaration for one subject. It appends subject to Name, and to each entry
@@ -60,14 +62,15 @@ func (d Declaration) Unless(names ...string) Declaration {
 // hold no secret.
 func (d Declaration) With(detail, remedy string) Condition {
 	return Condition{
-		Name:      d.Name,
-		Title:     d.Title,
-		Detail:    detail,
-		Remedy:    remedy,
-		Severity:  d.Severity,
-		CoveredBy: d.CoveredBy,
-		Shared:    d.Shared,
-		Planned:   d.Planned,
+		Name:        d.Name,
+		Title:       d.Title,
+		Detail:      detail,
+		Remedy:      remedy,
+		Severity:    d.Severity,
+		CoveredBy:   d.CoveredBy,
+		Shared:      d.Shared,
+		Planned:     d.Planned,
+		StopsAlerts: d.StopsAlerts,
 	}
 }
 
@@ -84,6 +87,8 @@ type Condition struct {
 	CoveredBy []string `json:"covered_by,omitempty"` // shared between copies; don't modify it
 	Shared    bool     `json:"shared,omitempty"`
 	Planned   bool     `json:"planned,omitempty"`
+
+	StopsAlerts bool `json:"-"` // from the Declaration too, but only the node itself needs it
 }
 
 // Conditions is a snapshot of a Board.

@@ -68,14 +68,17 @@ type Assessment struct {
 	// Abridged lists the nodes that have more problems than their reports can hold.
 	Abridged []string
 	Notes    []string // what the verdict lacks, and what is under way
+	// Uptimes holds each node's Report.Uptime.
+	Uptimes map[string]time.Duration
 }
 
 // Assess turns one node's answer to Command into the verdict. It does no I/O and reads no clock.
 func Assess(reports []Report) Assessment {
-	a := Assessment{Nodes: standings(reports)}
+	a := Assessment{Nodes: standings(reports), Uptimes: map[string]time.Duration{}}
 	var found []Problem
 	var settling []string
 	for _, r := range reports {
+		a.Uptimes[r.Node] = max(a.Uptimes[r.Node], r.Uptime)
 		for _, p := range problemsIn(r, reports) {
 			if isSettling(p, r.At) {
 				a.Hidden = append(a.Hidden, p)

@@ -57,6 +57,12 @@ func TestAssess_EachFaultOnce(t *testing.T) {
 	behind := func(since time.Time) []Report {
 		return reportsOf(func(w *world) { w.files = integrity.Status{Ready: true, BehindSince: since} })
 	}
+	leftOutFor := func(age time.Duration) []Report {
+		r := raising("w", filesLeftOut)
+		r.Findings[0].Since = &began
+		r.At = began.Add(age)
+		return []Report{r}
+	}
 	for name, c := range map[string]struct {
 		reports []Report
 		want    string
@@ -72,6 +78,8 @@ func TestAssess_EachFaultOnce(t *testing.T) {
 		"a lost standby and witness": {members, "node-down [b] down; node-down [w] no answer"},
 		"the same from an older one": {older, "node-down [b] down; node-down [w] no answer"},
 		"files on their way":         {behind(time.Now().Add(time.Hour)), ""},
+		"keys on their way":          {leftOutFor(time.Second), ""},
+		"keys left out":              {leftOutFor(SettleTime), "files-left-out [w] has problems"},
 		"files behind":               {behind(began), "files-behind [w1] has problems"},
 		"absent, because it is refused": {reportsOf(func(w *world) {
 			w.absent, w.refusals = []member.Departure{departure("w2")}, []member.Refusal{refused("w2", fault.WrongCluster)}
@@ -158,13 +166,30 @@ func TestRound_WorkerReportsAMuteMaster(t *testing.T) {
 		pairtest.Connect(t, "w1", false, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
 		synctest.Wait()
 		for _, severity := range []Severity{Critical, Warning} {
-			m.cfg.Health.Raise(status.Declaration{Name: "ruleset-broken", Severity: severity}, "", "")
+			m.cfg.Health.Raise(status.Declaration{Name: "ruleset-broken", Severity: severity, StopsAlerts: true}, "", "")
 			m.Round(t.Context())
 			a, duty := w.Round(t.Context())
 			isMute := severity == Critical
 			if duty.Mute != isMute || strings.Contains(describeProblems(a), MasterMute.Name) != isMute {
 				t.Errorf("%s: got %+v and %q", severity, duty, describeProblems(a))
 			}
+		}
+	})
+}
+
+func TestRound_KnowsUptimes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, w := healthyWorld().master(), worker(link{connected: time.Now()}, true, nil)
+		m.cfg.Health = status.NewBoard()
+		time.Sleep(time.Hour)
+		w.cfg.Health = status.NewBoard()
+		pairtest.Connect(t, "w1", false, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
+		time.Sleep(time.Second)
+		if got := m.Round(t.Context()).Uptimes; got["m"] != time.Hour+time.Second || got["w1"] != time.Second {
+			t.Errorf("the master has %v", got)
+		}
+		if a, _ := w.Round(t.Context()); a.Uptimes["w1"] != time.Second {
+			t.Errorf("the worker has %v", a.Uptimes)
 		}
 	})
 }

@@ -38,9 +38,10 @@ type conditionsRequest struct {
 
 // workerConditions is a worker's reply to protocol.NodeCommand.
 type workerConditions struct {
-	Worst   status.Conditions `json:"conditions"`
-	Total   int               `json:"total"`
-	Checked bool              `json:"checked,omitempty"` // see Report.Checked
+	Worst    status.Conditions `json:"conditions"`
+	Total    int               `json:"total"`
+	Checked  bool              `json:"checked,omitempty"` // see Report.Checked
+	UptimeMS int64             `json:"uptime_ms,omitempty"`
 }
 
 // conditions answers protocol.NodeCommand with the problems in the worker's own report.
@@ -62,7 +63,7 @@ func (w *Worker) conditions(payload []byte) ([]byte, error) {
 		}
 	}
 	for n := min(len(all), maxConditions); ; n /= 2 {
-		text, err := json.Marshal(workerConditions{Worst: all[:n], Total: len(all), Checked: true})
+		text, err := json.Marshal(workerConditions{Worst: all[:n], Total: len(all), Checked: true, UptimeMS: w.cfg.Health.Age().Milliseconds()})
 		if len(text) <= rollcall.MaxState {
 			return text, err
 		}
@@ -99,6 +100,7 @@ func (r *Report) askWorker(ctx context.Context, s *session.Session, request cond
 	}
 	c.Worst = c.Worst[:min(len(c.Worst), maxConditions)]
 	r.Checked = c.Checked
+	r.Uptime = time.Duration(c.UptimeMS) * time.Millisecond
 	r.Abridged = c.Total > len(c.Worst)
 	r.addConditions(c.Worst, onNode(r.Node))
 	if r.Abridged {

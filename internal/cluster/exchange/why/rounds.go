@@ -20,12 +20,14 @@ func (m *Master) Round(ctx context.Context) Assessment {
 			m.unfit = append(m.unfit, r.Node)
 		}
 	}
-	return Assess(stamped(m.cfg.Name, reports))
+	a := Assess(stamped(m.cfg.Name, reports))
+	a.Uptimes[m.cfg.Name] = m.cfg.Health.Age()
+	return a
 }
 
 // Own returns the verdict on the master's own conditions.
 func (m *Master) Own() Assessment {
-	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Checked: true}
+	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Checked: true, Uptime: m.cfg.Health.Age()}
 	r.addConditions(m.cfg.Health.All(), onThisNode)
 	return Assess([]Report{r})
 }
@@ -64,13 +66,10 @@ type muteness struct {
 	Reporter string `json:"reporter"`
 }
 
-// muting lists the conditions that, while they are critical, keep events from becoming alerts.
-var muting = []string{"analysis-alerts-not-written", "analysis-not-started", "spool-not-written", "ruleset-broken"}
-
 // muteness returns nil if the master can raise alerts.
 func (m *Master) muteness() *muteness {
 	for _, c := range m.cfg.Health.All() {
-		if c.Severity == Critical && slices.Contains(muting, c.Name) {
+		if c.Severity == Critical && c.StopsAlerts {
 			return &muteness{Master: m.cfg.Name, Cause: c.Title}
 		}
 	}
@@ -99,6 +98,7 @@ const roundsFeature = "rounds"
 func (w *Worker) Round(ctx context.Context) (Assessment, Duty) {
 	duty := Duty{Rank: int(w.rank.Load())}
 	reports := []Report{w.Report()}
+	reports[0].Uptime = w.cfg.Health.Age()
 	if mute := w.mute.Load(); mute != nil {
 		reports[0].add(mute.finding())
 		duty.Mute = mute.Reporter == w.cfg.Name

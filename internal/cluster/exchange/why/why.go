@@ -75,6 +75,8 @@ type Report struct {
 	Checked   bool     `json:"checked,omitempty"`   // the findings include the node's checks of its disks, certificates and settings
 	Abridged  bool     `json:"abridged,omitempty"`  // the node has more problems than Findings holds
 	Witnesses []string `json:"witnesses,omitempty"` // set in a master's report on itself; they have no reports
+
+	Uptime time.Duration `json:"-"` // how long the node has run, or 0 if unknown; only the rounds need it
 }
 
 // Answer is the JSON reply to Command.
