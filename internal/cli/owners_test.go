@@ -31,7 +31,7 @@ const (
 )
 
 // ownersHomes are the homes of testdata/owners.list.
-var ownersHomes = []string{"m", "r", "b", "w"}
+var ownersHomes = []string{"m", "r", "b", "c", "w"}
 
 // TestOwners_UsersHome checks that root leaves only the user's files in a user's home.
 func TestOwners_UsersHome(t *testing.T) {
@@ -143,6 +143,7 @@ func newMachine(t *testing.T, hasAccount bool) *machine {
 		"PATH=" + os.Getenv("PATH"), "GOGC=" + os.Getenv("GOGC"), "TESTUDO_HOME=m", "TESTUDO_LOCAL_LOGS=false",
 		fmt.Sprintf(flags+ports, "M", "m", port(), port(), port(), port()),
 		fmt.Sprintf(flags+ports, "B", "b", port(), port(), port(), port()),
+		fmt.Sprintf(flags+ports, "C", "c", port(), port(), port(), port()),
 		fmt.Sprintf(flags, "W", "w", port()),
 	}
 	t.Cleanup(func() {

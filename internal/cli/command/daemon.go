@@ -67,7 +67,7 @@ func (e *Env) BecomeDaemon() error {
 // the parent process.
 type DaemonReport struct{ pipe *os.File }
 
-// AdoptDaemon redirects e.err to the parent's pipe and returns that pipe as a DaemonReport.
+// AdoptDaemon redirects e.Err to the parent's pipe and returns that pipe as a DaemonReport.
 // It does nothing and returns nil unless BecomeDaemon started this process.
 func AdoptDaemon(e *Env) *DaemonReport {
 	if os.Getenv(daemonVariable) == "" {

@@ -98,15 +98,19 @@ func claimTop(view confine.Dir) error {
 }
 
 // CreateExport creates a new file with mode 0600 at a path that the operator has chosen, for secrets
-// of the home in dir. The file stays its creator's, unless it lies in that home and the home is an
-// ordinary user's.
+// of the home in dir. The file stays its creator's, unless IsInUsersHome.
 func CreateExport(dir, path string) (*os.File, error) {
 	const flag = os.O_RDWR | os.O_CREATE | os.O_EXCL
-	within, err := filepath.Rel(absolute(dir), absolute(path))
-	if err == nil && filepath.IsLocal(within) && isOrdinary(Owner(dir)) {
+	if IsInUsersHome(dir, path) {
 		return owned.OpenFile(path, flag, 0o600)
 	}
 	return os.OpenFile(path, flag, 0o600)
+}
+
+// IsInUsersHome reports whether path lies in the home in dir, and that home is an ordinary user's.
+func IsInUsersHome(dir, path string) bool {
+	within, err := filepath.Rel(absolute(dir), absolute(path))
+	return err == nil && filepath.IsLocal(within) && isOrdinary(Owner(dir))
 }
 
 // NodeIdentity returns the user and group of the node in dir: those of the running process, else

@@ -131,7 +131,7 @@ func (c *Controller) change(ctx context.Context, r Request) (string, error) {
 	case OpDisable:
 		return c.disable(ctx, e)
 	case OpBackup:
-		return "Saved the replicated state in " + r.File + ". It holds all keys, so keep it secret.", backup(ctx, e.replica, r.File)
+		return "Saved the replicated state in " + r.File + ". It holds all keys, so keep it secret.", c.backup(ctx, e.replica, r.File)
 	case OpRestore:
 		return "Restored the replicated state from " + r.File + ".", c.restore(ctx, e.replica, r.File)
 	}

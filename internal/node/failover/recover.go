@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/owned"
@@ -34,7 +35,7 @@ func (c *Controller) promote(ctx context.Context, own *replica.Replica, r Reques
 }
 
 // backup writes the ledger to a new file atomically.
-func backup(ctx context.Context, own *replica.Replica, path string) error {
+func (c *Controller) backup(ctx context.Context, own *replica.Replica, path string) error {
 	if !filepath.IsAbs(path) {
 		return fmt.Errorf("%s isn't an absolute path", path)
 	}
@@ -52,8 +53,11 @@ func backup(ctx context.Context, own *replica.Replica, path string) error {
 		defer close(written)
 		w.CloseWithError(own.Backup(ctx, w))
 	}()
-	private := confine.With(dir, owned.ByCreator()) // the directory's owner must not get the secrets
-	_, err = atomicfile.WriteFrom(private, filepath.Base(path), r, atomicfile.Options{Mode: 0o600, Sync: true})
+	policy := owned.ByCreator() // the owner of any other directory must not get the secrets
+	if home.IsInUsersHome(c.cfg.Node.Home, path) {
+		policy = owned.Inherit()
+	}
+	_, err = atomicfile.WriteFrom(confine.With(dir, policy), filepath.Base(path), r, atomicfile.Options{Mode: 0o600, Sync: true})
 	r.CloseWithError(err)
 	<-written
 	if err != nil {
