@@ -69,10 +69,12 @@ func analysisPaths(a *config.Analysis) []string {
 // isHandedOver reports whether the node will give a regular file to the home's owner before it
 // gives up root; see home.HandOver.
 func (c *check) isHandedOver(name string) bool {
+	if !c.dropsRoot || strings.HasSuffix(name, "/") {
+		return false
+	}
 	var stat unix.Stat_t
 	row, _ := layout.Find(name)
-	return c.dropsRoot && row.Handover != layout.Stays && !strings.HasSuffix(name, "/") &&
-		unix.Lstat(filepath.Join(c.cfg.Home, name), &stat) == nil &&
+	return row.Handover != layout.Stays && unix.Lstat(filepath.Join(c.cfg.Home, name), &stat) == nil &&
 		stat.Uid == 0 && stat.Nlink == 1 && stat.Mode&unix.S_IFMT == unix.S_IFREG
 }
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 
 	"testudo/internal/agents/link/syslogport"
@@ -25,6 +26,12 @@ type wantedPort struct {
 	family   string // "4" or "6" for one family, "" for IPv4 and IPv6
 	address  string
 	service  string // setting that leaves this port to another daemon if set to "external"; may be empty
+}
+
+// socketPort is the port of an open socket.
+type socketPort struct {
+	protocol string // "tcp" or "udp"
+	number   int
 }
 
 const (
@@ -91,6 +98,7 @@ var addressSettings = map[string]string{"cluster.port": "cluster.bind_addr", "au
 // ports tries to open each port that the node needs. It doesn't report a port that is
 // in use by the node itself.
 func (c *check) ports(ctx context.Context) {
+	own := sync.OnceValue(func() map[socketPort]bool { return listeningPorts(c.pid) })
 	ports := wantedPorts(c.cfg)
 	for i, p := range ports {
 		severity, name := config.SeverityError, p.address+" ("+p.protocol+")"
@@ -104,7 +112,9 @@ func (c *check) ports(ctx context.Context) {
 		switch err := p.try(ctx); {
 		case err == nil:
 		case errors.Is(err, syscall.EADDRINUSE):
-			if _, port := p.split(); !c.running || !holdsPort(c.pid, p.protocol, port) {
+			_, number := p.split()
+			mayBeOwn := c.running && (own() == nil || own()[socketPort{p.protocol, number}])
+			if !mayBeOwn {
 				c.add(severity, p.setting, "", name+" is in use by another program; stop that program or choose another port"+externalHint(p.service))
 			}
 		case errors.Is(err, syscall.EACCES):

@@ -3,33 +3,39 @@ package preflight
 import (
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 )
 
-// holdsPort reports whether process pid listens on a port. It also returns true if we
-// lack the permission to inspect that process.
-func holdsPort(pid int, protocol string, port int) bool {
+// listeningPorts returns the ports on which process pid listens. It returns nil if we lack the
+// permission to inspect that process. It is slow, because it reads a row for every connection.
+func listeningPorts(pid int) map[socketPort]bool {
 	dir := fmt.Sprintf("/proc/%d/", pid)
 	files, err := os.ReadDir(dir + "fd")
 	if err != nil {
-		return true
+		return nil
+	}
+	isOpen := map[string]bool{}
+	for _, file := range files {
+		target, err := os.Readlink(dir + "fd/" + file.Name())
+		if os.IsPermission(err) {
+			return nil
+		}
+		isOpen[target] = true
 	}
 	const localColumn, remoteColumn, inodeColumn = 1, 2, 9
-	listening := map[string]bool{}
-	suffix := fmt.Sprintf(":%04X", port)
-	for _, name := range []string{protocol, protocol + "6"} {
+	ports := map[socketPort]bool{}
+	for _, name := range []string{"tcp", "tcp6", "udp", "udp6"} {
 		table, _ := os.ReadFile(dir + "net/" + name) // ignore the error: tcp6 and udp6 don't exist if IPv6 is disabled
 		for line := range strings.Lines(string(table)) {
 			row := strings.Fields(line)
-			if len(row) > inodeColumn && strings.HasSuffix(row[localColumn], suffix) && strings.HasSuffix(row[remoteColumn], ":0000") {
-				listening["socket:["+row[inodeColumn]+"]"] = true
+			if len(row) <= inodeColumn || !strings.HasSuffix(row[remoteColumn], ":0000") || !isOpen["socket:["+row[inodeColumn]+"]"] {
+				continue
 			}
+			_, digits, _ := strings.Cut(row[localColumn], ":")
+			number, _ := strconv.ParseUint(digits, 16, 16) // the kernel writes four hexadecimal digits
+			ports[socketPort{strings.TrimSuffix(name, "6"), int(number)}] = true
 		}
 	}
-	for _, file := range files {
-		if target, err := os.Readlink(dir + "fd/" + file.Name()); listening[target] || os.IsPermission(err) {
-			return true
-		}
-	}
-	return false
+	return ports
 }

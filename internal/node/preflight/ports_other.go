@@ -2,6 +2,5 @@
 
 package preflight
 
-// holdsPort always returns true, because finding the owner of a port needs Linux's
-// /proc.
-func holdsPort(int, string, int) bool { return true }
+// listeningPorts always returns nil, because finding the owner of a port needs Linux's /proc.
+func listeningPorts(int) map[socketPort]bool { return nil }
