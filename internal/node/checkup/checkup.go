@@ -126,6 +126,9 @@ func (c *Checker) readSettings(running *config.Config, maxAge time.Duration) {
 	c.files = files
 	c.read = time.Now()
 	_, c.problems = running.Reread()
+	if isIdentityGone(c.cfg.Identity, running.Home) {
+		c.problems = slices.DeleteFunc(c.problems, IsMissingKey)
+	}
 	c.obstacles = c.cfg.Obstacles(running)
 	c.unread = c.cfg.Unread()
 }

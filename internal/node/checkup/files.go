@@ -50,9 +50,13 @@ func startConditions(obstacles []config.Problem, holder *identity.Holder, home s
 	case len(obstacles) > 0:
 		return status.Conditions{StartBlocked.With("The next start would fail: "+firstOf(obstacles),
 			"Correct that before the node stops, and check it with 'testudo node -t'.")}
-	case holder.Has() && !identity.Exists(home):
+	case isIdentityGone(holder, home):
 		return status.Conditions{StartBlocked.With("The node's identity, "+identity.Path+", is gone, so it couldn't join the cluster after a restart.",
 			"Restore the file from a backup before the node stops.")}
 	}
 	return nil
+}
+
+func isIdentityGone(holder *identity.Holder, home string) bool {
+	return holder.Has() && !identity.Exists(home)
 }

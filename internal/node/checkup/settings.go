@@ -34,6 +34,12 @@ func IsOpenMetrics(p config.Problem) bool {
 	return p.Path == "metrics.address" && strings.Contains(p.Text, "no password")
 }
 
+// IsMissingKey reports whether p says that the shared key is missing. On a node that joined with a
+// token, the real cause is the loss of its identity.
+func IsMissingKey(p config.Problem) bool {
+	return p.Path == "cluster.key" && strings.Contains(p.Text, "Unspecified key")
+}
+
 // settingsConditions judges the files of settings. It skips the warnings that another of the raised
 // conditions quotes.
 func settingsConditions(problems []config.Problem, unread []string, raised status.Conditions) (found status.Conditions) {

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/checkup"
 	"testudo/internal/node/preflight"
@@ -193,14 +194,17 @@ func (x *exam) configuration(context.Context) {
 			continue
 		}
 		text := strings.TrimSuffix(p.String(), ".") + "."
-		switch p.Severity {
-		case config.SeverityError:
+		switch {
+		case checkup.IsMissingKey(p) && !identity.Exists(x.Home):
+			x.fail("If the node joined with a token, restore "+identity.Path+" from a backup. Otherwise correct "+p.File+"; 'testudo node -t' checks it again.", "%s", text).
+				quoting(p.Text).about(thisNode, checkup.SettingsInvalid.Name, "settings-held", checkup.StartBlocked.Name)
+		case p.Severity == config.SeverityError:
 			remedy := "Correct " + p.File
 			if _, err := os.Stat(p.File); errors.Is(err, fs.ErrNotExist) {
 				remedy = "Put " + p.File + " back, or create a new home with 'testudo init'"
 			}
 			x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text).about(thisNode, checkup.SettingsInvalid.Name, "settings-held")
-		case config.SeverityWarning:
+		case p.Severity == config.SeverityWarning:
 			warning := x.warn("Correct it; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text)
 			if x.cfg.APIError != nil && strings.HasSuffix(p.File, config.APIConfPath) {
 				warning.about(thisNode, "settings-held")

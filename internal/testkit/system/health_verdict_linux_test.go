@@ -21,6 +21,7 @@ import (
 	"testudo/internal/cli"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
@@ -96,6 +97,11 @@ var healthFaults = []healthFault{
 	}},
 	{"the master's certificate for the API", "api-certificate-expires", "expires on", func(t *testing.T, m, _ *fleet.Node) {
 		endTomorrow(t, m, config.APITLSDir+"/server.crt", config.APITLSDir+"/server.key")
+	}},
+	{"a worker's deleted identity", "start-blocked", identity.Path, func(t *testing.T, _, w *fleet.Node) {
+		path := filepath.Join(w.Home, identity.Path)
+		check.Must(t, os.Rename(path, path+".away"))
+		t.Cleanup(func() { check.Must(t, os.Rename(path+".away", path)) })
 	}},
 	{"a drained worker", "drained", "drained", func(t *testing.T, m, w *fleet.Node) {
 		mustRun(t, m, "ctl", "drain", w.Name)

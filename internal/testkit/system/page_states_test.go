@@ -120,7 +120,7 @@ var clusterStates = []struct {
 		w.cluster.Nodes[2].Vitals.Ruleset = &survey.Ruleset{Fault: &survey.Fault{Path: "ruleset/rules/a.xml", Reason: "can't be read"}}
 		w.cluster.Nodes[2].Vitals.Conditions = status.Conditions{{Name: "ruleset-broken", Severity: status.Critical}}
 	}, map[string][]string{
-		"/":           {"The cluster works only in part.", "a.xml has an error", "no events are analysed"},
+		"/":           {"The cluster works only in part.", "a.xml has an error", "no events are analysed", "Correct ruleset/rules/a.xml on mgr-03."},
 		"/page/rules": {"The ruleset can’t be loaded on mgr-03.", "mgr-03 No ruleset never 0"},
 	}},
 	{"conditions", func(w *world) {
