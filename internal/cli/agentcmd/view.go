@@ -25,9 +25,8 @@ type agentView struct {
 	counts   bool // print only counts
 }
 
-// agentJSON is the JSON form of an agent, including the alias fields defined in
-// [commonNames]. [encodeJSON] normally adds those aliases, but long lists are streamed
-// and don't go through it.
+// agentJSON is the JSON form of an agent, including the alias fields that [command.WriteJSON]
+// normally adds. Long lists are streamed, and don't go through that function.
 type agentJSON struct {
 	agentreader.Agent
 	Address string `json:"address,omitempty"`

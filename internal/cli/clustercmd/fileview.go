@@ -32,7 +32,7 @@ type fileView struct {
 type heldBack struct {
 	Since  time.Time `json:"since"`
 	Detail string    `json:"detail"`
-	Text   string    `json:"text"` // copy of Detail, under the name that all commands use (commonNames)
+	Text   string    `json:"text"` // copy of Detail, under the name that all commands use
 }
 
 // nodeSummary is one node's connection state and file counts.

@@ -48,7 +48,7 @@ func (h HomeFlag) Locate(confFile string) (string, error) {
 	return dir, nil
 }
 
-// LocateRunning is like locate, but also accepts a directory without ossec.conf if a
+// LocateRunning is like Locate, but also accepts a directory without ossec.conf if a
 // node is running in it, or if it holds a witness.
 func (h HomeFlag) LocateRunning(ctx context.Context) (string, error) {
 	dir, _ := home.Locate(h.Home)

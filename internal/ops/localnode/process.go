@@ -16,13 +16,14 @@ import (
 
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/owned"
 )
 
 // Process is the process of a running node, and what is needed to start it again.
 type Process struct {
 	dir      string
 	pid      int // 0 if it isn't visible here
-	UID, gid int
+	owner    owned.Owner
 	unit     string // the systemd service whose main process it is, or ""
 	isDaemon bool   // "testudo node --daemon" has started it, with flags that Start can do without
 	isStale  bool   // its program has been replaced since, as by an upgrade
@@ -45,12 +46,12 @@ func FindProcess(ctx context.Context, dir string, caller Caller) (*Process, erro
 	}
 	p := &Process{dir: dir, pid: pid, caller: caller}
 	proc := "/proc/" + strconv.Itoa(pid)
-	var owner syscall.Stat_t
-	if syscall.Stat(proc, &owner) != nil {
-		p.UID, p.gid, _ = home.NodeIdentity(dir)
+	info, err := os.Stat(proc)
+	if err != nil {
+		p.owner.UID, p.owner.GID, _ = home.NodeIdentity(dir)
 		return p, nil //nolint:nilerr // the process is outside our pid namespace
 	}
-	p.UID, p.gid = int(owner.Uid), int(owner.Gid)
+	p.owner = owned.Of(info)
 	program, _ := os.Readlink(proc + "/exe") // without these files, the node counts as one in the foreground
 	line, _ := os.ReadFile(proc + "/cmdline")
 	groups, _ := os.ReadFile(proc + "/cgroup")
@@ -74,6 +75,9 @@ func systemctl(ctx context.Context, args ...string) (string, error) {
 	}
 	return text, nil
 }
+
+// IsRoot reports whether the node runs as root.
+func (p *Process) IsRoot() bool { return p.owner.IsRoot() }
 
 // CanStart reports whether Start works. It doesn't for a node in the foreground or in a container.
 func (p *Process) CanStart() bool { return p.unit != "" || p.isDaemon }
@@ -105,11 +109,11 @@ func (p *Process) Start(ctx context.Context) error {
 	}
 	cmd := exec.CommandContext(ctx, program, "node", "--daemon", "--home", p.dir) //nolint:gosec // this very program
 	cmd.Args[0], cmd.Stderr = p.caller.Program, p.caller.Stderr
-	if p.UID == 0 {
+	if p.IsRoot() {
 		cmd.Args = append(cmd.Args, "--root")
-	} else if os.Geteuid() == 0 && home.Owner(p.dir).UID != p.UID { // a node switches only to its home's owner by itself
-		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(p.UID), Gid: uint32(p.gid)}}
-		for _, group := range home.Groups(p.UID, p.gid) {
+	} else if os.Geteuid() == 0 && home.Owner(p.dir).UID != p.owner.UID { // a node switches only to its home's owner by itself
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(p.owner.UID), Gid: uint32(p.owner.GID)}}
+		for _, group := range home.Groups(p.owner.UID, p.owner.GID) {
 			cmd.SysProcAttr.Credential.Groups = append(cmd.SysProcAttr.Credential.Groups, uint32(group))
 		}
 	}

@@ -56,7 +56,7 @@ func (p *Process) restart(ctx context.Context, timeout time.Duration, progress f
 	if !IsWitness(p.dir) {
 		cfg, problems := home.ReadConfig(p.dir, home.StartedAs(p.dir))
 		if p.isStale { // otherwise the node runs the other checks itself
-			problems = preflight.StartProblems(ctx, cfg, problems, p.UID == 0)
+			problems = preflight.StartProblems(ctx, cfg, problems, p.IsRoot())
 		}
 		if err := config.Error(problems); err != nil {
 			return fmt.Errorf("the node goes on running, because it couldn't start again: %s", strings.TrimPrefix(err.Error(), config.ErrInvalid.Error()+":\n"))

@@ -52,7 +52,7 @@ func (p *Plan) Apply(ctx context.Context, content io.Reader) (*Restored, error) 
 		return nil, fmt.Errorf("restore %s, whose node is stopped: %w", p.Dir, err)
 	}
 	report := &Restored{Home: p.Dir, Node: p.archive.Node, Result: result}
-	report.Next = nextSteps(ctx, before, p.archive, p.IsRunning() && p.process.UID == 0)
+	report.Next = nextSteps(ctx, before, p.archive, p.IsRunning() && p.process.IsRoot())
 	report.AwaitsLedger = p.archive.Ledger && p.target.Extra[failover.AddressPath] != nil
 	if !p.IsRunning() {
 		return report, nil
