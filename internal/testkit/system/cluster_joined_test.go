@@ -123,12 +123,18 @@ func TestJoined_RotationUnderLoad(t *testing.T) {
 func startWithRules(t *testing.T, o fleet.Options) *fleet.Fleet {
 	t.Helper()
 	f := newCluster(t, o)
+	installRules(t, f)
+	start(t, f)
+	return f
+}
+
+// installRules gives each node the whole shipped ruleset.
+func installRules(t *testing.T, f *fleet.Fleet) {
+	t.Helper()
 	for _, n := range f.Nodes() {
 		_, err := home.InstallRuleset(n.Home)
 		check.Must(t, err)
 	}
-	start(t, f)
-	return f
 }
 
 // awaitServed waits until all agents are connected and have raised further alerts.

@@ -131,6 +131,7 @@ func TestMonitoring_WithPrometheus(t *testing.T) {
 		}
 		return editConf(n, "<global>", fmt.Sprintf("<syslog_output><server>127.0.0.1</server><port>%d</port></syslog_output><global>", destination.LocalAddr().(*net.UDPAddr).Port))
 	}})
+	installRules(t, f)
 	p := startPrometheus(t, f) // first, because it takes five seconds to find its targets
 	start(t, f)
 	agents, stopAgents := connectAgents(t, f, 8)
