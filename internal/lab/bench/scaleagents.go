@@ -65,7 +65,7 @@ func (b *scaleBench) fullDisk(ctx context.Context) error {
 	}
 	return withMemoryDisk(dir, func(setFull func(bool) error) error {
 		ready := 0
-		r, err := b.withAgents(ctx, fleet.Options{Dir: dir}, 1000, func(ctx context.Context, c *scaleCluster) error {
+		r, err := b.withAgents(ctx, fleet.Options{Dir: dir, OnCallersThread: true}, 1000, func(ctx context.Context, c *scaleCluster) error {
 			if err := poll.Sleep(ctx, b.pause()); err != nil {
 				return err
 			}

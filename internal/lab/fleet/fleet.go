@@ -58,6 +58,9 @@ type Options struct {
 	Flags []string
 	// Program is the executable that the nodes run; empty for this program.
 	Program string
+	// OnCallersThread gives each node the namespaces of the locked thread that starts it. The
+	// node stops when that thread ends.
+	OnCallersThread bool
 }
 
 // Fleet is a cluster of local processes.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -75,15 +76,42 @@ func (n *Node) Start() error {
 	}
 	defer output.Close() // the child has its own descriptor
 	p := &process{cmd: n.command(output), ended: make(chan struct{})}
-	if err := p.cmd.Start(); err != nil {
+	start := p.startOnOwnThread
+	if n.fleet.options.OnCallersThread {
+		start = p.start
+	}
+	if err := start(); err != nil {
 		return fmt.Errorf("start %s: %w", n.Name, err)
+	}
+	n.last = p
+	return nil
+}
+
+func (p *process) start() error {
+	if err := p.cmd.Start(); err != nil {
+		return err
 	}
 	go func() { // Fleet.Close waits for this goroutine
 		defer close(p.ended)
 		p.err = p.cmd.Wait()
 	}()
-	n.last = p
 	return nil
+}
+
+// startOnOwnThread reserves the starting thread until the process ends. The kernel stops a node
+// when that thread ends (see attributes), and any goroutine that locks a free thread may end it.
+func (p *process) startOnOwnThread() error {
+	started := make(chan error)
+	go func() {
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		err := p.start()
+		started <- err
+		if err == nil {
+			<-p.ended
+		}
+	}()
+	return <-started
 }
 
 // SetProgram sets the executable that the next Start runs, as an upgrade does.

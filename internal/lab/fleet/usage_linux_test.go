@@ -2,9 +2,14 @@ package fleet
 
 import (
 	"errors"
+	"fmt"
 	"os"
+	"runtime"
+	"syscall"
 	"testing"
 	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 func TestUsage_RunningAndExited(t *testing.T) {
@@ -57,4 +62,22 @@ func TestCPUOf_IsExact(t *testing.T) {
 	if _, err := cpuOf(1<<22 + 1); err == nil {
 		t.Error("cpuOf succeeded for a missing process")
 	}
+}
+
+func TestStart_NodeOutlivesTheCallersThread(t *testing.T) {
+	n := newTestFleet(t, Options{}, "").Master()
+	threads := make(chan int)
+	go func() {
+		runtime.LockOSThread() // never unlocked: the thread ends with this goroutine
+		if err := n.Start(); err != nil {
+			t.Error(err)
+		}
+		threads <- syscall.Gettid()
+	}()
+	thread := <-threads
+	check.Eventually(t, "the thread has ended", func() bool {
+		_, err := os.Stat(fmt.Sprint("/proc/self/task/", thread))
+		return err != nil || thread == os.Getpid() // Go never ends the main thread
+	})
+	check.Must(t, n.WaitReady(t.Context()))
 }
