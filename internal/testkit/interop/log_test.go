@@ -71,6 +71,12 @@ var (
 // traceback counts as part of the log line before it.
 func (n *node) unexplained(known []explanation) []string {
 	known = slices.Concat(known, defaultsWarnings(ours.node()))
+	if n.isExternal() {
+		known = append(known, explanation{
+			ours.node(), `\(1210\): Queue .* not accessible|Alerts about the cluster's health may come late`,
+			"the node has an alert about the missing daemons, and no wazuh-analysisd takes it",
+		})
+	}
 	var bad []string
 	explained := false // whether the previous log line was an expected warning or error
 	for i, line := range n.lines() {

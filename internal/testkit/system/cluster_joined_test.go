@@ -123,7 +123,9 @@ func TestJoined_RotationUnderLoad(t *testing.T) {
 func startWithRules(t *testing.T, o fleet.Options) *fleet.Fleet {
 	t.Helper()
 	f := newCluster(t, o)
-	installRules(t, f)
+	if o.Program == "" {
+		installRules(t, f)
+	}
 	start(t, f)
 	return f
 }

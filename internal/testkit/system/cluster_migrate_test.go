@@ -1,6 +1,7 @@
 package system
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -32,18 +33,25 @@ func TestMigrate_AfterRollingUpgrade(t *testing.T) {
 		"two masters and a witness": {Workers: 2, Masters: 2, Witness: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o.Program, o.Prepare = previous, keepAddresses
+			o.Program, o.Prepare = previous, fitEarlierRelease
 			migrate(t, o)
 		})
 	}
 }
 
-// keepAddresses reduces testudo.yaml to the sections with addresses, because an older release
-// doesn't know all the others.
-func keepAddresses(n *fleet.Node) error {
+// fitEarlierRelease reduces testudo.yaml to the sections with addresses, and lets the node's program
+// install its own ruleset. An earlier release can't load today's files.
+func fitEarlierRelease(n *fleet.Node) error {
 	text := regexp.MustCompile(`(?m)^\s*(#.*)?\n`).ReplaceAllString(readFile(n, layout.Settings), "")
 	kept := regexp.MustCompile(`(?m)^(metrics|enrolment|masters):\n( .*\n)+`).FindAllString(text, -1)
-	return save(n.Home, layout.Settings, []byte(strings.Join(kept, "")))
+	if err := save(n.Home, layout.Settings, []byte(strings.Join(kept, ""))); err != nil {
+		return err
+	}
+	if err := os.RemoveAll(filepath.Join(n.Home, "ruleset")); err != nil {
+		return err
+	}
+	_, err := n.Run(context.Background(), "", "ruleset", "install")
+	return err
 }
 
 func migrate(t *testing.T, o fleet.Options) {

@@ -23,7 +23,7 @@ func TestMixed_KeysAndGroups(t *testing.T) {
 	current, err := os.Executable()
 	check.Must(t, err)
 	t.Run("fixed master", func(t *testing.T) {
-		f := newCluster(t, fleet.Options{Workers: 2, Program: previous, Prepare: keepAddresses})
+		f := newCluster(t, fleet.Options{Workers: 2, Program: previous, Prepare: fitEarlierRelease})
 		f.Workers()[0].SetProgram(current)
 		start(t, f)
 		m, master := newMixed(t, f), f.Master()
@@ -34,7 +34,7 @@ func TestMixed_KeysAndGroups(t *testing.T) {
 		}
 	})
 	t.Run("elected master", func(t *testing.T) {
-		f := startCluster(t, fleet.Options{Workers: 2, Masters: 3, Program: previous, Prepare: keepAddresses})
+		f := startCluster(t, fleet.Options{Workers: 2, Masters: 3, Program: previous, Prepare: fitEarlierRelease})
 		check.Must(t, f.WaitMembers(within(t, time.Minute)))
 		old, upgraded := f.Master(), f.Workers()[0]
 		upgraded.SetProgram(current)

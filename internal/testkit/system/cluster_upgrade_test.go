@@ -2,6 +2,7 @@ package system
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -25,7 +26,8 @@ func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
 	previous := need.PreviousBinary.Require(t)
 	current, err := os.Executable()
 	check.Must(t, err)
-	f := startCluster(t, fleet.Options{Workers: 2, Program: previous, Prepare: renameMaster})
+	prepare := func(n *fleet.Node) error { return errors.Join(fitEarlierRelease(n), renameMaster(n)) }
+	f := startWithRules(t, fleet.Options{Workers: 2, Program: previous, Prepare: prepare})
 	master, workers := f.Master(), f.Workers()
 	const agentCount = 30
 	agents, stopAgents := connectAgents(t, f, agentCount)

@@ -47,6 +47,9 @@ func newCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 			t.Error(err)
 		}
 	})
+	if o.Program != "" { // another release has other files of rules
+		return f
+	}
 	for _, n := range f.Nodes() {
 		long.SampleRuleset(t, n.Home)
 	}
