@@ -24,16 +24,21 @@ func mustScan(t *testing.T, tree *Tree) *Scan {
 func awaitEqual(t *testing.T, watched, plain *Tree, notified func() bool) *Scan {
 	t.Helper()
 	want := mustScan(t, plain)
-	for {
-		got := mustScan(t, watched)
-		d := manifest.Compare(want.Manifest, got.Manifest)
-		if d.Empty() && fmt.Sprint(got.Unreadable) == fmt.Sprint(want.Unreadable) {
-			return got
+	var got *Scan
+	check.Within(t, 30*time.Second, func() string {
+		got = mustScan(t, watched)
+		if d := manifest.Compare(want.Manifest, got.Manifest); !d.Empty() {
+			if !notified() {
+				t.Fatalf("no notification, and the scans differ by %v", d)
+			}
+			return fmt.Sprint("the scans differ by ", d)
 		}
-		if !notified() {
-			t.Fatalf("the scans differ by %v; problems %v, want %v", d, got.Unreadable, want.Unreadable)
+		if fmt.Sprint(got.Unreadable) != fmt.Sprint(want.Unreadable) { // an invalid name causes no notification
+			return fmt.Sprintf("problems %v, want %v", got.Unreadable, want.Unreadable)
 		}
-	}
+		return ""
+	})
+	return got
 }
 
 func TestScan_FollowsRandomChangesWithoutFullScans(t *testing.T) {
@@ -73,6 +78,24 @@ func TestScan_FollowsRandomChangesWithoutFullScans(t *testing.T) {
 	if full := last.FullScans - first.FullScans; full > 1 { // one may be due on a slow machine
 		t.Errorf("%d full scans", full)
 	}
+}
+
+// The watch finds the directory under its new path before it learns that the old one is gone.
+func TestScan_FollowsDirectoryMovedIntoANewOne(t *testing.T) {
+	t.Parallel()
+	h := newHome(t).write("etc/rules/old/sub/a", "1")
+	tree, plain := h.open(), h.open()
+	notified, quiet := watching(h, tree)
+	mustScan(t, tree)
+	tree.followers.mu.Lock() // the watch waits at the next event
+	h.write("etc/rules/b", "")
+	check.Must(t, os.Mkdir(h.path("etc/rules/new"), 0o770))
+	check.Must(t, os.Rename(h.path("etc/rules/old"), h.path("etc/rules/new/old")))
+	tree.followers.mu.Unlock()
+	quiet()
+	awaitEqual(t, tree, plain, notified)
+	h.write("etc/rules/new/old/sub/a", "22")
+	awaitEqual(t, tree, plain, notified)
 }
 
 func TestScan_FindsWhatTheWatchMisses(t *testing.T) {

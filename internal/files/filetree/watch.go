@@ -111,6 +111,7 @@ type watch struct {
 	dangling []string            // links to synchronised directories whose targets are missing
 	polled   map[string]stamp    // linked and mounted files, whose changes cause no events
 	moved    bool                // events were lost, or a synchronised directory itself was renamed or replaced
+	renamed  bool                // a subdirectory was renamed, so restoreLost is due
 	aliased  bool                // a directory is watched under two paths, and its events name only one
 
 	failed         map[string]struct{} // directories that can't be watched, at most maxFailed
@@ -145,7 +146,7 @@ func (w *watch) run(ctx context.Context) {
 			timer.Stop()
 			return
 		case event := <-w.notify.Events:
-			if w.relevant(event) {
+			if w.relevant(event) || w.renamed {
 				start()
 			}
 		case err := <-w.notify.failure:
@@ -164,6 +165,8 @@ func (w *watch) run(ctx context.Context) {
 			waiting = false
 			if w.moved {
 				w.renew()
+			} else if w.renamed {
+				w.restoreLost()
 			}
 			w.subscribers.wake()
 		}

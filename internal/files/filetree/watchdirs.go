@@ -17,6 +17,7 @@ import (
 // renew replaces all watches.
 func (w *watch) renew() {
 	w.moved = false
+	w.renamed = false
 	fresh, err := w.newWatch()
 	if err != nil {
 		w.fail(".", err)
@@ -30,6 +31,7 @@ func (w *watch) renew() {
 // renewBelow replaces the watches at and below a path whose directory has moved. They have moved
 // with it, but would keep reporting the old paths.
 func (w *watch) renewBelow(rel string) {
+	w.renamed = true
 	for dir := range w.dirs {
 		if isWithin(dir, rel) {
 			_ = w.notify.Remove(filepath.Join(w.home, dir)) // fails only if the watch is gone already
@@ -44,6 +46,25 @@ func (w *watch) renewBelow(rel string) {
 	}
 	if info, err := os.Lstat(filepath.Join(w.home, rel)); err == nil && info.IsDir() {
 		w.addBelow(rel)
+	}
+}
+
+// restoreLost watches the directories that a rename has left without a watch. A directory that is
+// added under its new path while the old one is still watched shares that watch, and loses it too.
+func (w *watch) restoreLost() {
+	w.renamed = false
+	isWatched := map[string]bool{}
+	for _, path := range w.notify.WatchList() {
+		isWatched[path] = true
+	}
+	for rel := range w.dirs {
+		path := filepath.Join(w.home, rel)
+		if isWatched[path] {
+			continue
+		}
+		if info, err := os.Lstat(path); err == nil && info.IsDir() && w.addBelow(rel) {
+			w.notePath(rel)
+		}
 	}
 }
 
