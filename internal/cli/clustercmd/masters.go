@@ -113,9 +113,19 @@ type mastersTransferCmd struct {
 	Node string `arg:"" name:"node" help:"Name of the standby that becomes the master."`
 }
 
-// Run transfers the master role to another node.
+// Run transfers the master role to another node, and waits until the workers have followed.
 func (c *mastersTransferCmd) Run(e *command.Env) error {
-	return c.masters().run(e, failover.Request{Op: failover.OpTransfer, Name: c.Node})
+	client, dir, err := c.Reach(e, c.HomeFlag)
+	if err != nil {
+		return err
+	}
+	return client.Interrupt(e.Ctx, ctl.ReconnectTime, c.Progress(e), func() error {
+		report, err := client.Masters(e.Ctx, failover.Request{Op: failover.OpTransfer, Name: c.Node})
+		if err != nil {
+			return command.WithRemedy(err, dir)
+		}
+		return c.masters().print(e, report)
+	})
 }
 
 type mastersPromoteCmd struct {

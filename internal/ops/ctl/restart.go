@@ -62,6 +62,9 @@ func (r *Rollout) Run(ctx context.Context) error {
 	if err != nil || len(names) == 0 {
 		return err
 	}
+	if err := r.awaitNodes(ctx, report); err != nil { // the master's restart has cut them off
+		return fmt.Errorf("the restarts are done, but %w; see 'testudo status'", err)
+	}
 	return (&Mover{Client: r.Client, Timeout: r.Timeout, Progress: r.Progress}).AwaitReturn(ctx)
 }
 

@@ -24,9 +24,17 @@ import (
 // masterlessWait is how long Restart waits for a node that had no master to be ready.
 const masterlessWait = 3 * time.Second
 
-// Restart checks the node's settings, restarts it and waits until it is ready. timeout limits
-// each wait. progress receives sentences for the operator.
+// Restart checks the node's settings, restarts it and waits until it is ready; a master also waits
+// for its workers. timeout limits each wait. progress receives sentences for the operator.
 func (p *Process) Restart(ctx context.Context, timeout time.Duration, progress func(string)) error {
+	restart := func() error { return p.restartAndWait(ctx, timeout, progress) }
+	if IsWitness(p.dir) || ctl.IsWorker(ctx, p.dir) {
+		return restart()
+	}
+	return ctl.New(p.dir).Interrupt(ctx, timeout, progress, restart)
+}
+
+func (p *Process) restartAndWait(ctx context.Context, timeout time.Duration, progress func(string)) error {
 	began := time.Now()
 	name := Describe(p.dir).Node
 	_, lost := ctl.New(p.dir).Nodes(ctx, nil)

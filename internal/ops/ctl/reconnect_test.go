@@ -1,0 +1,84 @@
+package ctl
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"testudo/internal/api/call/localsock"
+	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/transport/operator"
+)
+
+// restartingMaster is the master m, whose workers return step by step after its restart.
+type restartingMaster struct {
+	mu      sync.Mutex
+	run     string
+	workers []rollout.State
+	later   [][]rollout.State // the workers of each report after the restart; the last ones stay
+}
+
+func (m *restartingMaster) handle(_ context.Context, r rollout.Request) (rollout.Report, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if r.Restart == "m" {
+		m.run = "second"
+	} else if m.run == "second" && len(m.later) > 0 {
+		m.workers, m.later = m.later[0], m.later[1:]
+	}
+	own := rollout.State{Node: "m", Run: m.run, Ready: true}
+	return rollout.Report{Nodes: append([]rollout.State{own}, m.workers...)}, nil
+}
+
+func (m *restartingMaster) serve(t *testing.T) *Client {
+	m.run = "first"
+	handlers := operator.Handlers{rollout.Command.Name: rollout.Command.Handler(m.handle)}
+	return New(serveHome(t, localsock.Commands{Operator: handlers}))
+}
+
+func TestRestartOfMaster_WaitsForItsWorkers(t *testing.T) {
+	ready := rollout.State{Node: "w", Run: "first", Ready: true}
+	starting := rollout.State{Node: "w", Run: "first"}
+	wazuh := rollout.State{Node: "z", Unsupported: "it runs Wazuh"}
+	frozen := rollout.State{Node: "f", Unknown: "timeout"}
+	restarts := map[string]func(*testing.T, *Client) error{
+		"rollout": func(t *testing.T, c *Client) error {
+			r := Rollout{Client: c, Names: []string{"m"}, Timeout: time.Minute, Progress: func(string) {}}
+			return r.Run(t.Context())
+		},
+		"interrupt": func(t *testing.T, c *Client) error {
+			return c.Interrupt(t.Context(), ReconnectTime, func(line string) { t.Error(line) }, func() error {
+				_, err := c.Restart(t.Context(), rollout.Request{Restart: "m"})
+				return err
+			})
+		},
+	}
+	for name, restart := range restarts {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m := &restartingMaster{
+				workers: []rollout.State{frozen, ready, wazuh},
+				later:   [][]rollout.State{nil, nil, {ready}, {starting, wazuh}, {ready, wazuh}},
+			}
+			if err := restart(t, m.serve(t)); err != nil {
+				t.Fatal(err)
+			}
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			if len(m.later) > 0 {
+				t.Errorf("the restart has ended with the workers %+v", m.workers)
+			}
+		})
+	}
+}
+
+func TestRollout_NamesAWorkerThatStaysAway(t *testing.T) {
+	m := &restartingMaster{workers: []rollout.State{{Node: "w", Run: "first", Ready: true}}, later: [][]rollout.State{nil}}
+	r := Rollout{Client: m.serve(t), Names: []string{"m"}, Timeout: time.Nanosecond, Progress: func(string) {}}
+	err := r.Run(t.Context())
+	if err == nil || !strings.Contains(err.Error(), "w isn't connected") {
+		t.Errorf("error %v, want one that names w", err)
+	}
+}
