@@ -171,6 +171,7 @@ func (f *Fleet) Run(ctx context.Context) {
 	defer leave()
 	agents.Go(func() { f.connect(sending, online, &agents) })
 	f.send(sending)
+	f.awaitAnswers(ctx)
 	leave()
 	agents.Wait()
 	f.tally.ended(time.Since(f.began))
@@ -191,6 +192,19 @@ func (f *Fleet) connect(starting, online context.Context, agents *sync.WaitGroup
 		agents.Go(func() { m.Run(online) })
 		f.started.Add(1)
 	}
+}
+
+// answerTime bounds the wait of awaitAnswers.
+const answerTime = 10 * time.Second
+
+// awaitAnswers waits for the outcome of the agents' first attempts to connect. Otherwise a short run
+// would report that they can't connect to a node that is only busy.
+func (f *Fleet) awaitAnswers(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	defer cancel()
+	_ = poll.UntilTrue(ctx, countEvery, func() bool { // Report counts the agents without a connection
+		return f.tally.connections.Load()+int64(f.status().Failed) >= f.started.Load()
+	})
 }
 
 // send generates events at the configured rate and hands them to the agents

@@ -34,6 +34,7 @@ type fakeNode struct {
 	home string
 	l    *listener.Listener
 	stop func()
+	busy sync.WaitGroup // delays acknowledgements
 
 	mu       sync.Mutex
 	archives *os.File
@@ -85,6 +86,7 @@ func (s *fakeNode) server() fakeagent.Server {
 
 // Control acknowledges start-up messages and keep-alives.
 func (s *fakeNode) Control(from listener.Peer, text []byte) {
+	s.busy.Wait()
 	if bytes.HasPrefix(text, []byte("agent startup")) || bytes.Contains(text, []byte("\n")) {
 		_ = s.l.Reply(from, []byte("#!-agent ack ")) // ignore the error: the agent may have disconnected
 	}
@@ -131,6 +133,26 @@ func TestFleet_FindsEveryEventOnce(t *testing.T) {
 	}
 	if len(r.Archives) != 2 || r.Archives[0].Events == 0 || r.Archives[1].Events == 0 {
 		t.Errorf("archives: %+v", r.Archives)
+	}
+}
+
+func TestFleet_ShortRunWaitsForABusyNode(t *testing.T) {
+	t.Parallel()
+	keys := fleetKeys(2)
+	s := newFakeNode(t, keys)
+	s.busy.Add(1)
+	answer := sync.OnceFunc(s.busy.Done)
+	defer answer()
+	f, err := simulate.NewFleet(simulate.FleetOptions{
+		Keys: keys, Servers: []fakeagent.Server{s.server()}, Rate: 50, Duration: 500 * time.Millisecond, Homes: []string{s.home},
+		Status: func(simulate.FleetStatus) { answer() }, // after a second
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.Run(t.Context())
+	if r := f.Report(); r.Connections != 2 || r.Unsent != 0 || r.Arrived != r.Sent {
+		t.Errorf("got %+v", r)
 	}
 }
 
