@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +17,7 @@ import (
 
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/osthread"
 	"testudo/internal/platform/owned"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
@@ -125,7 +125,7 @@ func newMachine(t *testing.T, hasAccount bool) *machine {
 		files["group"] += fmt.Sprintf("%s:x:%d:\n", home.Account, accountID)
 	}
 
-	runtime.LockOSThread() // never unlocked: the thread and its mount namespace end with the test
+	osthread.Claim()
 	check.Must(t, unix.Unshare(unix.CLONE_NEWNS))
 	check.Must(t, unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""))
 	check.Must(t, os.Chmod(m.dir, 0o755), os.Mkdir(filepath.Join(m.dir, "sigma"), 0o755))

@@ -1,11 +1,10 @@
 package home
 
 import (
-	"runtime"
-
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/platform/lowport"
+	"testudo/internal/platform/osthread"
 )
 
 // RunAs runs f on a separate thread that has the given user and group, so that the
@@ -14,7 +13,7 @@ import (
 func RunAs(uid, gid int, f func()) error {
 	done := make(chan error)
 	go func() {
-		runtime.LockOSThread() // never unlocked: the thread ends with this goroutine
+		osthread.Claim()
 		// Use raw system calls, because Go's wrappers would change the credentials of
 		// all threads. Package unix changes the groups of this thread only.
 		if err := unix.Setgroups(Groups(uid, gid)); err != nil {

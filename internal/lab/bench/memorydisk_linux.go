@@ -3,10 +3,11 @@ package bench
 import (
 	"errors"
 	"fmt"
-	"runtime"
 
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
+
+	"testudo/internal/platform/osthread"
 )
 
 // withMemoryDisk mounts a tmpfs on dir and calls run, which can make the file system full and
@@ -32,7 +33,7 @@ func withMemoryDisk(dir string, run func(setFull func(bool) error) error) error 
 	}
 	var g errgroup.Group
 	g.Go(func() error {
-		runtime.LockOSThread() // never unlocked: no other goroutine may run in the namespace
+		osthread.Claim()
 		err := unix.Unshare(unix.CLONE_NEWNS)
 		if err == nil {
 			err = unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, "")

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
 	"syscall"
 	"testing"
 	"time"
 
+	"testudo/internal/platform/osthread"
 	"testudo/internal/testkit/check"
 )
 
@@ -68,7 +68,7 @@ func TestStart_NodeOutlivesTheCallersThread(t *testing.T) {
 	n := newTestFleet(t, Options{}, "").Master()
 	threads := make(chan int)
 	go func() {
-		runtime.LockOSThread() // never unlocked: the thread ends with this goroutine
+		osthread.Claim()
 		if err := n.Start(); err != nil {
 			t.Error(err)
 		}
@@ -77,7 +77,7 @@ func TestStart_NodeOutlivesTheCallersThread(t *testing.T) {
 	thread := <-threads
 	check.Eventually(t, "the thread has ended", func() bool {
 		_, err := os.Stat(fmt.Sprint("/proc/self/task/", thread))
-		return err != nil || thread == os.Getpid() // Go never ends the main thread
+		return err != nil
 	})
 	check.Must(t, n.WaitReady(t.Context()))
 }

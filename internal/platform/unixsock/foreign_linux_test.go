@@ -6,11 +6,11 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
 
+	"testudo/internal/platform/osthread"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
@@ -46,7 +46,7 @@ func listenAs(t *testing.T, uid int, path string) (err error) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		runtime.LockOSThread() // never unlocked, so that no other goroutine runs as this user
+		osthread.Claim()
 		if _, _, errno := syscall.RawSyscall(syscall.SYS_SETRESUID, ^uintptr(0), uintptr(uid), 0); errno != 0 {
 			err = errno
 			return

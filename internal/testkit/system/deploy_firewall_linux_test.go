@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -15,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/platform/osthread"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
@@ -43,7 +43,7 @@ type lan struct {
 }
 
 func newLAN(t *testing.T) *lan {
-	runtime.LockOSThread() // never unlocked: the thread ends with the test
+	osthread.Claim()
 	namespace := func() *os.File {
 		check.Must(t, unix.Unshare(unix.CLONE_NEWNET))
 		file, err := os.Open("/proc/thread-self/ns/net")

@@ -2,12 +2,12 @@ package member
 
 import (
 	"net"
-	"runtime"
 	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/platform/osthread"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
@@ -16,7 +16,7 @@ import (
 // so that the port is not exposed.
 func TestListen_Everywhere(t *testing.T) {
 	need.NetworkNamespace.Require(t)
-	runtime.LockOSThread() // never unlocked: the thread ends with the test
+	osthread.Claim()
 	check.Must(t, unix.Unshare(unix.CLONE_NEWNET))
 	startLoopback(t)
 	ln, err := Listen(t.Context(), "0.0.0.0:0")
