@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -236,6 +237,7 @@ func (s *sim) awaitWorkers(onlyKeys bool) bool {
 	if !equal {
 		s.fail("%s", difference)
 	}
+	synctest.Wait() // watchKeys may not have counted the last change yet
 	return equal
 }
 
