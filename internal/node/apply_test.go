@@ -145,9 +145,11 @@ func TestReload_LevelsLabelsAndFiles(t *testing.T) {
 	}
 	l.change(`<global><jsonout_output>no</jsonout_output></global>`)
 	l.analyse("alarm three")
+	const started = `(.*Manager started.*\n)?` // the node sends this event after a delay
 	for file, want := range map[string]string{
-		"alerts/alerts.json": `^[^\n]*"mail":true.*"site":"north".*alarm two[^\n]*\n$`, "archives/archives.json": `^[^\n]*alarm two[^\n]*\n$`,
-		"alerts/alerts.log": `^\*\* Alert [^*]*alarm three\n+$`,
+		"alerts/alerts.json":     `^[^\n]*"mail":true.*"site":"north".*alarm two[^\n]*\n$`,
+		"archives/archives.json": `^` + started + `[^\n]*alarm two[^\n]*\n` + started + `$`,
+		"alerts/alerts.log":      `^\*\* Alert [^*]*alarm three\n+$`,
 	} {
 		check.Within(t, time.Minute, func() string {
 			if got, _ := os.ReadFile(filepath.Join(l.dir, "logs", file)); !regexp.MustCompile(want).Match(got) {

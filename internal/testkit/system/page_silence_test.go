@@ -14,19 +14,21 @@ import (
 	"sync"
 	"testing"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/apitest"
 )
 
-// alertsOf returns the ids of the rules of a node's alerts, in order.
+// alertsOf returns the ids of the rules of a node's alerts, in order. It leaves out the node's own
+// alerts, such as the one about its start, because they come at any time.
 func alertsOf(n *apitest.Node) (ids []string) {
 	files, _ := filepath.Glob(n.Path("logs/alerts/*/*/*.json")) // the pattern is valid
 	for _, file := range files {
 		text, _ := os.ReadFile(file) // an unreadable file makes the wait fail
 		for line := range strings.Lines(string(text)) {
-			var a struct{ Rule struct{ ID string } }
-			if json.Unmarshal([]byte(line), &a) == nil {
+			var a struct{ Rule, Agent struct{ ID string } }
+			if json.Unmarshal([]byte(line), &a) == nil && a.Agent.ID != event.NodeID {
 				ids = append(ids, a.Rule.ID)
 			}
 		}
