@@ -53,8 +53,12 @@ func (w *watch) renewBelow(rel string) {
 // added under its new path while the old one is still watched shares that watch, and loses it too.
 func (w *watch) restoreLost() {
 	w.renamed = false
+	watched := w.notify.WatchList()
+	if w.hasAllDirs(watched) {
+		return
+	}
 	isWatched := map[string]bool{}
-	for _, path := range w.notify.WatchList() {
+	for _, path := range watched {
 		isWatched[path] = true
 	}
 	for rel := range w.dirs {
@@ -66,6 +70,19 @@ func (w *watch) restoreLost() {
 			w.notePath(rel)
 		}
 	}
+}
+
+// hasAllDirs reports whether paths names every directory of w.dirs. It allocates nothing, because
+// it runs after each rename, and so whenever a group is removed.
+func (w *watch) hasAllDirs(paths []string) bool {
+	found := 0
+	for _, path := range paths {
+		rel, _ := filepath.Rel(w.home, path) // can't fail: each path begins with the home
+		if _, ok := w.dirs[rel]; ok {
+			found++
+		}
+	}
+	return found == len(w.dirs)
 }
 
 // linkMended reports whether the target of a dangling link has appeared. This must be
