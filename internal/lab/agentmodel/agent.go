@@ -1,6 +1,7 @@
 package agentmodel
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -36,16 +37,20 @@ type Agent struct {
 	replies []string // the node's replies that wait to be handled
 }
 
-// counts holds an Agent's counters. It implements fakeagent.Watcher.
+// counts holds an Agent's counters. It passes each call on to the caller's Watcher.
 type counts struct {
-	fakeagent.NopWatcher
+	fakeagent.Watcher
 	connections, sent, states, replies atomic.Int64
 	room                               chan struct{} // notified when the connection has sent messages
 }
 
-func (c *counts) Connected(fakeagent.Server, time.Duration) { c.connections.Add(1) }
+func (c *counts) Connected(server fakeagent.Server, took time.Duration) {
+	c.Watcher.Connected(server, took)
+	c.connections.Add(1)
+}
 
 func (c *counts) Sent(events int) {
+	c.Watcher.Sent(events)
 	c.sent.Add(int64(events))
 	wakeup.Notify(c.room)
 }
@@ -58,11 +63,12 @@ type Counts struct {
 	Replies     int // replies to checks
 }
 
-// NewAgent returns an agent that isn't connected yet. It sets c.Watcher and c.Command.
+// NewAgent returns an agent that isn't connected yet. It sets c.Command.
 // Agents may share tables that don't change.
 func NewAgent(c fakeagent.Config, tables []*Table) (*Agent, error) {
 	a := &Agent{tables: tables, work: make(chan struct{}, 1)}
 	a.counts.room = make(chan struct{}, 1)
+	a.counts.Watcher = cmp.Or[fakeagent.Watcher](c.Watcher, fakeagent.NopWatcher{})
 	c.Watcher, c.Command = &a.counts, a.receive
 	var err error
 	if a.Line, err = fakeagent.New(c); err != nil {

@@ -67,6 +67,9 @@ func (a *Agent) Waiting() int {
 	return a.out.waiting
 }
 
+// Reconnect closes the connection and opens another, as force_reconnect_interval does.
+func (a *Agent) Reconnect() { a.out.end(reconnect) }
+
 // ErrRefused is passed to a Watcher if the node answers the start-up message with
 // anything but an ack.
 var ErrRefused = errors.New("the node refused the agent")
