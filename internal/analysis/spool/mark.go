@@ -21,13 +21,17 @@ import (
 // start report what was lost. It is outside the spool's directory, so it outlives its deletion.
 //
 // Its lines are markMagic, and "SEQUENCE TEXT" for each recent active response. Line feeds
-// pad it to markSize, so that one write replaces it, even on a full disk.
+// pad it to markSize, so that one write replaces it, even on a full disk. One byte for
+// each segment's number follows, which says whether the segment exists.
 const (
 	markMagic    = "active v1\n"
 	stoppedMagic = "stopped v1\n" // replaces markMagic at a clean stop
 	markSize     = 4096
 	maxResponses = 16
 	maxLine      = (markSize - len(markMagic)) / maxResponses
+
+	hasSegment = '#'
+	noSegment  = '\n'
 
 	// responseTime is how long a response is assumed to wait in the node's queues and sockets.
 	responseTime = time.Minute
@@ -58,13 +62,47 @@ func (m *mark) write(file *os.File) error {
 }
 
 func (s *Spool) createMark() (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	segments := bytes.Repeat([]byte{noSegment}, len(s.segments))
+	for number, g := range s.segments {
+		if g != nil {
+			segments[number] = hasSegment
+		}
+	}
 	m := &s.mark
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.file == nil {
-		m.file, err = s.create(filepath.Join("..", filepath.Base(layout.EventSpoolMark)), m.write)
+	if m.file != nil {
+		return nil
 	}
+	m.file, err = s.create(filepath.Join("..", filepath.Base(layout.EventSpoolMark)), func(file *os.File) error {
+		if err := m.write(file); err != nil {
+			return err
+		}
+		_, _ = file.WriteAt(segments, markSize) // as in noteSegment
+		return nil
+	})
+	s.hasNewFiles = true
 	return err
+}
+
+// noteSegment records that a segment's file was created, or is about to be deleted.
+func (m *mark) noteSegment(g *segment, state byte) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, _ = m.file.WriteAt([]byte{state}, markSize+int64(g.number)) // a full disk must not stop events for the sake of a report
+}
+
+// sync writes the file to disk, if it exists yet.
+func (m *mark) sync() error {
+	m.mu.Lock()
+	file := m.file
+	m.mu.Unlock()
+	if file == nil {
+		return nil
+	}
+	return file.Sync()
 }
 
 // NoteResponse records that an event triggers active responses. Call it before the event can
@@ -99,9 +137,10 @@ func (s *Spool) NoteStop() {
 	}
 }
 
-// reportLosses logs what was lost since the last run. isUnfinished reports whether the event with a
-// sequence number is still in the spool, so that its responses are yet to come.
-func (s *Spool) reportLosses(isUnfinished func(sequence uint64) bool) {
+// reportLosses logs what was lost since the last run. files is the sorted content of the spool's
+// directory. isUnfinished reports whether the event with a sequence number is still in the spool,
+// so that its responses are yet to come.
+func (s *Spool) reportLosses(files []fs.DirEntry, isUnfinished func(sequence uint64) bool) {
 	data, err := os.ReadFile(s.markPath())
 	if err != nil {
 		return
@@ -109,6 +148,7 @@ func (s *Spool) reportLosses(isUnfinished func(sequence uint64) bool) {
 	if _, err := os.Stat(s.dir); errors.Is(err, fs.ErrNotExist) {
 		s.o.Log.Error("The spool was deleted while the node was down; the events that waited in it are lost.", slog.String("directory", s.dir))
 	}
+	s.reportMissing(data[min(markSize, len(data)):], files)
 	if bytes.HasPrefix(data, []byte(markMagic)) {
 		s.o.Log.Info("The node didn't stop cleanly. Events that it hadn't stored yet are lost, and cluster-wide rules may miss the last ones that it analysed.")
 	}
@@ -122,5 +162,17 @@ func (s *Spool) reportLosses(isUnfinished func(sequence uint64) bool) {
 	if len(doubtful) > 0 {
 		s.o.Log.Warn("The node crashed soon after it had triggered active responses. Those that hadn't run yet are lost; check the latest.",
 			slog.String("latest", strings.Join(doubtful, "; ")))
+	}
+}
+
+// reportMissing reports the segments that the mark lists, but that aren't among the sorted files.
+func (s *Spool) reportMissing(segments []byte, files []fs.DirEntry) {
+	for number, state := range segments {
+		name := (&segment{number: uint32(number)}).name()
+		_, exists := slices.BinarySearchFunc(files, name, func(f fs.DirEntry, name string) int { return strings.Compare(f.Name(), name) })
+		if state == hasSegment && !exists {
+			s.missing++
+			s.noteDamage(name, 0, "the file is missing")
+		}
 	}
 }

@@ -21,7 +21,7 @@ const (
 	maxSegments = 1_000_000
 )
 
-// partSkipped means that a damaged part of the spool was skipped, within the last ten minutes.
+// partSkipped means that a damaged or missing part of the spool was skipped, within the last ten minutes.
 var partSkipped = status.Declaration{
 	Name:     "spool-damaged",
 	Severity: status.Warning,
@@ -90,7 +90,7 @@ func (s *Spool) load() error {
 		}
 	}
 	l.queue(s)
-	s.reportLosses(l.hasEvent)
+	s.reportLosses(files, l.hasEvent)
 	return s.loadInbox(l.hasEvent)
 }
 

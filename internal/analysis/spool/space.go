@@ -99,6 +99,7 @@ func (s *Spool) grow(records int) *segment {
 	s.segments[number] = g
 	s.total += int64(size)
 	s.hasNewFiles = true
+	s.mark.noteSegment(g, hasSegment)
 	s.recovered()
 	return g
 }
@@ -186,6 +187,7 @@ func (s *Spool) Sync() (err error) {
 		if dir, failed := os.Open(s.dir); failed == nil {
 			err = errors.Join(err, dir.Sync(), dir.Close())
 		}
+		err = errors.Join(err, s.mark.sync())
 	}
 	return err
 }
@@ -219,6 +221,8 @@ func (s *Spool) trim(isDeleted bool) (deleted []*segment) {
 			spare += int64(len(g.data))
 		}
 		if isSpare && spare > min(maxSpare, s.limit/4) || g != nil && g.isRetired && g.live == 0 {
+			s.mark.noteSegment(g, noSegment)
+			s.hasNewFiles = true
 			_ = os.Remove(filepath.Join(s.dir, g.name())) // if the file stays, the next start finds no waiting record in it
 			deleted = append(deleted, g)
 			s.segments[i] = nil

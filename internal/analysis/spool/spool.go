@@ -73,6 +73,7 @@ type Spool struct {
 	answers   map[uint64][]note // by the event's sequence number; only Open changes it
 	room      wakeup.Broadcast
 	damaged   uint64 // bytes that were skipped because of damage
+	missing   int    // segments whose files were gone at Open
 
 	waker        waker
 	spareSenders []*sender
@@ -177,6 +178,10 @@ func (s *Spool) noteDamage(name string, bytes int, cause string) {
 
 func (s *Spool) reportDamage() {
 	s.losses.Update(time.Now(), s.damaged, func() (detail, remedy string) {
+		if s.missing > 0 {
+			return fmt.Sprintf("The spool lacks %d of its files; the events that waited in them are lost.", s.missing),
+				"Check the disk, and that no program deletes files in " + s.dir + "."
+		}
 		return fmt.Sprintf("%d bytes of the spool were damaged; the events in them are lost.", s.damaged),
 			"After a power failure, nothing needs to be done. Otherwise check the disk; logs/cluster.log names the files."
 	})

@@ -370,6 +370,39 @@ func TestOpen_ReportsDeletion(t *testing.T) {
 	}
 }
 
+func TestOpen_ReportsMissingFiles(t *testing.T) {
+	for pattern, want := range map[string]int{"none": 0, "*0.events": 1, "*1.events": 1, "*2.events": 1, "*": 3} {
+		r := newRig(t, 4<<20)
+		r.add(slices.Repeat([]string{"a " + strings.Repeat("x", minSegment)}, 3)...)
+		r.restart(nil)
+		r.restart(func() {
+			files, _ := filepath.Glob(r.path(pattern))
+			for _, file := range files {
+				check.Must(t, os.Remove(file))
+			}
+		})
+		if r.missing != want || len(r.o.Health.All()) != min(want, 1) || r.Waiting(0) != 3-want {
+			t.Errorf("without %s, %d files are missing, and the conditions are %v", pattern, r.missing, r.o.Health.All())
+		}
+		r.restart(nil)
+		if r.missing > 0 {
+			t.Errorf("the loss of %s is reported twice", pattern)
+		}
+	}
+}
+
+func TestOpen_MissesNoFileThatItHasDeleted(t *testing.T) {
+	r := newRig(t, 1<<20)
+	r.add(slices.Repeat([]string{"a " + strings.Repeat("x", minSegment)}, 4)...)
+	_, tickets := r.take(4)
+	check.Must(t, r.Commit(tickets, nil, nil))
+	r.Maintain()
+	r.restart(nil)
+	if files, _ := filepath.Glob(r.path("*.events")); len(files) == 4 || r.missing > 0 {
+		t.Errorf("%d files are left, and %d are missed", len(files), r.missing)
+	}
+}
+
 // A datagram that has left its socket is analysed once, wherever a crash interrupts its way.
 func TestInbox(t *testing.T) {
 	ends, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_DGRAM, 0)
