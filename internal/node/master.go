@@ -308,7 +308,7 @@ func (s *roleRunner) masterCluster(ctx context.Context, r *role, lease ledger.Le
 		CheckEvery: own.CheckWorkerLastKeepAlive, MaxSilence: own.MaxAllowedTimeWithoutKeepAlive,
 		ProbeTimeout: set.Limits.ProbeTimeout, Log: s.log, Metrics: s.metrics, Descriptors: s.budget,
 	}, exchanges...)
-	s.files.roster.ExpectWorkers(ctx, m.member, s.election.members())
+	s.files.roster.ExpectWorkers(ctx, m.member, s.election.members(), m.registered(lease))
 	if m.listener == nil {
 		if m.listener, err = member.Listen(ctx, net.JoinHostPort(cfg.Cluster.BindAddr, strconv.Itoa(cfg.Cluster.Port))); err != nil {
 			return fmt.Errorf("Could not start master: %w", err) //nolint:staticcheck // a line that people search (docs/reference/log-lines.md)

@@ -184,6 +184,15 @@ func (s *roleRunner) masterKey(ctx context.Context, r *role, lease ledger.Lease)
 	return err
 }
 
+// registered returns the nodes that any elected master has admitted, and none has forgotten. It
+// returns nil on a fixed master, which has met all its workers itself.
+func (m *masterRole) registered(lease ledger.Lease) []string {
+	if lease == nil {
+		return nil
+	}
+	return slices.Concat(m.authority.Joined(), m.sharedKey.Users())
+}
+
 // members returns the connected workers.
 func (m *masterRole) members() []member.Member { return m.member.Members() }
 

@@ -1,6 +1,6 @@
-// Package roster remembers the nodes of a cluster across restarts, so that a master can
-// report workers that don't reconnect. A worker stays on the roster until an operator
-// removes it.
+// Package roster remembers the nodes of a cluster across restarts and changes of the master, so
+// that a master can report workers that don't reconnect. A worker stays on the roster until an
+// operator removes it.
 package roster
 
 import (
@@ -35,18 +35,27 @@ type Roster struct {
 	Log    *slog.Logger
 }
 
-// ExpectWorkers tells master which workers were known before this node started, and which nodes
-// have elected it. The master reports them as absent until they connect.
-func (r Roster) ExpectWorkers(ctx context.Context, master *member.Master, members []replica.Member) {
+// ExpectWorkers tells master which workers were known before this node started, which nodes have
+// elected it, and which nodes earlier masters have registered. The master reports them as absent
+// until they connect.
+func (r Roster) ExpectWorkers(ctx context.Context, master *member.Master, members []replica.Member, registered []string) {
 	stored, err := r.Nodes(ctx)
 	if err != nil {
 		r.Log.Warn("Can't read the list of known workers; workers that don't reconnect won't be reported.", "error", err)
 	}
-	for _, m := range members { // among them is the previous master
-		if !m.Witness && !slices.ContainsFunc(stored, func(s filestate.NodeState) bool { return s.Node == m.Name && s.Role == string(config.Worker) }) {
-			host, _, _ := net.SplitHostPort(m.Address) // a member's address has a port
-			stored = append(stored, filestate.NodeState{Node: m.Name, Role: string(config.Worker), Address: host})
+	add := func(name, address string) {
+		if !slices.ContainsFunc(stored, func(s filestate.NodeState) bool { return s.Node == name && s.Role == string(config.Worker) }) {
+			stored = append(stored, filestate.NodeState{Node: name, Role: string(config.Worker), Address: address})
 		}
+	}
+	for _, m := range members { // among them is the previous master
+		if !m.Witness {
+			host, _, _ := net.SplitHostPort(m.Address) // a member's address has a port
+			add(m.Name, host)
+		}
+	}
+	for _, name := range registered {
+		add(name, "")
 	}
 	var workers []member.Departure
 	for _, s := range stored {

@@ -13,7 +13,7 @@ import (
 )
 
 // When a killed master restarts, it lists its former workers as absent and not
-// synchronised. The other members of the election are absent too.
+// synchronised. The other members of the election and the registered nodes are absent too.
 func TestExpectWorkers(t *testing.T) {
 	r := Roster{Self: "promoted", Dir: t.TempDir()}
 	path := filepath.Join(r.Dir, layout.ClusterDB)
@@ -33,8 +33,8 @@ func TestExpectWorkers(t *testing.T) {
 		t.Fatal(err)
 	}
 	master := member.NewMaster(member.MasterConfig{})
-	r.ExpectWorkers(t.Context(), master, []replica.Member{{Name: "promoted"}, {Name: "w1"}, {Name: "w2", Address: "192.0.2.2:1516"}, {Name: "x", Witness: true}})
-	if absent := master.Absent(); len(absent) != 2 || absent[0].Name != "w1" || !absent[0].Ended.Equal(checked) || absent[1].Address != "192.0.2.2" {
+	r.ExpectWorkers(t.Context(), master, []replica.Member{{Name: "promoted"}, {Name: "w1"}, {Name: "w2", Address: "192.0.2.2:1516"}, {Name: "x", Witness: true}}, []string{"promoted", "w1", "w2", "w3"})
+	if absent := master.Absent(); len(absent) != 3 || absent[0].Name != "w1" || !absent[0].Ended.Equal(checked) || absent[1].Address != "192.0.2.2" {
 		t.Errorf("absent: %+v", absent)
 	}
 	if err := r.States.Flush(t.Context()); err != nil {

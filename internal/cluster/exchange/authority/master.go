@@ -223,6 +223,16 @@ func formatTime(t time.Time) string { return t.UTC().Format(time.DateTime + " MS
 // HasJoined reports whether the named node has an identity.
 func (m *Master) HasJoined(name string) bool { return m.register().hasJoined(name) }
 
+// Joined returns the nodes for which HasJoined is true, except for the witnesses.
+func (m *Master) Joined() (names []string) {
+	for _, n := range m.register().nodes {
+		if n.Confirmed && !n.Forgotten && n.Role != identity.Witness {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
 // HasIssued is like HasJoined, but also counts a join that wasn't finished.
 func (m *Master) HasIssued(name string) bool { return m.register().named(name) != nil }
 

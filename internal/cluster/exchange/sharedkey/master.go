@@ -141,6 +141,9 @@ func (m *Master) set(s state) {
 // Keys returns the keys that workers may use, the current one first.
 func (m *Master) Keys() []*wire.Key { return *m.accepted.Load() }
 
+// Users returns the nodes that have used a shared key under any master, and aren't forgotten.
+func (m *Master) Users() []string { return slices.Sorted(maps.Keys(m.observe().Users)) }
+
 // position returns 0 for the fingerprint of the current key, more for a previous key, and -1
 // for a key that isn't accepted.
 func (m *Master) position(key string) int {

@@ -102,7 +102,10 @@ func LostNodes(r Registry) LostSnapshot {
 
 func absentWorker(d member.Departure) Finding {
 	text := fmt.Sprintf("Worker %s (%s) is absent; last seen %s.", d.Name, d.Address, formatTime(d.Ended))
-	if d.Ended.IsZero() {
+	switch {
+	case d.Ended.IsZero() && d.Address == "":
+		text = fmt.Sprintf("Worker %s is absent; it hasn't connected to this master.", d.Name)
+	case d.Ended.IsZero():
 		text = fmt.Sprintf("%s (%s) is absent; it hasn't connected to this master.", d.Name, d.Address)
 	}
 	return Finding{

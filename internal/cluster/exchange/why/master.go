@@ -189,7 +189,7 @@ func (m *Master) reportDeparted(registry Registry, d member.Departure) Report {
 		Waits: "the worker, which retries automatically while it is running",
 	})
 	if d.Ended.IsZero() {
-		f.Text = "It is master-eligible, and hasn't connected to this master."
+		f.Text = "It belongs to the cluster, but hasn't connected to this master."
 	} else if d.BeforeStart {
 		f.Text = fmt.Sprintf("It hasn't connected since this master started. Its last recorded contact, from %s, was at %s.", d.Address, formatTime(d.Ended))
 	}
