@@ -72,7 +72,7 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 		Modules: modules.Worker, Responses: s.addResponses(b, db, sender, roles, log),
 		Watch: rules.Watch, Replacing: func() bool { return files.tree.IsApplying() || files.settings.IsReplacing() }, Held: files.settings.CheckLoss, ConfFile: cfg.ConfFile,
 		Reload: reloads.read, Loaded: reloads.prepare, MemoryBytes: correlationBytes(cfg),
-		SpoolBytes: int64(cfg.Testudo.Spool.Bytes), Stalled: stalled,
+		SpoolBytes: int64(cfg.Testudo.Spool.Bytes), Stalled: stalled, StartsPaused: b.isWorker() && !b.isAlone(),
 	}
 	if sightings != nil {
 		c.Share, c.IsShared, c.CountsCluster = sightings.share, sightings.isCounted, true
@@ -149,6 +149,13 @@ func (s *analysis) addAppliers(b *base, db *database) {
 // ready reports whether the embedded analysis is running. It also returns true if the
 // analysis is external.
 func (s *analysis) ready() bool { return s.analyser == nil || s.analyser.Running() }
+
+// resume lets the embedded analysis of a node that has started as a worker take its events.
+func (s *analysis) resume(ctx context.Context) {
+	if s.analyser != nil {
+		s.analyser.Resume(ctx)
+	}
+}
 
 // cannotWrite is why a node isn't ready, and sends its agents away, while its analysis is stalled.
 const cannotWrite = "it can't write alerts"

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"time"
 
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/cluster/election/replica"
@@ -10,10 +9,6 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/node/failover"
 )
-
-// strandedAfter is how long a master-eligible node waits for a master, before it serves
-// agents with the files that it has.
-const strandedAfter = 10 * time.Second
 
 // election holds the controller that chooses the node's roles.
 type election struct {
@@ -89,11 +84,4 @@ func (e *election) standbyOf() (master string, ok bool) {
 	}
 	s := own.Status()
 	return s.Master, s.State != replica.StateRemoved
-}
-
-// isStranded reports whether the node has been without a master for strandedAfter,
-// according to e. Such a node can't get newer files, so it serves agents with the files
-// that it has.
-func isStranded(e *why.Election) bool {
-	return e != nil && len(e.Eligible) > 0 && !e.ChangesPossible && time.Since(e.Since) >= strandedAfter
 }

@@ -119,16 +119,16 @@ func (s *apiFunctions) registry(b *base, r *role, deps functions.Deps) (*dapi.Re
 func (s *apiFunctions) requestsConfig(b *base) dapi.Config {
 	cfg, set := b.cfg, b.cfg.Testudo.Requests
 	return dapi.Config{
-		Node: cfg.Cluster.NodeName, Single: !cfg.DistributedAPI, Alone: b.isAlone(), Ready: readiness(b),
+		Node: cfg.Cluster.NodeName, Single: !cfg.DistributedAPI, Alone: b.isAlone(), Ready: neededDaemons(b),
 		Fallback: s.executor, Timeout: cfg.Intervals.Communication.TimeoutDAPIRequest, RequestBytes: int(cfg.Testudo.Local.MessageBytes),
 		Queue: dapi.QueueConfig{Running: set.Running, Open: set.Open}, Owed: set.Owed, AnswerBytes: answerBytes(b.cfg),
 		Log: b.log, Metrics: b.metrics,
 	}
 }
 
-// readiness returns the daemons whose state the distributed API checks before it runs a
+// neededDaemons returns the daemons whose state the distributed API checks before it runs a
 // function.
-func readiness(b *base) dapi.Readiness {
+func neededDaemons(b *base) dapi.Readiness {
 	daemons := managerapi.Daemons{Dir: b.cfg.Home, Embedded: b.plan.Daemons(), StandIns: b.plan.StandIns(), ExecServed: b.plan.IsExecServed}
 	embedded := b.plan.Daemons()
 	if b.cfg.Runs(config.UpgradeService) { // Wazuh's API needs wazuh-modulesd only for upgrades, so treat that daemon as embedded

@@ -96,6 +96,7 @@ type Node struct {
 	notify    *notifications
 	monitor   *agentMonitor
 	listen    *agentListener
+	gate      *startGate
 	drain     *drainKeeper
 	syslog    *syslogPorts
 	http      *httpAPI
@@ -174,6 +175,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) }, // Late: n.listen is built later
 		relays:       func(c response.Command) bool { return n.analysis.relays(b, c) },                      // Late: n.analysis is built later
 		submit:       func(ctx context.Context, m []byte) error { return n.analysis.events.Submit(ctx, m) }, // Late: n.analysis is built later
+		setRevoked:   func(is bool) { n.gate.SetRevoked(is) },                                               // Late: n.gate is built later
 		showCommands: func(r *role) { n.local.follow(r) },                                                   // Late: n.local is built later
 	})
 	n.add(n.runner)
@@ -215,6 +217,8 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	n.gate = newStartGate(ctx, b, n.files, n.db, roles, n.analysis, n.listen)
+	n.add(n.gate)
 	n.drain = newDrain(b, n.listen, n.whyTakesNoAgents)
 	n.add(n.drain)
 	n.add(newUpgrades(b, n.db, roles))

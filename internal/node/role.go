@@ -109,7 +109,6 @@ type roleRunner struct {
 	roleParts
 	roles         *roleSwitch
 	confirmations *registrar.Confirmations // tracks which new keys are confirmed; outlives each role
-	hadFiles      atomic.Bool              // an earlier role had the cluster's files; see hasFiles
 	lostMaster    atomic.Bool              // see alarm.Takeover.SawLoss
 	// runRoles is the task that runs the first role and any later ones. A test may replace it
 	// before the node runs.
@@ -131,6 +130,7 @@ type roleParts struct {
 	askListener  func(ctx context.Context, request []byte) []byte // runs a command of this node's listener
 	relays       func(response.Command) bool                      // see guard.Config
 	submit       func(ctx context.Context, event []byte) error    // passes an event to the analysis
+	setRevoked   func(bool)                                       // see readiness.Gate.SetRevoked
 	showCommands func(*role)                                      // gives the local socket the commands of a new role
 }
 
@@ -204,6 +204,9 @@ func (s *roleRunner) runRole(ctx context.Context, r *role) error {
 
 // publishAs routes new calls to r, and reports r as the node's current role.
 func (s *roleRunner) publishAs(r *role) {
+	if r.master != nil {
+		s.setRevoked(false) // an operator may have promoted a revoked node
+	}
 	s.showCommands(r)
 	s.metrics.Delete(nodeInfo, s.cfg.Cluster.NodeName)
 	s.metrics.Set(nodeInfo, 1, s.cfg.Cluster.NodeName, string(r.name))
@@ -216,9 +219,6 @@ func (s *roleRunner) closeRole(r *role) {
 	r.closing.Do(func() {
 		s.roles.withdraw(r)
 		r.awaitCalls()
-		if s.roles.latest() == r && r.hasFiles() {
-			s.hadFiles.Store(true)
-		}
 		if r.master != nil {
 			s.closeMaster(r.master)
 		}
@@ -227,22 +227,6 @@ func (s *roleRunner) closeRole(r *role) {
 		}
 		r.health.ClearOwn()
 	})
-}
-
-// hasFiles reports whether the home has received the cluster's files. Once true, it stays
-// true across role changes, even if the cluster has no master.
-func (s *roleRunner) hasFiles() bool {
-	if !s.hadFiles.Load() && isStranded(s.election.view()) {
-		s.hadFiles.Store(true)
-	}
-	return s.hadFiles.Load() || s.roles.latest().hasFiles()
-}
-
-// hasGroups reports whether the database has received the groups of all agents. After a change of
-// role, it is true if hasFiles is.
-func (s *roleRunner) hasGroups() bool {
-	w := s.roles.latest().worker
-	return w == nil || s.hadFiles.Load() || w.memberships.Ready()
 }
 
 // showRole adds the role to /status. While the role is changing, /status shows the previous

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/preflight"
+	"testudo/internal/node/readiness"
 )
 
 // This file holds the queries about a running node's state that involve several services.
@@ -21,16 +22,18 @@ func (n *Node) ready() bool { return n.whyNotReady() == "" }
 
 func (n *Node) whyNotReady() string {
 	switch {
-	case !n.runner.hasFiles(): // first, because the database's readiness depends on the groups in etc/shared
+	case n.gate.IsRevoked():
+		return readiness.Revoked
+	case n.analysis.isStalled():
+		return cannotWrite
+	case !n.gate.HasFiles(): // before the database, whose readiness depends on the groups in etc/shared
 		return "it hasn't got the cluster's files yet"
 	case !n.db.ready():
 		return "its agent database doesn't match the keys and groups yet"
-	case !n.runner.hasGroups(): // after the database, which must have the agents and groups first
+	case !n.gate.HasGroups(): // after the database, which must have the agents and groups first
 		return "it hasn't got the groups of all agents yet"
 	case !n.listen.ready():
 		return "it doesn't serve the agents' port"
-	case n.analysis.isStalled():
-		return cannotWrite
 	case !n.analysis.ready() && !n.needsNoRuleset():
 		return "it doesn't analyse events"
 	}

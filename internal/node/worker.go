@@ -225,12 +225,21 @@ func (s *roleRunner) workerCluster(r *role, exchanges []member.Exchange) {
 		Hello: session.Hello{Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker)}, Chooser: s.releases.chooser,
 		Master: host, Port: port, Finder: s.election.controller.Follower(),
 		Session: s.sessionConfig(int64(set.Limits.BundleBytes)), Identity: s.identity, Key: s.key.Key,
-		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry,
+		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry, Greeted: s.noteGreeting,
 		Log: s.log, Metrics: s.metrics,
 	}, exchanges...)
 	r.group.Add("integrity", w.files.Run)
 	r.group.Add("settings", w.settings.Run)
 	r.group.Add("cluster", w.member.Run)
+}
+
+// noteGreeting learns from the master's answer to a hello whether this node is revoked.
+func (s *roleRunner) noteGreeting(err error) {
+	if err == nil {
+		s.setRevoked(false)
+	} else if self, ok := s.identity.Self(); ok && authority.IsRevocation(err, self.Name) {
+		s.setRevoked(true)
+	}
 }
 
 // isConnected reports whether the worker has a session with a master.

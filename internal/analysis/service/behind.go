@@ -36,7 +36,9 @@ func (s *Service) watch(ctx context.Context) error {
 	limited := s.limit.waited()
 	for lifecycle.Sleep(ctx, examineTime) {
 		waited, byLimit := s.behind.Total(), s.limit.waited()
-		score = s.examine(score, max(waited-last, time.Duration(s.backlogAge.Load())), byLimit-limited)
+		if !s.isPaused() {
+			score = s.examine(score, max(waited-last, time.Duration(s.backlogAge.Load())), byLimit-limited)
+		}
 		last, limited = waited, byLimit
 	}
 	return nil

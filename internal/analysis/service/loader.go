@@ -34,6 +34,7 @@ type loader struct {
 	quiet   time.Duration // how long files must stay unchanged; settleTime, except in tests
 	changed chan struct{} // signalled by Config.Watch
 	asked   chan *reload  // hands the pending reload to each caller of reloadRuleset
+	checked chan *reload  // like asked, but unchanged files aren't loaded again
 	reload  *reload
 	stale   atomic.Bool // the settings may have changed although ossec.conf hasn't
 	onIdle  func()      // called when settled files yield no new ruleset
@@ -78,7 +79,7 @@ type candidate struct {
 func newLoader(c *Config, log *slog.Logger) *loader {
 	l := &loader{
 		c: c, log: log.With(logging.Task("Ruleset")), quiet: settleTime, settings: RulesetSettings(c.Settings),
-		changed: make(chan struct{}, 1), asked: make(chan *reload), reload: newReload(), onIdle: func() {},
+		changed: make(chan struct{}, 1), asked: make(chan *reload), checked: make(chan *reload), reload: newReload(), onIdle: func() {},
 	}
 	l.state.Store(&RulesetState{})
 	l.seen = l.stamp()
@@ -126,6 +127,7 @@ func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
 		select {
 		case l.asked <- l.reload:
 			l.tried = nil // load the files even if they look unchanged
+		case l.checked <- l.reload:
 		case <-l.changed:
 		case <-time.After(wait):
 		case <-ctx.Done():

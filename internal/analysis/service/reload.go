@@ -39,6 +39,23 @@ func (s *Service) RereadRuleset(ctx context.Context) {
 	}
 }
 
+// Resume ends the pause of Config.StartsPaused. It first waits until the present files are in use,
+// or have turned out to be broken. If ctx ends first, the pause goes on. Calls must not overlap.
+func (s *Service) Resume(ctx context.Context) {
+	if !s.c.StartsPaused {
+		return
+	}
+	select {
+	case r := <-s.loader.checked:
+		if wakeup.Wait(ctx, r.done) && s.isPaused() {
+			close(s.resumed)
+		}
+	case <-ctx.Done():
+	}
+}
+
+func (s *Service) isPaused() bool { return s.c.StartsPaused && !wakeup.IsClosed(s.resumed) }
+
 // reloadRuleset answers the "reload-ruleset" command. It returns once the workers use the
 // current files, or the files have turned out to be broken.
 func (s *Service) reloadRuleset(ctx context.Context) (code int, messages []string) {

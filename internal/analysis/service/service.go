@@ -61,6 +61,8 @@ type Config struct {
 
 	// SpoolBytes limits the disk space for waiting events.
 	SpoolBytes int64
+	// StartsPaused leaves all events in the spool until Resume is called.
+	StartsPaused bool
 	// Stalled is called with true when alerts can no longer be written, and with false when
 	// they can again. It may be nil.
 	Stalled func(isStalled bool)
@@ -139,7 +141,8 @@ type Service struct {
 	listening  atomic.Bool // set once the three socket fields above are initialised
 	ready      chan struct{}
 	tried      chan struct{}
-	markTried  func() // closes tried; may be called repeatedly
+	markTried  func()        // closes tried; may be called repeatedly
+	resumed    chan struct{} // closed once the workers may take events
 	running    atomic.Bool
 	isStalled  atomic.Bool
 	backlogAge atomic.Int64     // see Statistics.Backlog
@@ -190,6 +193,10 @@ func New(c Config) (*Service, error) {
 	}
 	s.tried = make(chan struct{})
 	s.markTried = sync.OnceFunc(func() { close(s.tried) })
+	s.resumed = make(chan struct{})
+	if !c.StartsPaused {
+		close(s.resumed)
+	}
 	s.loader = newLoader(&s.c, s.log)
 	s.loader.onIdle = s.markTried
 	s.limit = newLimiter(c.Settings.EPS.Maximum, c.Settings.EPS.Timeframe)
@@ -204,9 +211,9 @@ func (s *Service) Submit(ctx context.Context, message []byte) error { return s.s
 func (s *Service) Pace(ctx context.Context, message []byte) error { return s.spool.Pace(ctx, message) }
 
 // IsOverShare reports whether a datagram must be dropped, because its sender floods and has
-// used up its share of the spool. A backlog while alerts can't be written isn't a flood.
+// used up its share of the spool. A backlog while nothing is analysed isn't a flood.
 func (s *Service) IsOverShare(message []byte) bool {
-	return !s.IsStalled() && s.spool.IsOverShare(message)
+	return !s.IsStalled() && s.spool.IsOverShare(message) && !s.isPaused()
 }
 
 // Spool returns the store of the waiting events.

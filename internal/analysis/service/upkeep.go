@@ -56,7 +56,7 @@ func (s *Service) restoreMemory() (correlator *engine.Correlator, err error) {
 // have grown large, until ctx ends.
 func (s *Service) compactMemory(ctx context.Context) error {
 	for lifecycle.WaitTick(ctx, time.Second) {
-		if s.engine.HasCorrelations() && !s.IsStalled() {
+		if s.engine.HasCorrelations() && !s.IsStalled() && !s.isPaused() {
 			s.closeWindows(ctx)
 		}
 		var remembered int64
@@ -129,7 +129,7 @@ func (s *Service) watchFloods(ctx context.Context) error {
 	for lifecycle.WaitTick(ctx, time.Second) {
 		now := time.Now()
 		text := describeFloods(s.measureBacklog(now), now)
-		if text == "" || s.IsStalled() {
+		if text == "" || s.IsStalled() || s.isPaused() {
 			s.c.Health.Clear(senderFloods)
 			continue
 		}

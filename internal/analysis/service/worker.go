@@ -14,6 +14,7 @@ import (
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/spool"
+	"testudo/internal/platform/wakeup"
 )
 
 // worker analyses the events of a fixed subset of the agents and syslog devices (see
@@ -66,6 +67,9 @@ func senderOf(message []byte) []byte {
 // run analyses events until the service stops.
 func (w *worker) run() {
 	s := w.service
+	if s.isPaused() && !wakeup.Wait(w.fed, s.resumed) {
+		return
+	}
 	wanted := func() int { return s.spool.Waiting(w.index) }
 	for w.analysing.Err() == nil {
 		isFed := w.fed.Err() == nil

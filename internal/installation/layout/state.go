@@ -65,6 +65,7 @@ var rows = []Row{
 	{KnownMasters, Archived, ToNode},
 	{SavedVersion, Archived, ToNode},
 	{Drain, LeftOut, ToNode},
+	{Readiness, LeftOut, ToNode}, // a restore must not undo a revocation
 	{TableFile("identity"), Archived, ToNode},
 	{TableFile("shared-key"), Archived, ToNode},
 	{TableFile("alarms"), LeftOut, ToNode}, // they describe the running cluster, not the archived one

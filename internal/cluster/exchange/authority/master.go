@@ -206,7 +206,7 @@ func (m *Master) Admit(name string, peer *identity.Peer) error {
 	}
 	switch {
 	case n.Forgotten:
-		return fmt.Errorf("the identity of %s was revoked; to bring the node back, %s", n.Name, identity.ComeBack)
+		return fmt.Errorf("%s; to bring the node back, %s", revokedCause(n.Name), identity.ComeBack)
 	case n.Name != name:
 		return fmt.Errorf("this node has joined as %s; set its <node_name> to that, or %s", n.Name, identity.ComeBack)
 	case n.Role == identity.Witness:

@@ -16,7 +16,10 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-const askEvery = 30 * time.Second // in case an announcement is lost
+const (
+	askEvery  = 30 * time.Second // in case an announcement is lost
+	offerWait = 5 * time.Second  // how long a master that has just started may take to make its first offer
+)
 
 var (
 	errNoOffer    = errors.New("the master has no settings to offer")
@@ -40,6 +43,7 @@ type Worker struct {
 	session   atomic.Pointer[session.Session]
 	master    atomic.Pointer[string]  // the master's name, safe for the log
 	appliedID atomic.Pointer[digests] // the edition that was last installed and applied
+	hasTried  atomic.Bool
 
 	// Guarded by Keeper.mu.
 	offered    *edition // the master's offer; nil without a connection
@@ -69,6 +73,10 @@ func (w *Worker) FollowState() (follows bool, applied string) {
 	}
 	return w.Follows(), applied
 }
+
+// HasTried reports whether the node has applied a master's settings, has reported why it can't, or
+// has none to take.
+func (w *Worker) HasTried() bool { return w.hasTried.Load() }
 
 // Run watches the files until ctx ends. It applies edits of own values, and undoes edits of shared
 // values.
@@ -153,7 +161,9 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		w.session.Store(s)
 		for ctx.Err() == nil {
 			pause := askEvery
-			if !w.follow(ctx, s) {
+			if w.follow(ctx, s) {
+				w.hasTried.Store(true)
+			} else {
 				pause = idlePoll
 			}
 			wakeup.WaitUntil(ctx, w.ask, time.After(pause))
@@ -188,9 +198,11 @@ func (w *Worker) follow(ctx context.Context, s *session.Session) (done bool) {
 		return false
 	case errors.Is(err, errNoOffer): // the master reports why
 		w.offered = nil
+		return time.Since(s.Opened()) >= offerWait
 	case err != nil:
 		w.offered = nil
 		w.reportProblem(err)
+		w.hasTried.Store(true)
 		return !s.PeerHas(feature)
 	case e != w.offered && w.follows:
 		w.offered = e

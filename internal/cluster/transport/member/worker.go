@@ -42,6 +42,9 @@ type WorkerConfig struct {
 	// Finder, if set, chooses the address of each attempt.
 	Finder Finder
 
+	// Greeted, if set, is called with the result of each hello: nil if the master has accepted it.
+	Greeted func(error)
+
 	// Plain disables the Testudo extensions, even with a Testudo master.
 	Plain bool
 
@@ -240,7 +243,11 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 // introduce sends the hello, finds out whether the master is a Testudo node, and adopts the
 // master's version.
 func (w *Worker) introduce(ctx context.Context, s *session.Session, try *attempt) error {
-	if err := s.SayHello(ctx, try.hello); err != nil {
+	err := s.SayHello(ctx, try.hello)
+	if w.cfg.Greeted != nil {
+		w.cfg.Greeted(err)
+	}
+	if err != nil {
 		if !errors.Is(err, session.ErrClosed) {
 			try.refused = err
 		}

@@ -1,0 +1,47 @@
+package system
+
+import (
+	"net"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/testkit/check"
+)
+
+func canDial(network, address string) bool {
+	conn, err := net.Dial(network, address)
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
+}
+
+// A worker keeps an early event until it has the master's rule. Once it is revoked, it takes no
+// agents, even after a restart without a master.
+func TestReady_FromJoinToRevocation(t *testing.T) {
+	t.Parallel()
+	f := newCluster(t, fleet.Options{Workers: 1, Join: true})
+	master, worker := f.Master(), f.Workers()[0]
+	put(t, master, "etc/rules/shop.xml", `<group name="shop,"><rule id="109001" level="9"><match>order failed</match><description>Order</description></rule></group>`)
+	check.Must(t, worker.Start())
+	check.Eventually(t, "the event socket", func() bool { return canDial("unixgram", filepath.Join(worker.Home, layout.EventSocket)) })
+	sendEvent(t, worker, "1:shop:order failed early")
+	check.Must(t, master.Start())
+	check.Must(t, worker.WaitReady(within(t, time.Minute)))
+	awaitText(t, f.Workers(), "logs/alerts/alerts.json", "order failed early")
+
+	isClosed := func() bool {
+		state, _ := worker.Get(t.Context(), "/status")
+		_, notReady := worker.Get(t.Context(), "/readyz")
+		return strings.Contains(string(state), "node-revoked") && notReady != nil && !canDial("tcp", worker.AgentAddress())
+	}
+	mustRun(t, master, "ctl", "forget", worker.Name)
+	check.Eventually(t, "that the revoked node closes", isClosed)
+	check.Must(t, master.Kill(), worker.Kill())
+	check.Must(t, worker.Start())
+	check.Eventually(t, "that it stays closed", isClosed)
+}
