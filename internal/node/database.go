@@ -146,7 +146,7 @@ func (db *database) useEmbedded(b *base) {
 	store := db.store
 	db.agents, db.rows, db.nodeOf = store, rows.Embedded(store, db.inventory, b.home, b.taskLog("Database")), store.EachNode
 	db.read = agentapi.Config{Database: agentapi.Embedded{Store: store}, Tasks: db.tasks}
-	db.change = agentapi.ChangeConfig{Groups: store}
+	db.change = agentapi.ChangeConfig{Groups: store, States: store}
 	db.ready, db.backup = db.reconciler.Ready, store.Backup
 	db.infoSource, db.infoSink = storeadapter.InfoSource{Store: store}, storeadapter.InfoSink{Store: store, Complete: db.ready}
 	db.groupSource, db.groupSink = storeadapter.GroupSource{Store: store}, store
@@ -160,7 +160,7 @@ func (db *database) useEmbedded(b *base) {
 func (db *database) open(ctx context.Context, b *base) (err error) {
 	cfg, set := b.cfg, b.cfg.Testudo.AgentDB
 	db.store, err = agentdb.Open(ctx, agentdb.Options{
-		Path: b.path(layout.GlobalDB), Master: b.isMaster.Load(), Release: b.releases.stored,
+		Path: b.path(layout.GlobalDB), Master: b.isMaster.Load(), Node: cfg.Cluster.NodeName, Release: b.releases.stored,
 		AllowWrites: set.SQLWrites, QueryTime: set.QueryTime,
 		Backups: agentdb.BackupOptions{Off: !cfg.Backup.Enabled, Interval: cfg.Backup.Interval, MaxFiles: cfg.Backup.MaxFiles},
 		Log:     b.taskLog("Database"), Metrics: b.metrics, Health: b.health,

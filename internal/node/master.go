@@ -15,6 +15,7 @@ import (
 	"testudo/internal/agents/upgrade"
 	"testudo/internal/api/access/password"
 	"testudo/internal/api/access/userdb"
+	"testudo/internal/cluster/exchange/agentcopy"
 	"testudo/internal/cluster/exchange/agentgroups"
 	"testudo/internal/cluster/exchange/agentinfo"
 	"testudo/internal/cluster/exchange/authority"
@@ -50,6 +51,7 @@ type masterRole struct {
 	authority *authority.Master
 	hasher    *password.Hasher
 	reports   *agentinfo.Master
+	copies    *agentcopy.Master // nil if the database is external
 	groups    *agentgroups.Master
 	nodes     *nodeinfo.Master
 	tasks     *upgrade.TaskManager // nil unless this node handles agent upgrades
@@ -60,12 +62,13 @@ type masterRole struct {
 	sharedKey *sharedkey.Master
 	history   *history.History
 	member    *member.Master
+	lease     ledger.Lease // nil on a fixed master
 	listener  net.Listener // accepts the workers
 }
 
 // buildMaster sets up r as the master role.
 func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) error {
-	r.master = &masterRole{listener: spec.workers}
+	r.master = &masterRole{lease: spec.lease, listener: spec.workers}
 	if err := s.masterVersion(ctx, spec.lease); err != nil {
 		return err
 	}
@@ -257,7 +260,7 @@ func (s *roleRunner) masterUsers(ctx context.Context, r *role, lease ledger.Leas
 }
 
 // masterAgents builds the registrar, which issues keys to new agents, and returns the
-// master's ends of agent-info and agent-groups.
+// master's ends of the exchanges about agents.
 func (s *roleRunner) masterAgents(r *role) []member.Exchange {
 	m, own := r.master, s.cfg.Intervals.Master
 	if store := s.db.store; store != nil {
@@ -284,7 +287,11 @@ func (s *roleRunner) masterAgents(r *role) []member.Exchange {
 		StartDelay: own.AgentGroupStartDelay, Interval: own.SyncAgentGroups, Early: pushInterval, TookOver: tookOver, Log: s.log,
 	}, s.db.groupSource)
 	r.group.Add("groups to workers", m.groups.Run)
-	return []member.Exchange{m.reports, m.groups}
+	if s.db.store == nil {
+		return []member.Exchange{m.reports, m.groups}
+	}
+	m.copies = agentcopy.NewMaster(s.db.store, s.election.knownEligible)
+	return []member.Exchange{m.reports, m.groups, m.copies}
 }
 
 // settleRetries is how many of the workers' retry intervals a new master waits before it

@@ -1,11 +1,14 @@
 package node
 
 import (
+	"context"
 	"time"
 
+	"testudo/internal/agents/db/census"
 	"testudo/internal/agents/monitor"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/ledger"
 )
 
 // agentMonitor generates an event whenever an agent times out or is removed.
@@ -16,15 +19,18 @@ type agentMonitor struct {
 
 // newMonitor builds the monitor if the agent database is embedded. If the analysis engine
 // is external, the node must also replace wazuh-monitord, which would send the same events.
-func newMonitor(b *base, db *database, events events) *agentMonitor {
+func newMonitor(b *base, db *database, events events, roles *roleSwitch) *agentMonitor {
 	s := &agentMonitor{disconnected: func([]agent.ID) {}}
+	s.run("last states of agents", roles.flushCopiesAtStop) // stops after the listener, and before the role
 	if db.store == nil || !b.plan.Embeds(config.AnalysisService) && !b.plan.Embeds(config.MonitorService) {
 		return s
 	}
 	m := monitor.New(monitor.Config{
 		Store: db.store, Events: events, Log: b.log,
 		Report:      b.cfg.Monitor.Report,
-		IsWorker:    b.isWorker,
+		Term:        roles.term,
+		Timeout:     b.cfg.Agents.DisconnectionTime,
+		Grace:       census.Grace(b.cfg.Agents.DisconnectionTime),
 		AlertAfter:  b.cfg.Agents.DisconnectionAlertTime,
 		RemoveAfter: time.Duration(b.cfg.Monitor.DeleteOld) * time.Minute,
 		Remove:      monitor.RemoveThrough(b.cfg.Home),
@@ -32,4 +38,21 @@ func newMonitor(b *base, db *database, events events) *agentMonitor {
 	s.disconnected = m.Disconnected
 	s.run("events about agents", m.Run)
 	return s
+}
+
+// term implements monitor.Config.Term.
+func (s *roleSwitch) term() (lease ledger.Lease, isMaster bool) {
+	if m := s.master(); m != nil {
+		return m.lease, true
+	}
+	return nil, false
+}
+
+// flushCopiesAtStop waits until ctx ends. A master then sends its workers the agents' latest states.
+func (s *roleSwitch) flushCopiesAtStop(ctx context.Context) error {
+	<-ctx.Done()
+	if m := s.master(); m != nil && m.copies != nil {
+		m.copies.Flush(ctx)
+	}
+	return nil
 }

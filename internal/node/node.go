@@ -208,7 +208,7 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	}
 	events := n.analysis.events
 	n.add(newLocalLogs(b, n.analysis))
-	n.monitor = newMonitor(b, n.db, events)
+	n.monitor = newMonitor(b, n.db, events, roles)
 	n.add(n.monitor)
 	n.add(newDaily(b, &n.notify.pool))
 	n.add(newAgentless(b, events))

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/agents/link/control"
 	"testudo/internal/api/call/dapi"
+	"testudo/internal/cluster/exchange/agentcopy"
 	"testudo/internal/cluster/exchange/agentgroups"
 	"testudo/internal/cluster/exchange/agentinfo"
 	"testudo/internal/cluster/exchange/authority"
@@ -200,7 +201,7 @@ func (w *workerRole) learnKey(e keystore.Entry) error {
 	return w.keys.Learn(e)
 }
 
-// workerAgents returns the worker's ends of agent-info and agent-groups.
+// workerAgents returns the worker's ends of the exchanges about agents.
 func (s *roleRunner) workerAgents(w *workerRole) []member.Exchange {
 	own := s.cfg.Intervals.Worker
 	groups := agentgroups.WorkerConfig{Timeout: own.TimeoutAgentGroups, Mismatches: own.AgentGroupsMismatchLimit}
@@ -208,12 +209,19 @@ func (s *roleRunner) workerAgents(w *workerRole) []member.Exchange {
 		groups.AwaitRescue = w.keySync.AwaitRescue
 	}
 	w.memberships = agentgroups.NewWorker(groups, s.db.groupSink)
-	return []member.Exchange{
+	exchanges := []member.Exchange{
 		agentinfo.NewWorker(agentinfo.WorkerConfig{
 			Node: s.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: pushInterval, Ask: w.daemons.Ask,
 		}, s.db.infoSource),
 		w.memberships,
 	}
+	if s.db.store == nil {
+		return exchanges
+	}
+	return append(exchanges, agentcopy.Worker{
+		Store: s.db.store, AlertAge: s.cfg.Agents.DisconnectionTime + s.cfg.Agents.DisconnectionAlertTime,
+		Declines: !s.plan.Embeds(config.ListenerService), // Wazuh's daemons take a worker's active agents for its own
+	})
 }
 
 // workerCluster builds the part that connects to the master and runs the exchanges.

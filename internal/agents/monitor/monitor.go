@@ -4,17 +4,21 @@
 //
 // Package census detects the agents that have timed out. Only a master or a standalone
 // node sends events about them, because a worker can't know whether an agent has moved
-// to another node.
+// to another node. The database remembers which events are still owed, so they survive a
+// restart and a change of master.
 package monitor
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync"
 	"time"
 
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/monotime"
@@ -23,6 +27,9 @@ import (
 
 // Store queries the agent database. agentdb.Store implements it.
 type Store interface {
+	DueAlerts(timeout, delay time.Duration, limit int) []agentdb.Silence
+	IsAlertOwed(id agent.ID) bool
+	MarkAlerted(ctx context.Context, silences []agentdb.Silence) error
 	DisconnectedBefore(ctx context.Context, before int64, limit int) ([]agent.ID, error)
 	Query(ctx context.Context, statement string, args []any, each func(*sqlitedb.Stmt) error) error
 }
@@ -41,10 +48,15 @@ type Config struct {
 	// Report enables the events about disconnected agents, and their removal
 	// (monitord.monitor_agents).
 	Report bool
-	// IsWorker reports whether the node is a worker. A worker ignores Report, because a
-	// silent agent may just have moved to another node. If IsWorker is nil, the node is
-	// never a worker.
-	IsWorker func() bool
+	// Term reports whether the node is the master, and returns its lease if it is elected. A
+	// worker ignores Report, because a silent agent may just have moved to another node. If
+	// Term is nil, the node is a fixed master.
+	Term func() (lease ledger.Lease, isMaster bool)
+	// Timeout is the silence after which an agent is disconnected (agents_disconnection_time).
+	Timeout time.Duration
+	// Grace is how long a master waits for news of the agents before it reports or removes any:
+	// after its start, a takeover, or a pause of its machine.
+	Grace time.Duration
 	// AlertAfter is how long an agent must stay disconnected before an event is sent
 	// about it (agents_disconnection_alert_time).
 	AlertAfter time.Duration
@@ -63,9 +75,13 @@ type Monitor struct {
 	c   Config
 	log *slog.Logger
 
-	mu     sync.Mutex
-	silent map[agent.ID]time.Time // when the event about each disconnected agent is due
-	names  map[agent.ID]listener.Peer
+	mu       sync.Mutex
+	timedOut []agent.ID // agents that Run has yet to add to waiting
+
+	waiting    map[agent.ID]listener.Peer // the names of agents whose events aren't due yet
+	sent       []agentdb.Silence          // their events are sent, but the database doesn't say so yet
+	lease      ledger.Lease               // of the current term; nil unless the node is an elected master
+	informedAt time.Time                  // the end of Config.Grace
 
 	stepped   time.Duration // how far the system clock has recently jumped forward; see noteStep
 	steppedAt time.Time
@@ -77,42 +93,26 @@ type Monitor struct {
 // New returns a Monitor.
 func New(c Config) *Monitor {
 	c.Log = logging.OrDiscard(c.Log)
-	if c.IsWorker == nil {
-		c.IsWorker = func() bool { return false }
+	if c.Term == nil {
+		c.Term = func() (ledger.Lease, bool) { return nil, true }
 	}
 	m := &Monitor{
 		c: c, log: c.Log.With(logging.Task("Silent agents")),
-		silent: make(map[agent.ID]time.Time), names: make(map[agent.ID]listener.Peer),
+		waiting: make(map[agent.ID]listener.Peer), informedAt: time.Now().Add(c.Grace),
 	}
 	m.noteRole(time.Now())
 	return m
 }
 
 // isEnabled reports whether this node reports and removes disconnected agents at the moment.
-func (m *Monitor) isEnabled() bool { return m.c.Report && !m.c.IsWorker() }
-
-func (m *Monitor) noteRole(now time.Time) {
-	if m.c.IsWorker() {
-		m.workerAt = now
-	}
+func (m *Monitor) isEnabled() bool {
+	_, isMaster := m.c.Term()
+	return m.c.Report && isMaster
 }
 
-// maxSilent limits the number of disconnected agents whose event hasn't been sent yet.
-const maxSilent = 1 << 20
-
-// Disconnected schedules an event for each of the agents, which have just become
-// disconnected. It doesn't block.
-func (m *Monitor) Disconnected(ids []agent.ID) {
-	if !m.isEnabled() {
-		return
-	}
-	due := time.Now().Add(m.c.AlertAfter)
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, id := range ids {
-		if len(m.silent) < maxSilent {
-			m.silent[id] = due
-		}
+func (m *Monitor) noteRole(now time.Time) {
+	if _, isMaster := m.c.Term(); !isMaster {
+		m.workerAt = now
 	}
 }
 
@@ -122,6 +122,8 @@ const (
 	startDelay = 10 * time.Second
 	// reportInterval is how often the Monitor sends the events that have become due.
 	reportInterval = time.Second
+	// pauseTime is how late a tick must be to show that the machine was paused.
+	pauseTime = 5 * time.Second
 	// removeInterval is how often long-disconnected agents are removed.
 	removeInterval = time.Minute
 )
@@ -140,21 +142,23 @@ func (m *Monitor) Run(ctx context.Context) error {
 	defer remove.Stop()
 	for looked := time.Now(); ; {
 		var err error
+		idleSince := time.Now()
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-start.C:
 			err = m.c.Events.Submit(ctx, []byte(managerStarted))
-		case now := <-lifecycle.Tick(reportInterval):
+		case <-lifecycle.Tick(reportInterval):
+			now := m.wake(idleSince)
 			m.noteRole(now)
 			err = m.report(ctx, now)
 		case <-remove.C:
-			now := time.Now()
+			now := m.wake(idleSince)
 			m.noteStep(now, monotime.Step(looked, now))
 			looked = now
 			err = m.removeOld(ctx, now)
 		}
-		if err != nil && ctx.Err() == nil {
+		if err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) {
 			m.failing.Fail(m.log, slog.LevelError, "Can't report or remove disconnected agents; retrying", slog.Any("err", err))
 		} else if err == nil {
 			m.failing.Recovered(m.log, "Disconnected agents can be reported again")
@@ -162,78 +166,13 @@ func (m *Monitor) Run(ctx context.Context) error {
 	}
 }
 
-// takeDue removes the agents whose event is due from m.silent and returns them. It also
-// returns the remaining agents whose names aren't cached yet. Names are cached early
-// because the event needs one even if the agent is removed in the meantime.
-func (m *Monitor) takeDue(now time.Time) (due, unnamed []agent.ID) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for id, at := range m.silent {
-		if !at.After(now) {
-			due = append(due, id)
-			delete(m.silent, id)
-		} else if _, known := m.names[id]; !known {
-			unnamed = append(unnamed, id)
-		}
+// wake returns the current time. It begins Config.Grace again if the machine was paused.
+func (m *Monitor) wake(idleSince time.Time) time.Time {
+	now := time.Now()
+	if now.Sub(idleSince) > pauseTime {
+		m.informedAt = now.Add(m.c.Grace)
 	}
-	return due, unnamed
-}
-
-func (m *Monitor) report(ctx context.Context, now time.Time) error {
-	if !m.isEnabled() {
-		m.forgetSilent()
-		return nil
-	}
-	due, unnamed := m.takeDue(now)
-	for _, id := range unnamed {
-		p, _, err := m.lookUp(ctx, id)
-		if err != nil {
-			m.putBack(due, now)
-			return err
-		}
-		m.names[id] = p
-	}
-	for i, id := range due {
-		if err := m.reportOne(ctx, id); err != nil {
-			m.putBack(due[i:], now)
-			return err
-		}
-		delete(m.names, id)
-	}
-	return nil
-}
-
-// forgetSilent drops all scheduled disconnection events. It is for a master that has become
-// a worker, and so can no longer tell whether the agents have reconnected.
-func (m *Monitor) forgetSilent() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	clear(m.silent)
-	clear(m.names)
-}
-
-func (m *Monitor) putBack(ids []agent.ID, due time.Time) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, id := range ids {
-		m.silent[id] = due
-	}
-}
-
-func (m *Monitor) reportOne(ctx context.Context, id agent.ID) error {
-	p, status, err := m.lookUp(ctx, id)
-	switch {
-	case err != nil:
-		return err
-	case p.ID == "":
-		if p = m.names[id]; p.ID == "" {
-			return nil
-		}
-		return m.reportRemoval(ctx, p)
-	case status != agent.Disconnected:
-		return nil // no event: the agent has reconnected
-	}
-	return m.c.Events.Submit(ctx, []byte("1:"+p.Origin()+"->"+location+"Agent disconnected: '"+p.Name+"-"+p.ShownAddress()+"'."))
+	return now
 }
 
 func (m *Monitor) reportRemoval(ctx context.Context, p listener.Peer) error {

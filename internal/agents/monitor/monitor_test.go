@@ -15,7 +15,8 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/ledgertest"
 )
 
 // fixture is a running Monitor and a database with three agents. It records the
@@ -53,6 +54,25 @@ func (w *fixture) status(id agent.ID, status agent.Status) {
 	if err := w.store.UpdateConnectionStatus(w.t.Context(), id, string(status), "synced", 4); err != nil {
 		w.t.Fatal(err)
 	}
+}
+
+// silence lets agents connect and time out, which takes a second.
+func (w *fixture) silence(ids ...agent.ID) {
+	w.t.Helper()
+	for _, id := range ids {
+		if err := w.store.UpdateKeepalive(w.t.Context(), id, "active", "synced"); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+	time.Sleep(time.Second)
+	if _, err := w.store.DisconnectSilent(w.t.Context(), agent.Manager, -1, "synced"); err != nil {
+		w.t.Fatal(err)
+	}
+	w.m.Disconnected(ids)
+}
+
+func fixedUnless(isWorker *atomic.Bool) func() (ledger.Lease, bool) {
+	return func() (ledger.Lease, bool) { return nil, !isWorker.Load() }
 }
 
 // start creates a fixture. Call it inside a synctest bubble.
@@ -99,10 +119,7 @@ func TestMonitor_SilentAgents(t *testing.T) {
 		w := start(t, Config{Report: true, AlertAfter: 4 * time.Second})
 		time.Sleep(11 * time.Second)
 		w.check(started)
-		for id := agent.ID(1); id <= 3; id++ {
-			w.status(id, agent.Disconnected)
-		}
-		w.m.Disconnected([]agent.ID{1, 2, 3})
+		w.silence(1, 2, 3)
 		time.Sleep(2 * time.Second)
 		w.check()
 		w.status(2, agent.Active)
@@ -116,65 +133,65 @@ func TestMonitor_SilentAgents(t *testing.T) {
 	})
 }
 
-// A master that becomes a worker drops the events that it has scheduled.
+const firstIsSilent = "1:[001] (web) any->wazuh-monitord:ossec: Agent disconnected: 'web-any'."
+
+// A new master sends the events that are owed, after the other nodes have had time to report.
 func TestMonitor_ChangeOfRole(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var isWorker atomic.Bool
-		w := start(t, Config{Report: true, IsWorker: isWorker.Load, AlertAfter: 4 * time.Second})
-		w.status(1, agent.Disconnected)
-		w.m.Disconnected([]agent.ID{1})
 		isWorker.Store(true)
-		time.Sleep(2 * time.Second)
+		w := start(t, Config{Report: true, Term: fixedUnless(&isWorker), Grace: time.Minute})
+		w.silence(1, 2)
+		time.Sleep(2 * time.Minute)
 		isWorker.Store(false)
-		time.Sleep(9 * time.Second)
+		time.Sleep(50 * time.Second)
 		w.check(started)
-		w.m.Disconnected([]agent.ID{1})
-		time.Sleep(6 * time.Second)
-		w.check("1:[001] (web) any->wazuh-monitord:ossec: Agent disconnected: 'web-any'.")
+		w.status(2, agent.Active)
+		time.Sleep(time.Minute)
+		w.check(firstIsSilent)
 	})
 }
 
-// brokenStore fails while broken is set.
-type brokenStore struct {
-	Store
-	broken atomic.Bool
-}
-
-func (s *brokenStore) Query(ctx context.Context, statement string, args []any, each func(*sqlitedb.Stmt) error) error {
-	if s.broken.Load() {
-		return errors.New("disk I/O error")
-	}
-	return s.Store.Query(ctx, statement, args, each)
-}
-
-// TestMonitor_DatabaseFails checks that no disconnection event is lost if the database
-// fails. The failure occurs while the monitor looks up the name of agent 2, at a time
-// when the event for agent 1 is due.
-func TestMonitor_DatabaseFails(t *testing.T) {
+// Three nodes that share only the ledger all take an agent for silent.
+func TestMonitor_ElectedMastersAlertOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := start(t, Config{Report: true, AlertAfter: 4 * time.Second})
-		time.Sleep(11 * time.Second)
-		w.check(started)
-		w.status(1, agent.Disconnected)
-		w.status(2, agent.Disconnected)
-		store := &brokenStore{Store: w.store}
-		m := New(Config{Store: store, Events: w, Report: true, AlertAfter: 4 * time.Second})
-		m.Disconnected([]agent.ID{1})
-		time.Sleep(4 * time.Second)
-		m.Disconnected([]agent.ID{2})
-		store.broken.Store(true)
-		if err := m.report(t.Context(), time.Now()); err == nil {
-			t.Error("no error")
+		var l ledgertest.Ledger
+		deposed, current := l.Elect(), l.Elect()
+		var nodes []*fixture
+		for i, lease := range []ledger.Lease{deposed, current, current} {
+			w := start(t, Config{Report: true, Grace: time.Duration(i) * time.Minute, Term: func() (ledger.Lease, bool) { return lease, true }})
+			w.silence(1)
+			nodes = append(nodes, w)
 		}
-		w.check()
-		store.broken.Store(false)
-		time.Sleep(4 * time.Second)
-		if err := m.report(t.Context(), time.Now()); err != nil {
-			t.Error(err)
+		time.Sleep(3 * time.Minute)
+		nodes[0].check(started)
+		nodes[1].check(firstIsSilent, started)
+		nodes[2].check(started)
+		nodes[2].silence(1)
+		time.Sleep(time.Minute)
+		nodes[2].check(firstIsSilent)
+	})
+}
+
+// fullStore can't record alerts.
+type fullStore struct{ Store }
+
+func (fullStore) MarkAlerted(context.Context, []agentdb.Silence) error {
+	return errors.New("disk full")
+}
+
+func TestMonitor_FailingDatabaseRepeatsNoEvent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := start(t, Config{Grace: time.Hour})
+		w.silence(1)
+		m := New(Config{Events: w, Report: true})
+		for i, store := range []Store{fullStore{w.store}, fullStore{w.store}, w.store} {
+			m.c.Store = store
+			if err := m.report(t.Context(), time.Now()); (err == nil) != (i == 2) {
+				t.Errorf("attempt %d: %v", i, err)
+			}
 		}
-		w.check(
-			"1:[001] (web) any->wazuh-monitord:ossec: Agent disconnected: 'web-any'.",
-			"1:[002] (web) 10.0.0.7->wazuh-monitord:ossec: Agent disconnected: 'web-10.0.0.7'.")
+		w.check(firstIsSilent)
 	})
 }
 
@@ -182,8 +199,7 @@ func TestMonitor_DatabaseFails(t *testing.T) {
 func TestMonitor_Off(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{RemoveAfter: time.Minute})
-		w.status(1, agent.Disconnected)
-		w.m.Disconnected([]agent.ID{1})
+		w.silence(1)
 		time.Sleep(time.Hour)
 		w.check(started)
 		if w.removed != nil {
@@ -213,7 +229,7 @@ func TestMonitor_CountsFromTheTakeover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var isWorker atomic.Bool
 		isWorker.Store(true)
-		w := start(t, Config{Report: true, IsWorker: isWorker.Load, RemoveAfter: 10 * time.Minute})
+		w := start(t, Config{Report: true, Term: fixedUnless(&isWorker), RemoveAfter: 10 * time.Minute})
 		w.status(1, agent.Disconnected)
 		time.Sleep(20*time.Minute + time.Second/2)
 		isWorker.Store(false)

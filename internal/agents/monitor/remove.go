@@ -28,11 +28,11 @@ const maxRemovals = 1000
 
 // removeOld removes agents that have been disconnected for longer than RemoveAfter.
 func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
-	if !m.isEnabled() || m.c.RemoveAfter <= 0 || m.c.Remove == nil {
+	if !m.isEnabled() || m.c.RemoveAfter <= 0 || m.c.Remove == nil || now.Before(m.informedAt) {
 		return nil
 	}
-	// After a takeover, remove no agent until RemoveAfter has passed. The stored times only
-	// say when an agent left this node; it may have been connected to another node since.
+	// After a takeover, remove no agent until RemoveAfter has passed. This node's copy of
+	// the states may be behind, and a master of an older release has sent it none.
 	if !m.workerAt.IsZero() && now.Sub(m.workerAt) < m.c.RemoveAfter {
 		return nil
 	}
@@ -51,6 +51,7 @@ func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 		if err := m.c.Remove(ctx, id); err != nil {
 			return fmt.Errorf("remove agent %v: %w", id, err)
 		}
+		delete(m.waiting, id)
 		m.log.Info("Agent removed: it has been disconnected for too long", slog.String("agent", id.String()), slog.Duration("limit", m.c.RemoveAfter))
 		if err := m.reportRemoval(ctx, p); err != nil {
 			return err

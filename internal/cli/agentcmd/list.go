@@ -26,7 +26,7 @@ type agentsListCmd struct {
 	Node    []string      `placeholder:"NODE" help:"Only agents that report to these nodes."`
 	Version string        `placeholder:"VERSION" help:"Only agents of this version, such as 4.7.5."`
 	Name    string        `placeholder:"TEXT" help:"Only agents whose name contains this text."`
-	Cluster bool          `xor:"source" help:"Query the master. A worker knows only the states of its own agents."`
+	Cluster bool          `xor:"source" help:"Query the master. A worker has only a copy, which can be behind."`
 	Keys    bool          `xor:"source" help:"List the agents of etc/client.keys, with the addresses that they may connect from."`
 	Removed bool          `xor:"source" help:"List the removed agents that still have a line in etc/client.keys."`
 	After   string        `placeholder:"ID" help:"Only agents with a higher ID; use this to get the next page."`
@@ -173,8 +173,8 @@ func warnIfIncomplete(e *command.Env, dir string, reader *agentreader.Reader) {
 		}
 	case origin == agentreader.Memory || !ctl.IsWorker(e.Ctx, dir):
 	case ctl.IsJoinedWorker(dir):
-		fmt.Fprintln(e.Err, "testudo: a worker knows only the states of its own agents; for all, run this on the master, or log in with --url")
+		fmt.Fprintln(e.Err, "testudo: a worker's states of other nodes' agents can be old or missing; for current ones, run this on the master, or log in with --url")
 	default:
-		fmt.Fprintln(e.Err, "testudo: a worker knows only the states of its own agents; 'testudo agents --cluster' asks the master")
+		fmt.Fprintln(e.Err, "testudo: a worker's states of other nodes' agents can be old or missing; 'testudo agents --cluster' asks the master")
 	}
 }

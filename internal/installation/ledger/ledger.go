@@ -31,6 +31,7 @@ const (
 	SharedKey Table = "shared-key" // the cluster's keys and the nodes that use them; package sharedkey
 	Mounted   Table = "mounted"    // the synchronised files that came from a mounted directory; package mounted
 	Alarms    Table = "alarms"     // the problems that the master has announced with an alert; package alarm
+	Silences  Table = "silences"   // the latest alerts about silent agents; package monitor
 	OwnAlarms Table = "own-alarms" // the same for a node without a master; never replicated
 	imported  Table = "imported"   // the tables that Import has filled
 )

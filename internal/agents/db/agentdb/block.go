@@ -7,13 +7,14 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 )
 
 // A block holds the agents whose ids differ only in the last blockBits bits. So a change moves
 // at most blockSize entries, whatever the size of the fleet.
 const (
 	blockBits = 8
-	blockSize = 1 << blockBits
+	blockSize = agentreport.BlockSize // 1 << blockBits
 )
 
 // trait is a set of an entry's flags.
@@ -27,10 +28,12 @@ const (
 	traitSyncDirty
 	traitConnected   // active or pending
 	traitUnknownTime // see record.hasUnknownTime
+	traitAlertOwed
+	traitAlertSent
 	traitHasIP
 	traitOversized // see oversized
 
-	countedTraits = 5
+	countedTraits = 6
 	anyTrait      = trait(0) // selects all agents
 )
 
@@ -57,6 +60,16 @@ type entry struct {
 	traits         trait
 	partial        syncMark
 	low            uint8 // the last bits of the id
+}
+
+func (e *entry) alert() agentreport.Alert {
+	switch {
+	case e.traits&traitAlertOwed != 0:
+		return agentreport.AlertOwed
+	case e.traits&traitAlertSent != 0:
+		return agentreport.AlertSent
+	}
+	return agentreport.NoAlert
 }
 
 // oversized holds the values of a record if one of them doesn't fit into an entry, as the
@@ -88,6 +101,7 @@ type block struct {
 	base    agent.ID // the lowest id that belongs here
 	counts  [countedTraits]int16
 	newest  uint32          // the highest addedAt, not counting the manager
+	seq     uint32          // the seq of the entry that changed last
 	entries []entry         // by ascending id
 	text    strings.Builder // names and addresses; only appended to, so readers may keep slices of it
 	dead    int             // bytes of text that no entry uses

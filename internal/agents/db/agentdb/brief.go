@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -24,6 +25,10 @@ type briefRow struct {
 	keepalive, disconnectedAt int64 // Unix times; nullTime if the column is NULL
 	code                      int32 // status_code; nullCode if the column is NULL
 	fingerprint               uint64
+}
+
+func (r *briefRow) connection() agentreport.Connection {
+	return agentreport.Connection{Status: r.status, Keepalive: r.keepalive, DisconnectedAt: r.disconnectedAt, Code: r.code}
 }
 
 // PendingBrief builds a brief report on a worker, for the master to pass to SetBrief.
@@ -223,7 +228,7 @@ func (t *tx) setBrief(r *briefRow) (taken bool, err error) {
 	switch {
 	case !known || ours.fingerprint != r.fingerprint:
 		return false, nil
-	case !isNode(ours.node) && t.isBefore(r.keepalive, ours.keepalive):
+	case !isNode(ours.node) && t.isBefore(r.keepalive, ours.keepalive), t.isOutdated(&ours, r.connection()):
 		return true, nil
 	}
 	return true, t.setVolatile(&ours, r)
@@ -254,6 +259,7 @@ func (t *tx) setVolatile(ours *record, r *briefRow) error {
 	c := t.edit(r.id)
 	c.keepalive, c.disconnectedAt, c.code = r.keepalive, r.disconnectedAt, r.code
 	c.setStatus(string(r.status), synced)
+	c.noteReport(ours.connection())
 	return nil
 }
 

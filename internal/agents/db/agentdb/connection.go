@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 	"testudo/internal/platform/monotime"
 )
 
 // The values of status_code that this package sets on disconnection
 // (docs/internals/agentdb-socket.md#agents).
 const (
-	codeSilent = 4
-	codeReset  = 5
+	codeSilent = agentreport.CodeSilent
+	codeReset  = agentreport.CodeReset
 )
 
 // DisconnectError is returned by DisconnectAgents if some agents could not be updated.
@@ -34,25 +35,30 @@ func (e *DisconnectError) Unwrap() error { return e.err }
 
 // DisconnectAgents disconnects the active and pending agents with id > after and
 // last_keepalive < before (in seconds since 1970). It returns their ids, and stops when
-// no more ids fit in the Page.
+// no more ids fit in the Page. On a master, the caller raises their alerts. A worker leaves
+// the agents of other nodes to the master.
 func (s *Store) DisconnectAgents(ctx context.Context, after agent.ID, before int64, sync string) (Page, error) {
-	return s.disconnectIf(ctx, after, sync, func(r *record) bool { return r.keepalive < before })
+	alert := agentreport.AlertOwed
+	if s.master.Load() {
+		alert = agentreport.AlertSent
+	}
+	return s.disconnectIf(ctx, after, sync, alert, func(r *record) bool { return r.keepalive < before })
 }
 
 // DisconnectSilent is like DisconnectAgents for agents whose last keep-alive hasn't
 // changed for longer than silence. It uses the monotonic clock, so wrong wall clocks
-// don't affect it.
+// don't affect it. Their alerts are then owed; see DueAlerts.
 func (s *Store) DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (Page, error) {
 	now := monotime.Seconds()
-	return s.disconnectIf(ctx, after, sync, func(r *record) bool { return time.Duration(now-r.heardAt)*time.Second > silence })
+	return s.disconnectIf(ctx, after, sync, agentreport.AlertOwed, func(r *record) bool { return r.unheardFor(now) > silence })
 }
 
-func (s *Store) disconnectIf(ctx context.Context, after agent.ID, sync string, isSilent func(*record) bool) (Page, error) {
+func (s *Store) disconnectIf(ctx context.Context, after agent.ID, sync string, alert agentreport.Alert, isSilent func(*record) bool) (Page, error) {
 	var page Page
 	err := s.writeInNewTx(ctx, false, func(t *tx) error {
 		silent, ids := newPager(), []agent.ID(nil)
 		for r := range s.roster.having(traitConnected, after) {
-			if r.keepalive == nullTime || !isSilent(r) {
+			if r.keepalive == nullTime || !isSilent(r) || s.isElsewhere(r) {
 				continue
 			}
 			if !silent.add(func(dst []byte) []byte { return appendID(dst, r.id) }) {
@@ -62,7 +68,7 @@ func (s *Store) disconnectIf(ctx context.Context, after agent.ID, sync string, i
 		}
 		failed, first := newPager(), error(nil)
 		for _, id := range ids {
-			if err := t.disconnect(id, sync, codeSilent); err != nil {
+			if err := t.disconnect(id, sync, codeSilent, alert); err != nil {
 				failed.add(func(dst []byte) []byte { return appendID(dst, id) })
 				first = keepFirst(first, err)
 			}
@@ -88,7 +94,7 @@ func appendID(dst []byte, id agent.ID) []byte {
 }
 
 // disconnect marks one agent as disconnected at the time of the transaction.
-func (t *tx) disconnect(id agent.ID, sync string, code int64) error {
+func (t *tx) disconnect(id agent.ID, sync string, code int64, alert agentreport.Alert) error {
 	sync = t.syncToStore(id, sync)
 	err := t.exec("UPDATE agent SET connection_status = 'disconnected', disconnection_time = ?1, status_code = ?2,"+
 		" sync_status = ?3 WHERE id = ?4", t.time, code, sync, int64(id))
@@ -96,7 +102,7 @@ func (t *tx) disconnect(id agent.ID, sync string, code int64) error {
 		return err
 	}
 	if r := t.edit(id); r != nil {
-		r.disconnectedAt, r.code = t.time, int32(code)
+		r.disconnectedAt, r.code, r.alert = t.time, int32(code), alert
 		r.setStatus(string(agent.Disconnected), sync)
 	}
 	return nil
@@ -112,7 +118,7 @@ func (s *Store) ResetConnections(ctx context.Context, sync string) error {
 	if _, valid := parseMark(sync); !valid {
 		return s.rejectSyncStatus(ctx, sync)
 	}
-	return s.updateMatching(ctx, traitConnected, (*record).isConnected, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
+	return s.updateMatching(ctx, traitConnected, (*record).isConnected, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset, agentreport.AlertOwed) })
 }
 
 // ResetConnectionsAt is like ResetConnections, but only for agents that belong to the
@@ -122,7 +128,7 @@ func (s *Store) ResetConnectionsAt(ctx context.Context, node, sync string) error
 	here := func(r *record) bool {
 		return r.isConnected() && (r.node == node || !isNode(r.node))
 	}
-	return s.updateMatching(ctx, traitConnected, here, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
+	return s.updateMatching(ctx, traitConnected, here, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset, agentreport.AlertOwed) })
 }
 
 // DisconnectedBefore returns at most limit agents that have been disconnected since before the

@@ -14,6 +14,9 @@
 // column sync_status is "syncreq" until then. The master sends changed groups to the
 // workers; the column group_sync_status is "syncreq" until then.
 //
+// The master also copies all agents' states to the workers (copyread.go, copywrite.go), with a
+// note on whether a silent agent has raised its alert (silence.go).
+//
 // An elected master commits changes of groups and memberships to the ledger before it
 // stores them (replicate.go), and begins its term by loading the groups from the ledger
 // (adopt.go).

@@ -172,7 +172,7 @@ func TestSQL_SeesJournalledKeepalives(t *testing.T) {
 func TestSQL_DropsExtensionTables(t *testing.T) {
 	s := startWithJournal(t, func(o *Options) { o.AllowWrites, o.Master = true, true })
 	check.Must(t, s.FollowAgents(t.Context(), []NewAgent{{ID: 7, Name: "a"}}))
-	for _, table := range []string{"t_keepalive", "t_foreseen"} {
+	for _, table := range []string{"t_keepalive", "t_foreseen", "t_silence"} {
 		if _, err := s.SQL(t.Context(), "DROP TABLE "+table, true); err != nil {
 			t.Error(err)
 		}

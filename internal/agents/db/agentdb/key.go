@@ -2,19 +2,20 @@ package agentdb
 
 import (
 	"context"
-	"hash/maphash"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sums"
 )
 
-// KeyHash is a hash of an agent's key, for code that only compares keys. Hashes from
-// different processes aren't comparable.
+// KeyHash is a hash of an agent's key, for code that only compares keys. It is the same on
+// every node.
 type KeyHash uint64
 
-var keySeed = maphash.MakeSeed()
-
 // HashKey returns the hash of a key's text. A row without a key has the hash of "".
-func HashKey(text string) KeyHash { return KeyHash(maphash.String(keySeed, text)) }
+func HashKey(text string) KeyHash {
+	var room [64]byte // saves an allocation for a key of the usual length
+	return KeyHash(sums.Hash(append(room[:0], text...)))
+}
 
 // Registration returns an agent's name and the hash of its key. It answers from memory.
 func (s *Store) Registration(id agent.ID) (name string, key KeyHash, ok bool) {
@@ -23,6 +24,9 @@ func (s *Store) Registration(id agent.ID) (name string, key KeyHash, ok bool) {
 }
 
 // SetKey stores an agent's key and registration address. An unknown id is not an error.
+//
+// A worker forgets the state that belongs to another key, because the id may have passed to a new
+// agent. If it hasn't, the master's copy brings the state back.
 func (s *Store) SetKey(ctx context.Context, key agent.Key) error {
 	return s.write(ctx, true, func(t *tx) error { return t.setKey(key) })
 }
@@ -32,8 +36,15 @@ func (t *tx) setKey(key agent.Key) error {
 	if err != nil {
 		return err
 	}
-	if r := t.edit(key.ID); r != nil {
-		r.key = HashKey(key.Secret.Reveal())
+	r := t.edit(key.ID)
+	if r == nil {
+		return nil
+	}
+	before := *r
+	r.key = HashKey(key.Secret.Reveal())
+	isReplaced := before.key != r.key && before.key != HashKey("")
+	if isReplaced && before.status != agent.NeverConnected && !t.s.master.Load() {
+		return t.forgetState(&before)
 	}
 	return nil
 }

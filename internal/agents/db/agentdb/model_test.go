@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
 )
@@ -273,10 +274,12 @@ func (p *model) report(ctx context.Context, t *rapid.T) {
 	before := time.Now().Unix()
 	at := before + rapid.Int64Range(-5, 5).Draw(t, "at")
 	status := someStatus().Draw(t, "status")
-	placed := map[agent.ID]bool{} // agents that have a node, which in this test is always w1
+	placed := map[agent.ID]bool{}  // agents that have a node, which in this test is always w1
+	covered := map[agent.ID]bool{} // agents whose alert is later than the report
 	for id := range p.agents {
 		r, _ := p.s.roster.get(id)
 		placed[id] = isNode(r.node)
+		covered[id] = r.alert == agentreport.AlertSent && isConnected(status) && (at < r.disconnectedAt || at == r.keepalive)
 	}
 	check.Must(t, p.s.SetSyncInfo(ctx, fullReport(from, to, "w1", at, status)))
 	for id := agent.ID(from); id <= agent.ID(to); id++ {
@@ -286,7 +289,7 @@ func (p *model) report(ctx context.Context, t *rapid.T) {
 		if stale && want.keepalive > before {
 			stale = r.keepalive == want.keepalive // the outcome depends on when the store read its clock, so accept either
 		}
-		if exists && !stale {
+		if exists && !stale && !covered[id] {
 			p.agents[id] = agentModel{at, status, fmt.Sprintf("agent-%06d", id)}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 )
 
 // records is the content of the roster. Its methods need the roster's lock.
@@ -95,6 +96,7 @@ func (r *records) unpack(c *record, b *block, e *entry) {
 	c.status, c.node, c.version, c.configSynced, c.code = state.Status, state.Node, state.Version, state.ConfigSynced, state.code
 	c.group, c.grouped, c.system = group.text, group.hashed, r.systems.rows[e.system].Value
 	c.key, c.fingerprint, c.ackedFingerprint = e.key, e.fingerprint, e.ackedFingerprint
+	c.alert = e.alert()
 	if e.traits&traitOversized != 0 {
 		o := r.oversized[c.id]
 		c.name, c.ip, c.keepalive, c.addedAt, c.disconnectedAt = o.name, o.ip, o.keepalive, o.addedAt, o.disconnectedAt
@@ -129,8 +131,10 @@ func (r *records) put(c *record) {
 	e.group = r.groups.put(c.id, exists, e.group, groupText{c.group, c.grouped})
 	e.key, e.fingerprint, e.ackedFingerprint = c.key, c.fingerprint, c.ackedFingerprint
 	e.partial, e.heardAt, e.seq, e.groupsSeq = c.partial, c.heardAt, c.seq, c.groupsSeq
+	b.seq = c.seq
 	fits := r.putValues(b, e, c)
 	b.setTraits(e, traitSyncreq.when(c.syncreq)|traitGroupsPending.when(c.groupsPending)|traitSyncDirty.when(c.syncDirty)|
+		traitAlertOwed.when(c.alert == agentreport.AlertOwed)|traitAlertSent.when(c.alert == agentreport.AlertSent)|
 		traitConnected.when(isConnected(c.status))|traitUnknownTime.when(c.hasUnknownTime())|traitHasIP.when(c.hasIP)|traitOversized.when(!fits))
 	if !exists && len(b.entries) == blockSize {
 		b.compactText() // the block won't grow further, so free the spare room

@@ -34,7 +34,7 @@ func (s *Store) refill(ctx context.Context, path string) error {
 		return err
 	}
 	err = db.Write(ctx, func(c *sqlitedb.Conn) error {
-		if err := sqlitedb.ExecAll(c, provisionalTable); err != nil {
+		if err := sqlitedb.ExecAll(c, provisionalTable, silenceTable); err != nil {
 			return err
 		}
 		if err := s.writeRoster(c); err != nil {

@@ -8,12 +8,13 @@ import (
 	"sync/atomic"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 	"testudo/internal/platform/monotime"
 )
 
 const (
 	// nullTime represents SQL NULL in a time field of a record.
-	nullTime = math.MinInt64
+	nullTime = agentreport.NoTime
 
 	// nullCode stands for a status code that is NULL.
 	nullCode = math.MinInt32
@@ -33,6 +34,8 @@ type record struct {
 	partial       syncMark // set if only part of the row must be sent; see record.mark
 	code          int32    // status_code, or nullCode
 	heardAt       int32    // when keepalive last changed, as a value of monotime.Seconds
+
+	alert agentreport.Alert // stored in the table t_silence; see tx.writeAlerts
 
 	// groupsSeq is a version number of the agent's groups. It changes with every group
 	// change that must be sent to the workers.

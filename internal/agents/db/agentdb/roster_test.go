@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/sums"
 	"testudo/internal/testkit/long"
@@ -45,12 +46,21 @@ func checkRoster(t testing.TB, s *Store) {
 		if err != nil {
 			return err
 		}
+		alerts := map[[2]int64]agentreport.Alert{} // by id and disconnection time
+		err = sqlitedb.Select(c, "SELECT id, since, sent FROM t_silence JOIN agent USING (id) WHERE connection_status = 'disconnected'", func(st *sqlitedb.Stmt) error {
+			alerts[[2]int64{st.ColumnInt64(0), st.ColumnInt64(1)}] = agentreport.AlertOwed + agentreport.Alert(st.ColumnInt(2))
+			return nil
+		})
+		if err != nil {
+			return err
+		}
 		return sqlitedb.Select(c, selectRecord+" ORDER BY id", func(st *sqlitedb.Stmt) error {
 			r := readRecord(st)
 			if what, named := journal[r.id]; named {
 				r.keepalive = what.keepalive
 				r.setMark(what.mark)
 			}
+			r.alert = alerts[[2]int64{int64(r.id), r.disconnectedAt}]
 			want = append(want, r)
 			if r.id != 0 {
 				counts.Total++

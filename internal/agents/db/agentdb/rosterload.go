@@ -2,13 +2,13 @@ package agentdb
 
 import (
 	"errors"
-	"hash/maphash"
 	"log/slog"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/membership"
 	"testudo/internal/platform/monotime"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/sums"
 )
 
 const selectRecord = "SELECT id, name, ip, node_name, version, `group`, last_keepalive, date_add, disconnection_time," +
@@ -51,6 +51,9 @@ func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
 	if err != nil {
 		return err
 	}
+	if err := all.loadAlerts(c); err != nil {
+		return err
+	}
 	s.roster.mu.Lock()
 	defer s.roster.mu.Unlock()
 	all.number = s.roster.number + membership.MaxEntries + 1 // the earlier changes are unknown now
@@ -63,7 +66,8 @@ func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
 // reloadAfterWrite reloads the state in memory after a write that bypassed tx.edit. It
 // logs failures.
 func (s *Store) reloadAfterWrite(c *sqlitedb.Conn, keepFingerprints bool) {
-	err := errors.Join(s.loadRoster(c, keepFingerprints), s.prepareProvisional(c))
+	tableErr := sqlitedb.Exec(c, silenceTable) // the write may have dropped it
+	err := errors.Join(tableErr, s.loadRoster(c, keepFingerprints), s.prepareProvisional(c))
 	if err != nil {
 		s.log.Error("Can't reload the agents from the database; lists and counts are out of date until the node restarts.", slog.Any("error", err))
 	}
@@ -104,7 +108,7 @@ func (c *recordReader) read(st *sqlitedb.Stmt) *record {
 	mark, _ := parseMark(c.sync)
 	c.setMark(mark)
 	c.buf = sqlitedb.AppendColumn(c.buf[:0], st, 12)
-	c.key = KeyHash(maphash.Bytes(keySeed, c.buf))
+	c.key = KeyHash(sums.Hash(c.buf))
 	return &c.record
 }
 
@@ -116,9 +120,9 @@ func readRecord(st *sqlitedb.Stmt) record { return *new(recordReader).read(st) }
 func (t *tx) reloadRecord(id agent.ID) error {
 	err := sqlitedb.Select(t.c, selectRecord+" WHERE id = ?1", func(st *sqlitedb.Stmt) error {
 		if r := t.edit(id); r != nil {
-			regroups := r.groupsSeq
+			regroups, alert := r.groupsSeq, r.alert
 			*r = readRecord(st)
-			r.groupsSeq = regroups
+			r.groupsSeq, r.alert = regroups, alert
 		}
 		return nil
 	}, int64(id))

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -17,7 +18,7 @@ import (
 //
 // When an agent moves between nodes, their reports may arrive out of order, so stale
 // rows are skipped with their labels. A row that names the same node as the stored row
-// is never stale. Any other row is stale if
+// is stale only as tx.isOutdated says. Any other row is stale if
 //
 //   - its last keep-alive is missing or earlier than the stored one; or
 //   - both keep-alives are equal, both rows name a node, and only the stored row is
@@ -28,12 +29,12 @@ import (
 // count as a node.
 //
 // A stored keep-alive in the future is not trusted, so the reported row wins. Rows from
-// the agent's current node always win, so that status changes apply and a clock that
+// the agent's current node otherwise win, so that status changes apply and a clock that
 // was set back does no harm. The report's times must already be converted to our clock;
 // otherwise use SetRelayedInfo.
 func (s *Store) SetSyncInfo(ctx context.Context, array []byte) error {
 	return s.setReport(ctx, array, func(t *tx, ours record, r *infoRow) bool {
-		return !t.isStale(&ours, r, r.columns[colLastKeepalive].time())
+		return !t.isStale(&ours, r, r.columns[colLastKeepalive].time()) && !t.isOutdated(&ours, r.connection())
 	})
 }
 
@@ -132,7 +133,13 @@ func (t *tx) setAgent(r *infoRow, admit admission) error {
 		}
 		return t.writeVolatile(id, r)
 	}
-	if err := t.writeFullRow(&ours, r); err != nil {
+	return t.writeReported(&ours, r, fingerprint)
+}
+
+// writeReported replaces an agent's row and labels.
+func (t *tx) writeReported(ours *record, r *infoRow, fingerprint uint64) error {
+	id := ours.id
+	if err := t.writeFullRow(ours, r); err != nil {
 		return err
 	}
 	if err := t.updateRecord(id, r); err != nil {
@@ -266,6 +273,7 @@ func (t *tx) updateRecord(id agent.ID, r *infoRow) error {
 		return t.reloadRecord(id)
 	}
 	c := t.edit(id)
+	before := c.connection()
 	c.syncreq, c.syncDirty = false, false
 	c.name = r.columns[colName].text
 	c.hasIP, c.ip = r.columns[colIP].kind == text, r.columns[colIP].text
@@ -273,12 +281,21 @@ func (t *tx) updateRecord(id agent.ID, r *infoRow) error {
 	c.version = r.columns[colVersion].text
 	c.system = System{r.columns[colOSName].text, r.columns[colOSPlatform].text, r.columns[colOSVersion].text}
 	c.configSynced = r.columns[colGroupConfigStatus].text == synced
-	c.status = agent.Status(r.columns[colConnectionStatus].text)
-	c.disconnectedAt, c.keepalive, c.code = r.columns[colDisconnectionTime].time(), r.columns[colLastKeepalive].time(), nullCode
-	if code := &r.columns[colStatusCode]; code.kind == number {
-		c.code = code.number
-	}
+	now := r.connection()
+	c.status, c.keepalive, c.disconnectedAt, c.code = now.Status, now.Keepalive, now.DisconnectedAt, now.Code
+	c.noteReport(before)
 	return nil
+}
+
+func (r *infoRow) connection() agentreport.Connection {
+	c := agentreport.Connection{
+		Status: agent.Status(r.columns[colConnectionStatus].text), Code: nullCode,
+		Keepalive: r.columns[colLastKeepalive].time(), DisconnectedAt: r.columns[colDisconnectionTime].time(),
+	}
+	if code := &r.columns[colStatusCode]; code.kind == number {
+		c.Code = code.number
+	}
+	return c
 }
 
 // time returns v as a time, or nullTime if it isn't a number.

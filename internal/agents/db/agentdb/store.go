@@ -49,6 +49,9 @@ type Options struct {
 	// new groups are sent to the workers. Store.Lead and Store.Follow change the role.
 	Master bool
 
+	// Node is this node's name. It lets a worker tell its own agents from copies of other nodes'.
+	Node string
+
 	// Release selects the schema version of a new file, and the version to which an older
 	// file is upgraded; see RunUpgrades. It may be nil.
 	Release *release.Current
@@ -82,6 +85,8 @@ type Store struct {
 	log  *slog.Logger
 	db   atomic.Pointer[sqlitedb.DB] // replaced by reopen
 	seed maphash.Seed
+
+	openedAt int64 // in seconds since 1970
 
 	schema         atomic.Int32 // the version of the open file
 	upgradeFailing logging.Recurring
@@ -135,7 +140,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 		o.QueryTime = queryTime
 	}
 	s := &Store{
-		o: o, log: o.Log, seed: maphash.MakeSeed(),
+		o: o, log: o.Log, seed: maphash.MakeSeed(), openedAt: time.Now().Unix(),
 		ops:    commit.New[*op](queueLength, ErrClosed, nil),
 		roster: new(roster), journal: newJournal(), infoSignal: newSignal(), groupsSignal: newSignal(), replacedSignal: newSignal(),
 		adoptedSignal: newSignal(), membershipsSignal: newSignal(), groupAddedSignal: newSignal(),
@@ -172,6 +177,9 @@ func (s *Store) load(ctx context.Context) error {
 	})
 	if err == nil {
 		err = s.replayJournal(ctx)
+	}
+	if err == nil {
+		err = db.Write(ctx, func(c *sqlitedb.Conn) error { return sqlitedb.Exec(c, silenceTable) })
 	}
 	if err == nil {
 		err = db.Read(ctx, func(c *sqlitedb.Conn) error { return s.loadRoster(c, false) })

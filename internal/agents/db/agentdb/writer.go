@@ -202,10 +202,13 @@ func finishAll(batch []*op) {
 	}
 }
 
-// runAll runs the operations of one transaction with runBatch, and then appends their
-// keep-alives to the journal table.
+// runAll runs the operations of one transaction with runBatch, and then updates the tables
+// of silences and of keep-alives.
 func (t *tx) runAll(batch []*op) (ran int, err error) {
 	if ran, err = t.runBatch(batch); err == nil {
+		err = t.writeAlerts()
+	}
+	if err == nil {
 		err = t.writeJournal()
 	}
 	return ran, err

@@ -50,6 +50,10 @@ const (
 	manySilent = 10
 )
 
+// Grace returns how long a new master calls no agent silent, so that the old master's agents can
+// move and the other nodes can report. It is short, or frequent takeovers would hide every silence.
+func Grace(silence time.Duration) time.Duration { return min(silence, 3*time.Minute) }
+
 var errPages = errors.New("pagination makes no progress")
 
 // Config configures a Census.
@@ -101,8 +105,8 @@ func New(cfg Config) *Census {
 // at intervals of Config.Silence if that is shorter. It returns nil when ctx ends.
 //
 // No agent is disconnected until Config.Silence has passed since the start, so that agents
-// have time to reconnect after this node was down. Run pauses likewise after the node
-// becomes the master, so that the other nodes can first report their agents.
+// have time to reconnect after this node was down. Run pauses for Grace after the node
+// becomes the master.
 func (c *Census) Run(ctx context.Context) error {
 	count := time.NewTicker(countInterval)
 	defer count.Stop()
@@ -121,7 +125,7 @@ func (c *Census) Run(ctx context.Context) error {
 			sweepIsDue = true
 		}
 		if tookOver := c.noteRole(); tookOver {
-			sweepTimer.Reset(c.cfg.Silence)
+			sweepTimer.Reset(Grace(c.cfg.Silence))
 		} else if sweepIsDue {
 			c.sweep(ctx)
 			c.fillTimes(ctx)
@@ -142,10 +146,9 @@ func (c *Census) noteRole() (tookOver bool) {
 	return !c.isWorker
 }
 
-// leftOver returns the number of other nodes' agents that a worker's database shows as
-// connected; 0 on a master. These rows date from when this node was the master. They time
-// out although the agents are still connected, so they must not cause a warning.
-func (c *Census) leftOver(counts Counts) (n int) {
+// elsewhere returns the number of other nodes' agents that a worker's database shows as
+// connected; 0 on a master. These rows are copies, which only the master times out.
+func (c *Census) elsewhere(counts Counts) (n int) {
 	for node, states := range counts.ByNode {
 		if c.isWorker && node != c.cfg.Node && node != unknownNode {
 			n += states[agent.Active] + states[agent.Pending]
@@ -173,12 +176,11 @@ func (c *Census) sweep(ctx context.Context) {
 	if err == nil {
 		c.count(ctx)
 	}
-	n -= c.leftOver(before) - c.leftOver(c.Latest())
 	if n > 0 {
 		c.log.Info("Marked silent agents as disconnected.", slog.Int("agents", n), slog.Duration("silence", c.cfg.Silence))
 		c.cfg.Metrics.Add(timedOutTotal, int64(n))
 	}
-	if present := before.connected() - c.leftOver(before); n >= manySilent && n > present/2 {
+	if present := before.connected() - c.elsewhere(before); n >= manySilent && n > present/2 {
 		c.connectedBefore = present
 		c.cfg.Health.Raise(condition,
 			fmt.Sprintf("%d of %d agents fell silent at about the same time.", n, present),

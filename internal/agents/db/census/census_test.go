@@ -195,25 +195,28 @@ func TestRun_PausesAfterATakeover(t *testing.T) {
 		c := startCensus(t, Config{Source: db, Silence: 10 * time.Minute, IsWorker: isWorker.Load, Node: "m"})
 		advance(11*time.Minute - time.Second)
 		isWorker.Store(false)
-		advance(9 * time.Minute)
+		advance(2 * time.Minute)
 		if got := c.Latest().ByState; got[agent.Active] != 20 {
-			t.Errorf("9 minutes after the takeover: %v", got)
+			t.Errorf("2 minutes after the takeover: %v", got)
 		}
 		advance(2 * time.Minute)
 		if got := c.Latest().ByState; got[agent.Disconnected] != 20 {
-			t.Errorf("11 minutes after the takeover: %v", got)
+			t.Errorf("4 minutes after the takeover: %v", got)
 		}
 	})
 }
 
-// On a worker that used to be the master, the warning about a mass timeout counts only the
-// node's own agents, not the stale rows of other nodes' agents.
-func TestRun_AsAFormerMaster(t *testing.T) {
+// On a worker, the warning about a mass timeout counts only the
+// node's own agents, not the copies of other nodes' agents.
+func TestRun_AsAWorker(t *testing.T) {
 	for own, want := range map[int]string{0: "", 12: "12 of 12 agents fell silent at about the same time."} {
 		synctest.Test(t, func(t *testing.T) {
 			db, board := newFakeSource(40, "w1"), status.NewBoard()
+			for id := range db.seen {
+				db.seen[id] = time.Now().Add(time.Hour) // copies don't time out
+			}
 			for id := range agent.ID(own) {
-				db.node[id+1] = "m"
+				db.node[id+1], db.seen[id+1] = "m", time.Now()
 			}
 			c := startCensus(t, Config{Source: db, Silence: time.Minute, Health: board, IsWorker: func() bool { return true }, Node: "m"})
 			advance(3 * time.Minute)
@@ -221,7 +224,7 @@ func TestRun_AsAFormerMaster(t *testing.T) {
 			for _, raised := range board.All() {
 				got += raised.Detail
 			}
-			if got != want || c.Latest().ByState[agent.Disconnected] != 40 {
+			if got != want || c.Latest().ByState[agent.Disconnected] != own {
 				t.Errorf("with %d own agents: warning %q, want %q; %v", own, got, want, c.Latest().ByState)
 			}
 		})

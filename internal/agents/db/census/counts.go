@@ -55,7 +55,7 @@ func (c *Census) count(ctx context.Context) {
 	// After a mass timeout, clear the health warning once the number of connected
 	// agents is back to half of what it was. If agents have been removed since, half of
 	// all remaining agents is enough.
-	if c.connectedBefore > 0 && counts.connected() >= min(c.connectedBefore, counts.Total)/2 {
+	if c.connectedBefore > 0 && counts.connected()-c.elsewhere(counts) >= min(c.connectedBefore, counts.Total)/2 {
 		c.connectedBefore = 0
 		c.cfg.Health.Clear(condition)
 	}

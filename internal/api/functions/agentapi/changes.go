@@ -38,8 +38,8 @@ type Memberships interface {
 	DeleteGroup(ctx context.Context, name string) error
 }
 
-// States looks up the connection status and version of agents. wdb.External implements
-// it.
+// States looks up the connection status and version of agents. wdb.External and
+// agentdb.Store implement it.
 type States interface {
 	// EachState calls f for each agent in ids that exists.
 	EachState(ctx context.Context, ids []agent.ID, f func(id agent.ID, status agent.Status, version string)) error

@@ -1,0 +1,54 @@
+package system
+
+import (
+	"context"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/lab/fakeagent"
+	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/check"
+)
+
+// An agent falls silent as its master stops. The next master knows it, and raises its alert.
+func TestFailover_RemembersASilentAgent(t *testing.T) {
+	t.Parallel()
+	key := apitest.AgentKey(1)
+	c := electionCluster{apitest.Start(t, apitest.Options{
+		Eligible:  3,
+		Prepare:   func(n *apitest.Node) { n.Write(layout.Keys, strings.TrimSpace(key.Line())+"\n") },
+		Configure: func(_ *apitest.Node, c *config.Config) { c.Agents.DisconnectionTime = 2 * time.Second },
+	}), t}
+	c.waitMembers(c.Nodes[0], 3)
+	first := c.master(c.Nodes...)
+	a, err := fakeagent.New(fakeagent.Config{
+		Key: key, Servers: []fakeagent.Server{{Address: first.AgentAddress}}, Version: "v4.7.1", NotifyTime: 100 * time.Millisecond,
+		System: "Linux |till |5.4.0 |#1 SMP |x86_64 [Ubuntu|ubuntu: 20.04.6 LTS (Focal Fossa)]",
+	})
+	check.Must(t, err)
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	running.Go(func() { a.Run(ctx) })
+	const target = "/agents?agents_list=001"
+	admin := c.admin(c.others(first)[0])
+	c.Wait("the agent is active", func() bool { return strings.Contains(c.get(admin, target), `"active"`) })
+
+	first.Stop()
+	c.Wait("the next master raises the alert", func() bool {
+		alerts, _ := os.ReadFile(c.master(c.others(first)...).Path("logs/alerts/alerts.json"))
+		return strings.Contains(string(alerts), "Agent disconnected: '"+key.Name)
+	})
+	got := c.get(admin, target)
+	for _, want := range []string{`"disconnected"`, `"` + first.Name + `"`, "v4.7.1", "Focal Fossa", "lastKeepAlive", "disconnection_time"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("no %s in %s", want, got)
+		}
+	}
+}
