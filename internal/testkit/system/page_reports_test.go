@@ -195,7 +195,7 @@ func testReports(t *testing.T, o *office, admin, reader *siteUser) {
 
 func testAddAgent(t *testing.T, admin, installer, reader *siteUser) {
 	const add = "/page/agents/add"
-	expectView(t, admin.get(admin.get("/page/agents").link("Add an agent")), 200, "apt-get install", enrolPassword, "WAZUH_REGISTRATION_PORT=")
+	expectView(t, admin.get(admin.get("/page/agents").link("Add an agent")), 200, "apt-get install", enrolPassword, "WAZUH_REGISTRATION_PORT=", "logcollector.queue_size=5000")
 	expectView(t, admin.get(add+"?system=windows&address=a.example.org,+b.example.org&name=pc-1"), 200,
 		"msiexec", "WAZUH_MANAGER=a.example.org,b.example.org", "WAZUH_AGENT_NAME=pc-1", "!apt-get")
 	expectView(t, admin.get(add+"?address=a%3Breboot"), 200, "takes letters", "!apt-get")

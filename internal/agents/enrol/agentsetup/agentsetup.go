@@ -112,10 +112,16 @@ func New(cfg *config.Config, o Options) (*Setup, error) {
 var commands string
 
 // Commands returns the lines to run on one of Systems.
-func (s *Setup) Commands(system string) (string, error) {
+func (s *Setup) Commands(system string) (string, error) { return render(system, s) }
+
+// Tuning returns the lines that make an installed agent keep its log lines during a move, and
+// restart it. Commands gives a new agent the same settings.
+func Tuning(system string) (string, error) { return render("tune "+system, nil) }
+
+func render(name string, s *Setup) (string, error) {
 	functions := template.FuncMap{"join": strings.Join, "sh": quoteShell, "powershell": quotePowerShell}
 	var text strings.Builder
-	err := template.Must(template.New("").Funcs(functions).Parse(commands)).ExecuteTemplate(&text, system, s)
+	err := template.Must(template.New("").Funcs(functions).Parse(commands)).ExecuteTemplate(&text, name, s)
 	return text.String(), err
 }
 
