@@ -7,6 +7,7 @@ import (
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/cluster/exchange/sharedkey"
@@ -22,6 +23,7 @@ var operatorCommands = []operator.Spec{
 	alertsearch.Command.Spec(),
 	authority.Command.Spec(),
 	balance.Command.Spec(),
+	drops.Command.Spec(),
 	failover.Command.Spec(),
 	history.Command.Spec(),
 	rollout.Command.Spec(),
@@ -35,6 +37,7 @@ func (m *masterRole) handlers() operator.Handlers {
 	return operator.Handlers{
 		authority.Command.Name: authority.Command.Handler(m.authority.Handle),
 		balance.Command.Name:   balance.Command.Handler(m.balance.Handle),
+		drops.Command.Name:     drops.Command.Handler(m.drops.Handle),
 		history.Command.Name:   history.Command.Handler(m.history.Handle),
 		rollout.Command.Name:   rollout.Command.Handler(m.restarts.Handle),
 		sharedkey.Command.Name: sharedkey.Command.Handler(m.sharedKey.Handle),
@@ -49,6 +52,7 @@ func (w *workerRole) handlers(refuse operator.Handler) operator.Handlers {
 	h := operator.Handlers{
 		authority.Command.Name: w.identities.Handle,
 		balance.Command.Name:   w.balance.Handle,
+		drops.Command.Name:     drops.Command.Handler(w.drops.Handle),
 		why.Command.Name:       w.reasons.Ask,
 		why.ForgetCommand.Name: w.reasons.Forget,
 	}

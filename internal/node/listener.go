@@ -20,6 +20,7 @@ import (
 	"testudo/internal/agents/link/versionrefusal"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/node/dropwatch"
 	"testudo/internal/node/preflight"
 	"testudo/internal/node/report"
 	"testudo/internal/node/services"
@@ -34,6 +35,7 @@ type agentListener struct {
 	files    *push.Pusher
 	server   *localcmd.Server // the sockets through which local programs reach agents
 	counts   traffic.Counts
+	drops    *dropwatch.Watcher
 }
 
 // newListener opens the agents' port and the sockets through which local programs reach
@@ -108,6 +110,7 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 	s.run("states of agents", handler.Run)
 	s.run("shared files to agents", s.files.Run)
 	s.run("requests to agents", s.server.Run)
+	s.watchDrops(b, dropwatch.Agents{All: s.listener.Activities, Ask: requests.AskQuietly}, roles)
 	if keys != nil {
 		s.run("requests for keys", keys.Run)
 	}

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/cluster/exchange/agentinfo"
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/exchange/nodeinfo"
@@ -57,6 +58,7 @@ type masterRole struct {
 	tasks     *upgrade.TaskManager // nil unless this node handles agent upgrades
 	haproxy   *haproxy.Helper      // nil unless <haproxy_helper> is enabled
 	balance   *balance.Master
+	drops     *drops.Master
 	reasons   *why.Master
 	restarts  *rollout.Master
 	sharedKey *sharedkey.Master
@@ -83,6 +85,7 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 		return err
 	}
 	s.masterHistory(r, spec.lease)
+	r.master.drops = s.masterDrops(spec.lease)
 	if err := s.masterMounted(ctx, r, spec.lease); err != nil {
 		return err
 	}

@@ -78,7 +78,7 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 		},
 	}
 	return []member.Exchange{
-		m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, m.reasons, m.authority, m.restarts, m.balance,
+		m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, m.reasons, m.authority, m.restarts, m.balance, m.drops,
 		relayedTo(r.commands.Operator), // last, because it takes the commands that the others leave
 	}, nil
 }

@@ -171,6 +171,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 		files: n.files, election: n.election, tokens: n.tokens, db: n.db, functions: n.functions, sightings: n.sightings,
 		whyTurnsAway: func() string { return n.listen.whyTurnsAway() },                                      // Late: n.listen is built later
 		agentPort:    func(o balance.Order) balance.State { return n.drain.apply(o) },                       // Late: n.drain is built later
+		sampleAgents: n.sampleAgents,                                                                        // Late: n.listen is built later
 		isReady:      n.takesAgents,                                                                         // Late: it uses n.listen and n.analysis, which are built later
 		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) }, // Late: n.listen is built later
 		relays:       func(c response.Command) bool { return n.analysis.relays(b, c) },                      // Late: n.analysis is built later

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
@@ -127,6 +128,7 @@ type roleParts struct {
 	isReady      func() bool                                      // see Node.takesAgents
 	whyTurnsAway func() string                                    // see listener.Listener.WhyTurnsAway
 	agentPort    balance.Node                                     // drains this node and counts its agents
+	sampleAgents drops.Sampler                                    // asks this node's agents for their settings
 	askListener  func(ctx context.Context, request []byte) []byte // runs a command of this node's listener
 	relays       func(response.Command) bool                      // see guard.Config
 	submit       func(ctx context.Context, event []byte) error    // passes an event to the analysis

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/cluster/exchange/agentinfo"
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/exchange/rollcall"
@@ -48,6 +49,7 @@ type workerRole struct {
 	reasons     *why.Worker
 	identities  *authority.Worker
 	balance     *balance.Worker
+	drops       *drops.Worker
 	relay       rollcall.Relay
 	member      *member.Worker
 	reload      chan struct{} // asks for a reload of the ruleset

@@ -36,6 +36,11 @@ type Health struct {
 	Detail    string      `json:"detail,omitempty"`
 	Remedy    string      `json:"remedy,omitempty"`
 	Since     time.Time   `json:"since,omitzero"`
+
+	// An event about dropped log lines names the agent, and has their number.
+	AgentID   string `json:"agent_id,omitempty"`
+	AgentName string `json:"agent_name,omitempty"`
+	Lines     string `json:"lines,omitempty"`
 }
 
 // Limits in bytes of a Health's texts. JSON makes a text at most six times as long, so a message
@@ -48,7 +53,7 @@ const (
 // Message returns h as a message for the analysis: "1:testudo-health:" and one line of JSON. Long
 // texts are cut, and control characters become spaces.
 func (h Health) Message() []byte {
-	for _, name := range []*string{(*string)(&h.State), &h.Severity, &h.Condition, &h.Node, &h.Summary} {
+	for _, name := range []*string{(*string)(&h.State), &h.Severity, &h.Condition, &h.Node, &h.Summary, &h.AgentID, &h.AgentName, &h.Lines} {
 		*name = plainLine(*name, maxHealthName)
 	}
 	h.Detail = plainLine(h.Detail, maxHealthText)
@@ -83,6 +88,7 @@ func (e *Event) decodeHealth() bool {
 	for _, f := range []DynamicField{
 		{"state", string(h.State)}, {"severity", h.Severity}, {"condition", h.Condition}, {"node", h.Node},
 		{"summary", h.Summary}, {"detail", h.Detail}, {"remedy", h.Remedy}, {"since", h.since()},
+		{"agent_id", h.AgentID}, {"agent_name", h.AgentName}, {"lines", h.Lines},
 	} {
 		if f.Value != "" {
 			e.Dynamic = append(e.Dynamic, DynamicField{healthMember + "." + f.Name, f.Value})

@@ -13,7 +13,7 @@ func FuzzHealth(f *testing.F) {
 	f.Add(`","severity":"note`, int64(0))
 	f.Add(strings.Repeat("<", 1<<16), int64(1))
 	f.Fuzz(func(t *testing.T, text string, since int64) {
-		message := Health{HealthBegan, "critical", text, text, text, text, text, time.Unix(since, 0)}.Message()
+		message := Health{HealthBegan, "critical", text, text, text, text, text, time.Unix(since, 0), text, text, text}.Message()
 		var e Event
 		if err := e.Parse(string(message), time.Time{}, "vm"); err != nil || len(message) > 60000 || !e.DecodeHealth() {
 			t.Fatalf("%v: %.200s", err, message)

@@ -22,6 +22,9 @@ func (f *moveFlags) move(e *command.Env, run func(*ctl.Mover) error) error {
 		return err
 	}
 	m := &ctl.Mover{Client: client, Timeout: f.Timeout, Progress: f.Progress(e)}
+	if screen.New(e.Out).Terminal() { // nobody would interrupt a script
+		m.Grace = 10 * time.Second
+	}
 	if err = command.WithRemedy(run(m), dir); err != nil {
 		err = errors.New(screen.Printable(err.Error()))
 	}
@@ -31,6 +34,8 @@ func (f *moveFlags) move(e *command.Env, run func(*ctl.Mover) error) error {
 	return err
 }
 
+const warningHelp = "It first warns about agents whose settings can drop log lines; on a terminal, it then waits 10 s for Ctrl-C. "
+
 type ctlDrainCmd struct {
 	moveFlags
 	Force bool   `help:"Drain the node even if no other node is known to take its agents."`
@@ -39,7 +44,7 @@ type ctlDrainCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*ctlDrainCmd) Help() string {
-	return "The node reports that it isn't ready, closes its port for agents, and asks them to reconnect. It still reads all events that they have sent. " +
+	return warningHelp + "The node reports that it isn't ready, closes its port for agents, and asks them to reconnect. It still reads all events that they have sent. " +
 		"It stays drained until 'testudo ctl undrain NODE', also after Ctrl-C and after a restart."
 }
 
@@ -62,7 +67,7 @@ type ctlRebalanceCmd struct{ moveFlags }
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*ctlRebalanceCmd) Help() string {
-	return "Full nodes ask some agents to reconnect. If those come back, the nodes refuse them until they try their next server, which takes about a minute; " +
+	return warningHelp + "Full nodes ask some agents to reconnect. If those come back, the nodes refuse them until they try their next server, which takes about a minute; " +
 		"by default each keeps only 1,024 log lines meanwhile, so busy agents move last. The exit code is 1 if a node stays more than 10 % off its share. Ctrl-C stops after the current round."
 }
 

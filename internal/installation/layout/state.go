@@ -70,6 +70,8 @@ var rows = []Row{
 	{TableFile("shared-key"), Archived, ToNode},
 	{TableFile("alarms"), LeftOut, ToNode}, // they describe the running cluster, not the archived one
 	{TableFile("own-alarms"), LeftOut, ToNode},
+	{TableFile("drops") + "*", LeftOut, ToNode},
+	{TableFile("own-drops") + "*", LeftOut, ToNode},
 
 	// Synchronised files and settings.
 	{AcceptedFiles, Archived, ToNode},

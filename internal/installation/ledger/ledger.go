@@ -33,6 +33,8 @@ const (
 	Alarms    Table = "alarms"     // the problems that the master has announced with an alert; package alarm
 	Silences  Table = "silences"   // the latest alerts about silent agents; package monitor
 	OwnAlarms Table = "own-alarms" // the same for a node without a master; never replicated
+	Drops     Table = "drops"      // agents' dropped log lines that an alert has announced; package drops
+	OwnDrops  Table = "own-drops"  // the same for a worker whose master keeps no such table; never replicated
 	imported  Table = "imported"   // the tables that Import has filled
 )
 

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/why"
@@ -65,6 +66,7 @@ func (n need) isMet(p rbac.Permissions) bool {
 // Reports aren't filtered, so a reader needs the permission on all resources that they can name.
 var (
 	nodes    = []need{{"cluster:read", "node:id", "*"}}
+	agents   = slices.Concat(nodes, []need{{"agent:read", "agent:id", "*"}})
 	ruleset  = []need{{"rules:read", "rule:file", "*"}, {"decoders:read", "decoder:file", "*"}, {"lists:read", "list:file", "*"}}
 	allFiles = slices.Concat(nodes, ruleset, []need{{"group:read", "group:id", "*"}})
 	// Of the default roles, only administrator has both permissions to change.
@@ -130,6 +132,7 @@ var table = map[string]row{
 
 	Doctor.Name:            typed(Doctor, "", func(DoctorQuery) rule { return local(admin) }), // it names weak passwords and unprotected files
 	Setup.Name:             typed(Setup, "", func(agentsetup.Options) rule { return local(nodes) }),
+	drops.Command.Name:     typed(drops.Command, "", func(drops.Request) rule { return read(agents) }),
 	Import.Name:            typed(Import, "keys", func(Keys) rule { return change(admin) }),
 	sharedkey.Command.Name: typed(sharedkey.Command, "key", func(sharedkey.Request) rule { return change(admin) }),
 	Logtest.Name: typed(Logtest, "message", func(Test) rule { // an explanation quotes the ruleset

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/platform/lifecycle"
 )
 
 // Balance returns the nodes' counts of agents, after doing what request asks for.
@@ -22,6 +24,7 @@ type Mover struct {
 	Client   *Client
 	Timeout  time.Duration // for the whole command
 	Progress func(line string)
+	Grace    time.Duration // the time to interrupt the command after a warning
 
 	Report balance.Report // the latest
 
@@ -32,6 +35,10 @@ type Mover struct {
 
 // Drain makes a node turn its agents away, and waits until all have left.
 func (m *Mover) Drain(ctx context.Context, name string, force bool) error {
+	m.warnOfDrops(ctx, name)
+	if ctx.Err() != nil {
+		return errNotBegun
+	}
 	if err := m.setDrained(ctx, balance.Request{Node: name, Drained: true, Force: force}); err != nil {
 		return fmt.Errorf("can't drain %s: %w", name, err)
 	}
@@ -52,8 +59,36 @@ func (m *Mover) Drain(ctx context.Context, name string, force bool) error {
 		return fmt.Errorf("%w; the drain goes on until 'testudo ctl undrain %s'", err, name)
 	}
 	m.Progress(fmt.Sprintf("%s is drained, until 'testudo ctl undrain %[1]s'. Agents so far: %s.", name, m.counts()))
-	m.Progress("Agents that list several servers reach the next in about a minute, and by default keep only 1,024 log lines meanwhile. Those that know no other node wait for this one.")
+	m.Progress("Agents that list several servers reach the next in about a minute, or in 5 s with the settings of 'testudo agents setup'. Those that know no other node wait for this one.")
 	return nil
+}
+
+var errNotBegun = errors.New("interrupted; no agent was moved")
+
+// surveyTime bounds how long a node that hangs delays a move.
+const surveyTime = 5 * time.Second
+
+// warnOfDrops names the agents of a node, or of all nodes for "", that a move could make drop log lines.
+func (m *Mover) warnOfDrops(ctx context.Context, node string) {
+	asking, cancel := context.WithTimeout(ctx, surveyTime)
+	defer cancel()
+	survey, err := Send(asking, m.Client, drops.Command, drops.Request{Node: node})
+	if err != nil {
+		m.Progress(fmt.Sprintf("Can't tell whether agents will drop log lines while they move: %s.", err))
+		return
+	}
+	if coverage := survey.Coverage(); coverage != "" {
+		m.Progress(coverage)
+	}
+	if survey.Warning() == "" {
+		return
+	}
+	m.Progress("Warning: " + survey.Warning())
+	m.Progress(drops.Remedy)
+	if m.Grace > 0 {
+		m.Progress(fmt.Sprintf("Going on in %s. Until then, Ctrl-C leaves all agents where they are.", m.Grace))
+		lifecycle.Sleep(ctx, m.Grace)
+	}
 }
 
 // Undrain lets a node take agents again, and waits until it has got them back.
@@ -120,6 +155,10 @@ func (m *Mover) AwaitReturn(ctx context.Context) (err error) {
 // Rebalance has the master spread the agents evenly. If ctx ends or the time is up, the master
 // begins no further round.
 func (m *Mover) Rebalance(ctx context.Context) (err error) {
+	m.warnOfDrops(ctx, "")
+	if ctx.Err() != nil {
+		return errNotBegun
+	}
 	if m.Report, err = m.Client.Balance(ctx, balance.Request{Rebalance: true}); err != nil {
 		return fmt.Errorf("can't rebalance: %w", err)
 	}

@@ -3,6 +3,7 @@ package ctl
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/cluster/transport/operator"
 )
 
@@ -95,5 +97,25 @@ func TestMover_CountsOmitRefusedAgents(t *testing.T) {
 	m := Mover{Report: balance.Report{Nodes: []balance.State{{Node: "a", Agents: 4, Leaving: 4}, {Node: "b"}}}}
 	if got := m.counts(); got != "a 4, b 0" {
 		t.Errorf("counts: %s", got)
+	}
+}
+
+func TestMover_WarnsBeforeItMovesAgents(t *testing.T) {
+	survey := drops.Command.Handler(func(context.Context, drops.Request) (drops.Survey, error) {
+		return drops.Survey{Nodes: []drops.Sample{{Risks: []drops.Risk{{ID: "007", Name: "web"}}}}}, nil
+	})
+	m := &Mover{Client: New(serveHome(t, localsock.Commands{Operator: operator.Handlers{drops.Command.Name: survey}})), Grace: time.Minute}
+	drain := func(ctx context.Context) error { return m.Drain(ctx, "a", false) }
+	for _, move := range []func(context.Context) error{drain, m.Rebalance} {
+		ctx, interrupt := context.WithCancel(t.Context())
+		m.Progress = func(line string) {
+			if strings.Contains(line, "007 web") {
+				interrupt()
+			}
+		}
+		if err := move(ctx); !errors.Is(err, errNotBegun) {
+			t.Errorf("error %v", err)
+		}
+		interrupt()
 	}
 }

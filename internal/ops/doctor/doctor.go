@@ -66,6 +66,7 @@ var checks = []struct {
 	{"certificates", (*exam).otherCertificates, true},
 	{"api", (*exam).api, true},
 	{"agents", (*exam).agents, true},
+	{"queues", (*exam).queues, false},
 	{"content", (*exam).content, false},
 	{"rootcheck", (*exam).rootcheck, true},
 	{"analysis", (*exam).analysis, true},

@@ -34,11 +34,19 @@ func (l *Listener) Peer(id string) (Peer, error) {
 	if a == nil {
 		return Peer{}, fmt.Errorf("%w: %s", ErrUnknownAgent, id)
 	}
-	r, k := a.registration.Load(), a.link.Load()
-	if r == nil || k == nil || k.conn != nil && k.conn.hasEnded() || time.Since(a.lastHeard()) > l.c.DisconnectedAfter {
+	p, ok := l.peerOf(a, time.Now())
+	if !ok {
 		return Peer{}, fmt.Errorf("%w: %s", ErrNotConnected, id)
 	}
-	return k.peer(r), nil
+	return p, nil
+}
+
+func (l *Listener) peerOf(a *agentState, now time.Time) (_ Peer, isConnected bool) {
+	r, k := a.registration.Load(), a.link.Load()
+	if r == nil || k == nil || k.conn != nil && k.conn.hasEnded() || now.Sub(a.lastHeard()) > l.c.DisconnectedAfter {
+		return Peer{}, false
+	}
+	return k.peer(r), true
 }
 
 // IsCurrent reports whether p still describes the agent's connection. It returns false

@@ -80,3 +80,22 @@ func (l *Listener) Connected(yield func(Peer) bool) {
 		more = yield(k.peer(r))
 	})
 }
+
+// Activity says how busy a connected agent is.
+type Activity struct {
+	Peer
+	Events uint64 // since the listener started
+	Rate   int64  // events a second, on average during its stay at this node
+}
+
+// Activities is like Connected, but holds no lock while it calls yield.
+func (l *Listener) Activities(yield func(Activity) bool) {
+	var all []*agentState
+	l.keys.each(func(a *agentState, _ *registration) { all = append(all, a) })
+	now := time.Now()
+	for _, a := range all {
+		if p, ok := l.peerOf(a, now); ok && !yield(Activity{p, a.events.Load(), a.eventRate(now)}) {
+			return
+		}
+	}
+}

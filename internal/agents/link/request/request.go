@@ -106,6 +106,15 @@ func (d *Client) Attach(sender Sender) { d.sender = sender }
 // listener.ErrUnknownAgent, one of this package's errors, or the cause of ctx's
 // cancellation.
 func (d *Client) Ask(ctx context.Context, id string, text []byte) (answer []byte, err error) {
+	return d.ask(ctx, d.log, id, text)
+}
+
+// AskQuietly is like Ask, but logs no failure. It is for the node's routine questions.
+func (d *Client) AskQuietly(ctx context.Context, id string, text []byte) (answer []byte, err error) {
+	return d.ask(ctx, slog.New(slog.DiscardHandler), id, text)
+}
+
+func (d *Client) ask(ctx context.Context, log *slog.Logger, id string, text []byte) (answer []byte, err error) {
 	number, err := agent.ParseID(id)
 	if err != nil {
 		return nil, listener.ErrUnknownAgent
@@ -115,7 +124,7 @@ func (d *Client) Ask(ctx context.Context, id string, text []byte) (answer []byte
 		return nil, err
 	}
 	if err != nil {
-		d.log.Error(fmt.Sprintf("Cannot send request to agent '%s'", id))
+		log.Error(fmt.Sprintf("Cannot send request to agent '%s'", id))
 		return nil, ErrCannotSend
 	}
 	timer := time.NewTimer(d.c.WaitTime)
@@ -132,12 +141,12 @@ func (d *Client) Ask(ctx context.Context, id string, text []byte) (answer []byte
 	counter := d.register(q)
 	defer d.remove(counter)
 	message := append([]byte("#!-req "+counter+" "), text...)
-	if answer, err = d.deliver(ctx, peer, number, message, q); answer != nil || err != nil {
+	if answer, err = d.deliver(ctx, log, peer, number, message, q); answer != nil || err != nil {
 		return answer, err
 	}
 	answer, err = q.wait(ctx, d.c.ResponseTime, ErrTimeout)
 	if errors.Is(err, ErrTimeout) {
-		d.log.Error(fmt.Sprintf("Response timeout for request counter '%s'", counter), slog.String("agent", id))
+		log.Error(fmt.Sprintf("Response timeout for request counter '%s'", counter), slog.String("agent", id))
 	}
 	return answer, err
 }
@@ -164,10 +173,10 @@ func (d *Client) remove(counter string) {
 // deliver sends the request to the agent. Over TCP it sends the request once. Over UDP it
 // resends the request until the agent acknowledges or answers. If the answer arrives before
 // an acknowledgement, deliver returns the answer.
-func (d *Client) deliver(ctx context.Context, to listener.Peer, id agent.ID, message []byte, q *call) ([]byte, error) {
+func (d *Client) deliver(ctx context.Context, log *slog.Logger, to listener.Peer, id agent.ID, message []byte, q *call) ([]byte, error) {
 	for range d.c.Attempts {
 		if err := d.send(ctx, to, message); err != nil {
-			d.log.Error(fmt.Sprintf("Cannot send request to agent '%s'", to.ID), slog.Any("err", err))
+			log.Error(fmt.Sprintf("Cannot send request to agent '%s'", to.ID), slog.Any("err", err))
 			return nil, ErrCannotSend
 		}
 		d.c.Counts.Add(id, traffic.Request)

@@ -18,17 +18,17 @@ type Relayed operator.Handlers
 func (r Relayed) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
 	for name, answer := range r {
 		if !mux.Handles(name) {
-			handleRelayed(mux, name, answer)
+			HandleSlow(mux, name, MaxRequest, answer)
 		}
 	}
 	return nil
 }
 
-// handleRelayed answers a worker's requests in the background, within MaxRequest and maxRelayed.
-func handleRelayed(mux *session.Mux, name string, answer operator.Handler) {
+// HandleSlow answers a peer's requests of up to maxBytes in the background, a few at a time.
+func HandleSlow(mux *session.Mux, name string, maxBytes int, answer operator.Handler) {
 	open := make(chan struct{}, maxRelayed)
 	mux.HandleLate(name, func(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
-		if err := checkSize(payload); err != nil {
+		if err := checkSize(payload, maxBytes); err != nil {
 			respond(session.Reply{}, err)
 			return
 		}
@@ -52,7 +52,7 @@ type Relay struct{ calls Worker }
 
 // Offer implements member.Exchange.
 func (r *Relay) Offer(s *session.Session, _ *session.Mux) func(context.Context) {
-	return r.calls.track(s)
+	return r.calls.Track(s)
 }
 
 // Handler returns a handler that sends the named command to the master.

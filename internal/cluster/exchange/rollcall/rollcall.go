@@ -38,7 +38,7 @@ type Protocol struct {
 
 // Parse decodes a request.
 func Parse[R any](payload []byte) (request R, err error) {
-	if err := checkSize(payload); err != nil {
+	if err := checkSize(payload, MaxRequest); err != nil {
 		return request, err
 	}
 	if err := json.Unmarshal(payload, &request); err != nil {
@@ -47,8 +47,8 @@ func Parse[R any](payload []byte) (request R, err error) {
 	return request, nil
 }
 
-func checkSize(payload []byte) error {
-	if len(payload) > MaxRequest {
+func checkSize(payload []byte, limit int) error {
+	if len(payload) > limit {
 		return fmt.Errorf("a request of %d bytes is too long", len(payload))
 	}
 	return nil
@@ -94,7 +94,7 @@ type Master struct {
 // Offer does the work of member.Exchange. answer handles the commands that the worker passes on.
 func (m *Master) Offer(p Protocol, s *session.Session, mux *session.Mux, answer operator.Handler) func(context.Context) {
 	mux.Offer(p.Feature)
-	handleRelayed(mux, p.Command, answer)
+	HandleSlow(mux, p.Command, MaxRequest, answer)
 	return func(ctx context.Context) {
 		m.mu.Lock()
 		if m.workers == nil {
@@ -131,11 +131,11 @@ func (w *Worker) Offer(p Protocol, s *session.Session, mux *session.Mux, answer 
 		state, err := answer(payload)
 		return session.OK(state), err
 	})
-	return w.track(s)
+	return w.Track(s)
 }
 
-// track returns a task that remembers s as the master's session until that ends.
-func (w *Worker) track(s *session.Session) func(context.Context) {
+// Track returns a task that remembers s as the master's session until that ends.
+func (w *Worker) Track(s *session.Session) func(context.Context) {
 	return func(ctx context.Context) {
 		w.master.Store(s)
 		<-ctx.Done()

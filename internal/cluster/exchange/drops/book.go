@@ -1,0 +1,173 @@
+package drops
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/logging"
+)
+
+const (
+	// MaxLogs limits the logs in a Report. It is the default of an agent's logcollector.max_files.
+	MaxLogs = 1000
+	// maxDrops limits a count, so that no sum overflows.
+	maxDrops = 1 << 50
+	// maxReportBytes limits an encoded Report.
+	maxReportBytes = 512 << 10
+	// maxBookBytes limits the records of a Book. It is enough for about 50,000 agents.
+	maxBookBytes = 8 << 20
+)
+
+// Count holds an agent's counters for one log. Both return to zero when the log is rotated.
+type Count struct {
+	Lines uint64 `json:"lines"`
+	Drops uint64 `json:"drops"`
+}
+
+// Counts holds the counters of an agent's log collector.
+type Counts struct {
+	Start string           `json:"start"` // when the collector started, in the agent's local time
+	Logs  map[string]Count `json:"logs"`  // only the logs with drops
+}
+
+// since returns the drops of each log that old doesn't have.
+func (c Counts) since(old Counts) map[string]uint64 {
+	added := map[string]uint64{}
+	for name, now := range c.Logs {
+		before := old.Logs[name]
+		isReset := c.Start != old.Start || now.Lines < before.Lines || now.Drops < before.Drops
+		if isReset {
+			before = Count{}
+		}
+		if now.Drops > before.Drops {
+			added[name] = min(now.Drops-before.Drops, maxDrops)
+		}
+	}
+	return added
+}
+
+// Report holds the counters that an agent has just given to its node.
+type Report struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+	Counts
+}
+
+// Loss describes the lines that an agent has dropped since its previous Loss.
+type Loss struct {
+	Node     string // where the agent is now
+	ID, Name string
+	Logs     map[string]uint64 // the number of lines, by log
+}
+
+// record holds an agent's announced counters (docs/internals/health.md#dropped-log-lines).
+type record struct {
+	Counts
+	Saved int64 `json:"saved"` // in Unix seconds
+
+	size int // encoded, in bytes
+}
+
+// Book remembers which drops have been announced. It opens its table with the first report.
+type Book struct {
+	Home     confine.Dir
+	Table    ledger.Table
+	Lease    ledger.Lease // nil unless the node is an elected master
+	Announce func(context.Context, Loss) error
+	Log      *slog.Logger
+
+	mu       sync.Mutex
+	store    *ledger.Store
+	records  map[string]record // by agent ID
+	size     int               // of all records
+	failures logging.Recurring
+}
+
+// enter announces the new drops in r before it stores them, so a crash repeats an alert and loses none.
+func (b *Book) enter(ctx context.Context, node string, r Report) error {
+	id, err := agent.ParseID(r.ID)
+	if err != nil || len(r.Logs) > MaxLogs {
+		return errors.New("the report has an invalid agent ID, or too many logs")
+	}
+	key := id.String()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.store == nil {
+		b.open(ctx)
+	}
+	old := b.records[key].Counts
+	added := r.since(old)
+	if len(added) == 0 && len(r.Logs) == len(old.Logs) {
+		return nil
+	}
+	if len(added) > 0 {
+		if err := b.Announce(ctx, Loss{Node: node, ID: key, Name: r.Name, Logs: added}); err != nil {
+			return err
+		}
+	}
+	changes := b.makeRoom()
+	changes[key] = b.set(key, r.Counts)
+	b.warn(b.store.Commit(context.WithoutCancel(ctx), changes))
+	return nil
+}
+
+func (b *Book) open(ctx context.Context) {
+	store, err := ledger.OpenStore(context.WithoutCancel(ctx), b.Home, b.Table, b.Lease) // the store works after an error too
+	b.warn(err)
+	store.SaveChangesSeparately()
+	b.store = store
+	b.records = map[string]record{}
+	for key, text := range store.All() {
+		r := record{size: len(text)}
+		b.warn(json.Unmarshal(text, &r))
+		b.records[key] = r
+		b.size += r.size
+	}
+}
+
+// set replaces an agent's record in memory, and returns it encoded. An agent without drops has none.
+func (b *Book) set(key string, c Counts) []byte {
+	b.size -= b.records[key].size
+	delete(b.records, key)
+	if len(c.Logs) == 0 {
+		return nil
+	}
+	r := record{Counts: c, Saved: time.Now().Unix()}
+	text, _ := json.Marshal(r) // can't fail
+	r.size = len(text)
+	b.records[key] = r
+	b.size += r.size
+	return text
+}
+
+// makeRoom forgets the oldest tenth of a full book, and returns the changes for the store.
+func (b *Book) makeRoom() map[string][]byte {
+	changes := map[string][]byte{}
+	if b.size < maxBookBytes {
+		return changes
+	}
+	byAge := func(x, y string) int { return cmp.Compare(b.records[x].Saved, b.records[y].Saved) }
+	for _, key := range slices.SortedFunc(maps.Keys(b.records), byAge) {
+		if b.size < maxBookBytes/10*9 {
+			break
+		}
+		changes[key] = b.set(key, Counts{})
+	}
+	return changes
+}
+
+func (b *Book) warn(err error) {
+	if err != nil && !errors.Is(err, ledger.ErrDeposed) {
+		b.failures.Fail(b.Log, slog.LevelWarn, "Can't keep the list of announced drops; an alert about an agent's dropped log lines may come twice.", slog.Any("error", err))
+	}
+}

@@ -1,0 +1,54 @@
+package drops
+
+import (
+	"context"
+	"encoding/json"
+
+	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/fault"
+)
+
+// Worker is a worker's end of the exchange.
+type Worker struct {
+	Name   string
+	Sample Sampler
+	Book   *Book // used under a master that keeps none
+
+	calls rollcall.Worker
+}
+
+// Offer implements member.Exchange.
+func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	mux.Offer(protocol.Feature)
+	rollcall.HandleSlow(mux, protocol.NodeCommand, rollcall.MaxRequest, func(ctx context.Context, _ []byte) ([]byte, error) {
+		return json.Marshal(w.Sample(ctx))
+	})
+	return w.calls.Track(s)
+}
+
+// Report has an agent's new drops announced. It fails without a master, because only the master
+// knows which drops other nodes have reported. Repeating a report is safe.
+func (w *Worker) Report(ctx context.Context, r Report) error {
+	master := w.calls.Master()
+	switch {
+	case master == nil:
+		return fault.New(fault.NotConnected, nil)
+	case !master.PeerHas(protocol.Feature):
+		return w.Book.enter(ctx, w.Name, r)
+	}
+	payload, _ := json.Marshal(r) // can't fail
+	_, err := master.Request(ctx, reportCommand, payload)
+	return err
+}
+
+// Handle answers Command. It needs the master only for other nodes.
+func (w *Worker) Handle(ctx context.Context, r Request) (Survey, error) {
+	if r.Node == w.Name {
+		return Survey{Nodes: []Sample{w.Sample.of(ctx, w.Name)}}, nil
+	}
+	relay := func(ctx context.Context, payload []byte) ([]byte, error) {
+		return w.calls.Relay(ctx, protocol, payload)
+	}
+	return Command.Call(ctx, relay, r)
+}

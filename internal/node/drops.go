@@ -1,0 +1,57 @@
+package node
+
+import (
+	"context"
+
+	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/node/dropwatch"
+	"testudo/internal/node/services"
+)
+
+// This file connects the questions about agents' dropped log lines to the node's role.
+
+// watchDrops makes the listener's service ask its agents for their drops.
+func (s *agentListener) watchDrops(b *base, agents dropwatch.Agents, roles *roleSwitch) {
+	s.drops = &dropwatch.Watcher{Agents: agents, Report: roles.reportDrops, Log: b.taskLog("Agents")}
+	s.run("agents' dropped lines", s.drops.Run)
+}
+
+// sampleAgents is a drops.Sampler.
+func (n *Node) sampleAgents(ctx context.Context) drops.Sample {
+	switch {
+	case n.listen.drops != nil:
+		return n.listen.drops.Sample(ctx)
+	case n.plan.Of(config.ListenerService).Mode == services.External:
+		return drops.Sample{Unknown: "its agents connect to another program"}
+	}
+	return drops.Sample{}
+}
+
+func (s *roleSwitch) reportDrops(ctx context.Context, r drops.Report) error {
+	ctx, call, err := s.enter(ctx)
+	if err != nil {
+		return err
+	}
+	defer call.done()
+	if call.master != nil {
+		return call.master.drops.Report(ctx, r)
+	}
+	return call.worker.drops.Report(ctx, r)
+}
+
+func (s *roleRunner) dropBook(table ledger.Table, lease ledger.Lease) *drops.Book {
+	announce := func(ctx context.Context, loss drops.Loss) error {
+		return s.submit(ctx, dropwatch.Event(loss).Message())
+	}
+	return &drops.Book{Home: s.home, Table: table, Lease: lease, Announce: announce, Log: s.taskLog("Agents")}
+}
+
+func (s *roleRunner) masterDrops(lease ledger.Lease) *drops.Master {
+	return &drops.Master{Name: s.cfg.Cluster.NodeName, Sample: s.sampleAgents, Book: s.dropBook(ledger.Drops, lease)}
+}
+
+func (s *roleRunner) workerDrops() *drops.Worker {
+	return &drops.Worker{Name: s.cfg.Cluster.NodeName, Sample: s.sampleAgents, Book: s.dropBook(ledger.OwnDrops, nil)}
+}
