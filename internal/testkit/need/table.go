@@ -96,6 +96,7 @@ var (
 	Namespaces = row(Need{tests: "processes that stand for containers", remedy: "install iproute2 and util-linux", find: programs("unshare", "nsenter", "ip")})
 
 	OpenSSL = row(Need{tests: "comparisons with OpenSSL", remedy: "install openssl", find: programs("openssl")})
+	HAProxy = row(Need{tests: "a real agent behind HAProxy", remedy: "install haproxy", find: programs("/usr/sbin/haproxy")})
 	Python  = row(Need{tests: "integration scripts, packages read by Python, and comparisons with libpcre2", remedy: "install python3", find: programs("python3")})
 	Curl    = row(Need{tests: "the demo's curl line", remedy: "install curl", find: programs("curl")})
 	Logger  = row(Need{tests: "syslog from logger", remedy: "install util-linux", find: programs("logger")})
