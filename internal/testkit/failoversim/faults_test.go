@@ -58,6 +58,10 @@ var failures = []failure{
 	{name: "roll a voter back, lose the majority", begin: (*node).outliveRolledBack, losesState: true, exclusive: true},
 	{name: "promote past a full disk", begin: (*node).promotePastFullDisk, exclusive: true},
 	{name: "promote, and let the old master return", begin: (*node).promoteAndReturn, exclusive: true},
+	{name: "stale names", begin: (*node).staleNames},
+	{name: "move one", begin: (*node).moveOne, losesState: true, exclusive: true},
+	{name: "swap addresses", begin: (*node).swapAddresses, exclusive: true},
+	{name: "move most, and promote", begin: (*node).moveMost, exclusive: true},
 }
 
 // all returns a function that calls all of ends.

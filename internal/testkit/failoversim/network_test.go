@@ -3,8 +3,8 @@ package failoversim
 import (
 	"context"
 	"net"
-	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"testudo/internal/cluster/election/replica"
@@ -88,12 +88,15 @@ type network struct {
 	mu    sync.Mutex
 	epoch context.Context // ends when all connections are reset
 	end   context.CancelFunc
+	leads map[string]string // the host to which each address leads
+	names map[string]string // the name of the node on each host
 }
 
 func newNetwork(names []string, latency time.Duration) *network {
-	n := &network{hosts: memnet.New(), links: map[[2]string]*link{}}
+	n := &network{hosts: memnet.New(), links: map[[2]string]*link{}, leads: map[string]string{}, names: map[string]string{}}
 	n.buffers.New = func() any { return new([32 << 10]byte) }
 	for _, from := range names {
+		n.leads[addressOf(from)] = from
 		for _, to := range names {
 			n.links[[2]string{from, to}] = &link{latency: latency}
 		}
@@ -103,6 +106,27 @@ func newNetwork(names []string, latency time.Duration) *network {
 }
 
 func (n *network) link(from, to string) *link { return n.links[[2]string{from, to}] }
+
+// point makes an address lead to a host, or nowhere if host is empty.
+func (n *network) point(address, host string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.leads[address] = host
+}
+
+// occupy records which node runs on a host.
+func (n *network) occupy(host, name string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.names[host] = name
+}
+
+// resolve returns the host to which an address leads, and the name of its node.
+func (n *network) resolve(address string) (host, name string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.leads[address], n.names[n.leads[address]]
+}
 
 // reset closes all connections, and drops the data in flight.
 func (n *network) reset() {
@@ -196,7 +220,22 @@ func (l ownedListener) Accept() (net.Conn, error) {
 }
 
 func (p *port) Dial(ctx context.Context, address, protocol string) (net.Conn, error) {
-	to, _, _ := strings.Cut(address, ":")
+	host, name := p.network.resolve(address)
+	if host == "" {
+		return nil, syscall.EHOSTUNREACH
+	}
+	conn, err := p.dialHost(ctx, host, protocol)
+	return namedConn{conn, name}, err
+}
+
+type namedConn struct {
+	net.Conn
+	peer string
+}
+
+func (*port) PeerName(conn net.Conn) string { return conn.(namedConn).peer }
+
+func (p *port) dialHost(ctx context.Context, to, protocol string) (net.Conn, error) {
 	p.network.link(p.name, to).travel(ctx)
 	p.network.link(to, p.name).travel(ctx)
 	if err := ctx.Err(); err != nil {

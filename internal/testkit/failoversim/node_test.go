@@ -65,6 +65,7 @@ var errKilled = errors.New("the process was killed")
 
 func (n *node) start() {
 	s := n.sim
+	s.network.occupy(n.host, n.name)
 	p := &process{node: n, home: n.home, port: &port{network: s.network, name: n.host}, exited: make(chan struct{})}
 	p.alive, p.die = context.WithCancel(context.Background())
 	p.log = s.trace.logger(p.alive, n.host, s.stream.noteLog)

@@ -86,5 +86,5 @@ func (p *process) dialMaster(ctx context.Context, _ string) (net.Conn, error) {
 		return nil, errors.New("there is no master")
 	}
 	p.dialled.Store(newest)
-	return p.port.Dial(ctx, addressOf(newest.host), protocolCluster)
+	return p.port.dialHost(ctx, newest.host, protocolCluster)
 }

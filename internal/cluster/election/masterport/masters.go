@@ -52,6 +52,15 @@ func (p *Port) Dial(ctx context.Context, address, protocol string) (net.Conn, er
 	return secure, nil
 }
 
+// PeerName returns the name in the certificate of the node to which Dial has connected.
+func (*Port) PeerName(conn net.Conn) string {
+	secure, ok := conn.(*secureConn)
+	if !ok {
+		return ""
+	}
+	return secure.ConnectionState().PeerCertificates[0].Subject.CommonName
+}
+
 // serveMaster authenticates another master, and passes its connection to the listener of
 // its protocol.
 func (p *Port) serveMaster(v *visitor, raw net.Conn) {

@@ -34,6 +34,9 @@ type cluster struct {
 
 	mu    sync.Mutex
 	links map[[2]string]*faultnet.Control // by the names of the dialling and the listening node
+
+	stale sync.Map // the host to which an address wrongly leads, by address
+	names sync.Map // the name of the node that was last started on a host, by host
 }
 
 // node simulates one process. Like a real node, it calls Ready on each lease.
@@ -139,7 +142,21 @@ func (n *node) Listen(protocol string) net.Listener {
 }
 
 func (n *node) Dial(ctx context.Context, address, protocol string) (net.Conn, error) {
-	return n.c.link(n.name, address).Dialer(n.c.net.Host(n.name).DialContext)(ctx, "tcp", address+ports[protocol])
+	if host, ok := n.c.stale.Load(address); ok {
+		address = host.(string)
+	}
+	conn, err := n.c.link(n.name, address).Dialer(n.c.net.Host(n.name).DialContext)(ctx, "tcp", address+ports[protocol])
+	return hostConn{conn, address}, err
+}
+
+type hostConn struct {
+	net.Conn
+	host string
+}
+
+func (n *node) PeerName(conn net.Conn) string {
+	name, _ := n.c.names.LoadOrStore(conn.(hostConn).host, "")
+	return name.(string)
 }
 
 func (c *cluster) open(name string, adjust ...func(*Config)) (*node, error) {
@@ -158,6 +175,7 @@ func (c *cluster) open(name string, adjust ...func(*Config)) (*node, error) {
 	for _, f := range adjust {
 		f(&cfg)
 	}
+	c.names.Store(name, cfg.Name)
 	var err error
 	n.Replica, err = Open(cfg)
 	return n, err

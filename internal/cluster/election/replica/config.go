@@ -32,6 +32,8 @@ type Network interface {
 	// stops.
 	Listen(protocol string) net.Listener
 	Dial(ctx context.Context, address, protocol string) (net.Conn, error)
+	// PeerName returns the authenticated name of the node to which Dial has connected.
+	PeerName(conn net.Conn) string
 }
 
 // Config configures a Replica.

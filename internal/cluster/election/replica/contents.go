@@ -34,11 +34,15 @@ func (c leaseContents) Open(ctx context.Context, d digest) (io.ReadCloser, error
 
 func (r *Replica) withContents(ctx context.Context, s server, digests []digest, transfer func(context.Context, net.Conn, []digest) error) error {
 	conn, err := dial(ctx, r.cfg.Net, s.Address, ProtocolContents, dialTimeout)
-	if err == nil {
-		err = transfer(ctx, conn, digests)
-		_ = conn.Close() // a failed transfer has closed it already
-	}
 	if err != nil {
+		return fmt.Errorf("%s: %w", s.name(), err)
+	}
+	defer conn.Close()
+	// Otherwise one node's copy could count for two voters.
+	if name := r.cfg.Net.PeerName(conn); name != s.name() {
+		return fmt.Errorf("%s: its address %s leads to node %q", s.name(), s.Address, name)
+	}
+	if err := transfer(ctx, conn, digests); err != nil {
 		return fmt.Errorf("%s: %w", s.name(), err)
 	}
 	return nil

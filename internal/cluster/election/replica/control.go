@@ -51,6 +51,10 @@ type controlResponse struct {
 	Removed   bool // the joining node was removed
 }
 
+func (r *controlResponse) confirms(address string) bool {
+	return r.Node.Address == address && !r.Node.Suspended // a suspended node may be a clone
+}
+
 // ask sends a request to a node.
 func (r *Replica) ask(ctx context.Context, address string, request controlRequest) (controlResponse, error) {
 	request.Cluster = r.cfg.Cluster
@@ -89,6 +93,7 @@ func (r *Replica) answerControl(ctx context.Context, request *controlRequest, _ 
 	}
 	if request.Node.Process != r.process { // a clone's host name may resolve to the clone, but only there
 		r.reached.Store(true)
+		r.unaskedRounds.Store(0)
 	}
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()

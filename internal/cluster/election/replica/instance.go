@@ -239,7 +239,7 @@ func (in *instance) servers() []server {
 	list := in.raft.GetConfiguration().Configuration().Servers
 	servers := make([]server, len(list))
 	for i, s := range list {
-		servers[i] = server{ID: s.ID, Address: string(s.Address), Voter: s.Suffrage == raft.Voter}
+		servers[i] = server{ID: s.ID, Address: plainAddress(s.Address), Voter: s.Suffrage == raft.Voter}
 	}
 	return servers
 }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,7 +33,10 @@ func (r *Replica) contacts(all bool) []string {
 	var addresses []string
 	if all {
 		r.mu.Lock()
-		addresses = slices.AppendSeq(slices.Concat(r.seeds, id.Former), maps.Values(r.moved))
+		addresses = slices.AppendSeq(slices.Concat(r.seeds, r.located, id.Former), maps.Values(r.moved))
+		for _, peer := range r.answers.reports {
+			addresses = append(addresses, peer.Found[:min(len(peer.Found), maxMembers)]...)
+		}
 		r.mu.Unlock()
 	}
 	for _, s := range members {
@@ -60,7 +64,7 @@ func (r *Replica) gather(ctx context.Context, addresses []string) answers {
 			mu.Lock()
 			defer mu.Unlock()
 			switch {
-			case address == r.cfg.Address && (err != nil || peer.Process == r.process):
+			case address == r.cfg.Address && err != nil:
 			case err != nil:
 				a.errs[address] = err
 			default:
@@ -69,6 +73,11 @@ func (r *Replica) gather(ctx context.Context, addresses []string) answers {
 		})
 	}
 	tasks.Wait()
+	// Count each other node once. A seed may be a second name of a node, or a load balancer.
+	maps.DeleteFunc(a.reports, func(address string, peer report) bool {
+		isRepeated := address != peer.Address && address != r.cfg.Address && a.reports[peer.Address].ID == peer.ID
+		return isRepeated || peer.Process == r.process
+	})
 	return a
 }
 
@@ -105,6 +114,8 @@ func (r *Replica) poll(ctx context.Context) {
 			a = r.gather(ctx, r.contacts(!leads || round%strangersEvery == 0))
 			problem = r.react(ctx, id, leads, a)
 		}
+		problem = cmp.Or(problem, r.checkReached(id, a))
+		r.forgetSwap(membersOf(id, in))
 		if id.Removed {
 			_ = r.contents.Collect(func(digest) bool { return false }) // on error, the next round tries again
 		}
@@ -132,10 +143,13 @@ func (r *Replica) poll(ctx context.Context) {
 // react acts on the answers of a poll. If a problem keeps this node from following a leader
 // and an operator can fix it, react returns a description of it.
 func (r *Replica) react(ctx context.Context, id identity, leads bool, a answers) string {
-	if rival := r.currentStanding().rival; rival.Lineage.supersedes(id.Lineage) {
-		return textOf(r.giveWay(ctx, id, rival))
-	}
-	if leads {
+	switch s := r.currentStanding(); {
+	case s.original != "":
+		return fmt.Sprintf("two nodes have the name %s, and the original ran at %s after this copy had started; "+
+			"stop this one, or restart it if the original is gone for good", id.Name, s.original)
+	case s.rival.Lineage.supersedes(id.Lineage):
+		return textOf(r.giveWay(ctx, id, s.rival))
+	case leads:
 		return ""
 	}
 	if address := leaderAddress(id, a); address != "" {
@@ -152,7 +166,7 @@ func (r *Replica) react(ctx context.Context, id identity, leads bool, a answers)
 	}
 	switch {
 	case len(id.Members) > 0:
-		return ""
+		return textOf(r.resumeAfterSwap(ctx, id, a))
 	case r.cfg.MayFound && !id.Witness && !HasState(r.cfg.Dir):
 		return textOf(r.foundIfFirst(ctx, a))
 	}

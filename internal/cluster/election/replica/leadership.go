@@ -149,7 +149,7 @@ func (l *leadership) waitFor(ctx context.Context, interval time.Duration, condit
 }
 
 func (l *leadership) run() {
-	if l.commit(kindDiscard) != nil {
+	if l.commit(kindDiscard) != nil || l.recordSwap() != nil {
 		return
 	}
 	l.begun.Store(true)

@@ -90,7 +90,8 @@ func (l *leadership) drop(ctx context.Context, s server) error {
 
 // admit adds a node as a non-voter, replacing any earlier member with the same name. That
 // includes the member with the same ID at another address, because a clone may lack entries
-// that its original has acknowledged.
+// that its original has acknowledged. A member that has moved to another member's address
+// replaces that member too, which joins again from wherever it is now.
 func (l *leadership) admit(ctx context.Context, node report) (err error) {
 	name := nameOf(node.ID)
 	defer func() {
@@ -118,13 +119,19 @@ func (l *leadership) admit(ctx context.Context, node report) (err error) {
 		return cmp.Or(l.commit(kindChange), errRemoved)
 	case !l.in.machine.has(tableCluster, keyReady):
 		return errNotReady
-	case taken:
+	case taken && (!known && !node.Lineage.exists() || other.ID == l.in.id.serverID()):
 		return fmt.Errorf("the address %s belongs to member %s; remove that member first", node.Address, other.name())
 	case !known && len(servers) >= maxMembers:
 		return fmt.Errorf("the cluster has %d members already, which is the limit", maxMembers)
 	}
 	if err := l.checkAddresses(ctx, node, old); err != nil {
 		return err
+	}
+	if taken {
+		if err := l.drop(ctx, other); err != nil {
+			return err
+		}
+		l.in.cfg.Log.Warn(fmt.Sprintf("Node %s now has the address of %s, which is no member until it returns at another", name, other.name()), "address", node.Address)
 	}
 	if known {
 		if err := l.drop(ctx, old); err != nil {
@@ -188,7 +195,7 @@ func (l *leadership) adjustMembers(ctx context.Context) {
 			_ = l.drop(ctx, s)
 			return
 		case !other && s.Address != l.in.cfg.Address: // the only member has moved
-			_ = l.changeMembers(func(r *raft.Raft) { r.AddVoter(s.ID, raft.ServerAddress(l.in.cfg.Address), 0, writeTimeout) })
+			_ = l.setAddress(s.ID, l.in.cfg.Address)
 		case other && s.Voter && len(servers) < fewestVoters && !l.in.id.Witness:
 			_ = l.changeMembers(func(r *raft.Raft) { r.DemoteVoter(s.ID, 0, writeTimeout) })
 		case slices.Contains(caughtUp, s) && len(votersOf(servers))+len(caughtUp) >= fewestVoters:

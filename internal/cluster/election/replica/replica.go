@@ -37,6 +37,8 @@ type Replica struct {
 	reached    atomic.Bool // another node's request has arrived, so the node's address leads to this process
 	refreshing sync.Mutex  // serialises calls of refresh
 
+	unaskedRounds atomic.Int32 // see checkReached
+
 	fitness, masterFitness atomic.Pointer[Fitness] // never nil
 
 	reason string // why the next instance calls an election; used only by the goroutine of Run
@@ -50,7 +52,9 @@ type Replica struct {
 	logEnd      position  // the end of the log while raft isn't running; zero if unknown
 	standing    standing
 	seeds       []string
-	moved       map[string]string // the new addresses of suspended members and of a twin, by name
+	located     []string          // the addresses given to Locate
+	moved       map[string]string // the addresses of suspended and moved members and of a twin, by name
+	swapped     routes            // set from a swap of addresses until raft's configuration has them
 	answers     answers           // results of the last polling round
 	joinProblem string
 	diskProblem string

@@ -25,6 +25,11 @@ type report struct {
 	Workers   []string
 	Marks     marks
 
+	// Seat is the member whose log the node has, if it is suspended only for its new address.
+	Seat raft.ServerID
+	// Found holds the new addresses at which members have answered the node's last poll.
+	Found []string
+
 	Term                         uint64
 	Leader                       string // the leader's address, if known
 	LastTerm, LastIndex, Applied uint64
@@ -35,12 +40,15 @@ type report struct {
 func (r *Replica) report() report {
 	r.mu.Lock()
 	id, in, diskProblem, joinProblem := r.id, r.in, r.diskProblem, r.joinProblem
-	standing, end := r.standing, r.logEnd
+	standing, end, polled := r.standing, r.logEnd, r.answers
 	r.mu.Unlock()
 	self := report{
 		ID: id.serverID(), Address: r.cfg.Address, Lineage: id.Lineage, State: stateOf(id, in), Now: time.Now(),
 		MayFound: r.cfg.MayFound && !id.Witness && !id.Removed && len(id.Former) == 0,
-		Process:  r.process, Term: end.term,
+		Process:  r.process, Term: end.term, Found: polled.newAddresses(id),
+	}
+	if standing.onlyMoved {
+		self.Seat = self.ID
 	}
 	if standing.suspension != "" {
 		id.Serial = standing.nextSerial
@@ -137,6 +145,7 @@ func (r *Replica) status(a answers) Status {
 	}
 	leader, led := in.leader()
 	s.Majority, s.Timeout = led, r.timeout.get().Seconds()
+	s.OthersLed = !led && leaderAddress(id, a) != ""
 	if led && !isWitness(leader.ID) && (leader.ID != self.ID || s.State == StateMaster) {
 		s.Master, s.MasterAddress = leader.name(), leader.Address
 		if member, ok := s.Member(s.Master); ok {
@@ -185,6 +194,7 @@ func describeMembers(id identity, in *instance, self report, a answers) []Member
 	var newest uint64
 	for i, s := range servers {
 		peer, answered := a.reports[s.Address]
+		answered = answered && nameOf(peer.ID) == s.name() // another member may have its address
 		for _, moved := range a.reports {
 			if !led && nameOf(peer.ID) != s.name() && nameOf(moved.ID) == s.name() && moved.Lineage == id.Lineage {
 				peer, answered = moved, true
@@ -198,6 +208,9 @@ func describeMembers(id identity, in *instance, self report, a answers) []Member
 			m.Reachable, m.State, m.Problem, m.LastContact = true, peer.State, peer.Problem, peer.LastContact
 			m.Lineage, m.Term, m.LastTerm, m.LastIndex = peer.Lineage.Number, peer.Term, peer.LastTerm, peer.LastIndex
 			m.NotReady = whyNotReady(s, peer, master)
+			if peer.Address != s.Address {
+				m.MovedTo = peer.Address
+			}
 			if peer.Lineage.exists() && peer.Lineage.Origin != id.Lineage.Origin {
 				m.Problem = "it belongs to a cluster that was founded separately"
 			}

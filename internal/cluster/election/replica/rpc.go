@@ -63,6 +63,13 @@ func (s *stream) Read(p []byte) (int, error) {
 // again anyway.
 func (s *stream) close() { _ = s.conn.Close() }
 
+// reply is the response to a request of any protocol.
+type reply interface {
+	// confirms reports whether the response came from the node that belongs at address. Only then
+	// is its connection reused: one that a stale name has led astray would stay wrong for ever.
+	confirms(address string) bool
+}
+
 // client sends requests of one protocol, and keeps its connections for reuse.
 type client struct {
 	net         Network
@@ -80,7 +87,7 @@ func newClient(network Network, protocol string) *client {
 
 // call sends a request, followed by body unless that is nil, and waits for the response.
 // The request may arrive twice.
-func (c *client) call(ctx context.Context, address string, request, response any, body io.Reader) error {
+func (c *client) call(ctx context.Context, address string, request any, response reply, body io.Reader) error {
 	// Try a pooled connection first, and dial anew if it fails: the peer may have
 	// restarted. A request with a body can't be retried, so it always gets a new
 	// connection.
@@ -105,7 +112,7 @@ func dial(ctx context.Context, network Network, address, protocol string, timeou
 	return network.Dial(ctx, address, protocol)
 }
 
-func (c *client) exchange(ctx context.Context, address string, s *stream, request, response any, body io.Reader) error {
+func (c *client) exchange(ctx context.Context, address string, s *stream, request any, response reply, body io.Reader) error {
 	keepOpen := context.AfterFunc(ctx, s.close)
 	err := s.encoder.Encode(request)
 	if err == nil && body != nil {
@@ -114,7 +121,8 @@ func (c *client) exchange(ctx context.Context, address string, s *stream, reques
 	if err == nil {
 		err = s.receive(response)
 	}
-	if keepOpen() && err == nil && body == nil && c.put(address, s) {
+	isReusable := keepOpen() && err == nil && body == nil && response.confirms(address)
+	if isReusable && c.put(address, s) {
 		return nil
 	}
 	s.close()

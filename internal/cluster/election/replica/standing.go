@@ -40,6 +40,11 @@ type standing struct {
 	// behind, if set, says how the node knows that its log lacks entries. It is saved with the
 	// identity, because the peer that revealed it may be off at the next start.
 	behind string
+	// onlyMoved is set while a new address is the only reason for the suspension.
+	onlyMoved bool
+	// original, if set, is where this node has met the running member that it was copied from. It
+	// then doesn't ask to join, or it would take the seat at that member's next restart.
+	original string
 }
 
 func (s standing) bars(id identity) bool {
@@ -74,13 +79,14 @@ func (r *Replica) currentStanding() standing {
 func (r *Replica) suspend(id identity, suspension string) {
 	first := false
 	r.updateStanding(id, func(s *standing) {
+		s.onlyMoved = false
 		if first = s.suspension == ""; first {
 			s.suspension, s.nextSerial = suspension, randomText()
 		}
 	})
 	if first {
 		r.cfg.Log.Warn("This node doesn't vote until a master has admitted it again: " + suspension +
-			". If there is no master and the missing nodes are gone for good, see 'testudo ctl masters promote --help'")
+			". If no master can be elected without it, see 'testudo ctl masters promote --help'")
 	}
 }
 
@@ -96,6 +102,7 @@ func (r *Replica) suspendAsBehind(id identity, suspension string) {
 func (r *Replica) checkAddress(id identity) {
 	if self, ok := findServer(id.Members, withID(id.serverID())); ok && self.Address != r.cfg.Address && len(id.Members) > 1 {
 		r.suspend(id, "its state was made at "+self.Address+", so it has moved or is a clone")
+		r.updateStanding(id, func(s *standing) { s.onlyMoved = s.behind == "" })
 	}
 }
 
@@ -110,7 +117,8 @@ func (r *Replica) checkReport(peer report, asked string) {
 	own, _ := findServer(members, withID(id.serverID()))
 	// Both twins may be masters, because the only member of a cluster goes on after a move.
 	isTwin := peer.ID == id.serverID() && peer.Address != r.cfg.Address
-	if _, known := findServer(members, withName(nameOf(peer.ID))); known && peer.Suspended || isTwin {
+	member, known := findServer(members, withName(nameOf(peer.ID)))
+	if known && (peer.Suspended || peer.Address != member.Address) || isTwin {
 		r.mu.Lock()
 		r.moved[nameOf(peer.ID)] = peer.Address // so that a promotion asks for its log
 		r.mu.Unlock()
@@ -118,6 +126,9 @@ func (r *Replica) checkReport(peer report, asked string) {
 	switch {
 	case asked != "" && asked == own.Address && nameOf(peer.ID) == id.Name:
 		r.suspend(id, "two nodes have the name "+id.Name+", and the other one answers at "+asked)
+		if isTwin && asked != r.cfg.Address {
+			r.updateStanding(id, func(s *standing) { s.original = asked })
+		}
 	case isTwin && (peer.LastIndex > self.LastIndex || peer.LastIndex == self.LastIndex && slices.Contains(id.Former, asked)):
 		// Terms say nothing here: each twin counts its own restarts.
 		r.suspendAsBehind(id, "two nodes have the name "+id.Name+", and the one at "+peer.Address+" has at least as many changes")
@@ -223,5 +234,5 @@ func (l *leadership) stayAwake() {
 // the member with its ID. Only a clone of an earlier release sends one.
 func (in *instance) isImpostor(from raft.RPCHeader) bool {
 	s, known := findServer(in.servers(), withID(raft.ServerID(from.ID)))
-	return known && s.Address != string(from.Addr)
+	return known && in.r.route(s.ID, s.Address) != string(from.Addr)
 }

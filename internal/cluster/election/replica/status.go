@@ -46,6 +46,8 @@ type Status struct {
 	Removed bool   `json:"removed,omitempty"` // the node stays a plain worker until Replica.Rejoin
 	// Suspended is set while the node doesn't vote, because its log may be a copy.
 	Suspended bool `json:"suspended,omitempty"`
+	// OthersLed is set if this node follows no master, although a node that answers it does.
+	OthersLed bool `json:"others_led,omitempty"`
 }
 
 // IsLeftOut reports whether this node has no master for a local reason: it hasn't joined
@@ -94,6 +96,7 @@ type Member struct {
 	LastContact time.Time `json:"last_contact,omitzero"` // when the member last had contact with a master
 	Problem     string    `json:"problem,omitempty"`     // why it can't join or be elected
 	NotReady    string    `json:"not_ready,omitempty"`   // why it can't do its work, although it answers
+	MovedTo     string    `json:"moved_to,omitempty"`    // its new address, until a master has admitted it there
 }
 
 // Trouble returns why a member that answers isn't well, or "" if it is.

@@ -192,7 +192,7 @@ func (r *Replica) replace(next identity, t *tables, term uint64) error {
 	}
 	r.mu.Lock()
 	r.id, r.answers, r.joinProblem, r.diskProblem = next, answers{}, "", ""
-	r.logEnd, r.standing, r.moved = position{}, standing{}, map[string]string{}
+	r.logEnd, r.standing, r.moved, r.swapped = position{}, standing{}, map[string]string{}, nil
 	r.mu.Unlock()
 	r.refresh()
 	wakeup.Notify(r.pollNow)

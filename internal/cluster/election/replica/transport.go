@@ -61,6 +61,8 @@ type raftResponse struct {
 	Fitness Fitness
 }
 
+func (r *raftResponse) confirms(string) bool { return r.Error == "" }
+
 // transport is a raft.Transport. Unlike the library's own, it checks the identity of the
 // responding node, tracks each follower's progress, and avoids the problems described in
 // receive.go.
@@ -132,7 +134,7 @@ func (t *transport) call(ctx context.Context, timeout time.Duration, address raf
 	request.Lineage, request.Timeout = t.in.id.Lineage, t.in.r.timeout.requested(request.Append != nil)
 	request.Fitness = *t.in.r.fitness.Load()
 	var response raftResponse
-	err := t.client.call(ctx, string(address), &request, &response, body)
+	err := t.client.call(ctx, t.in.r.route(request.To, plainAddress(address)), &request, &response, body)
 	if err == nil && response.Error != "" {
 		err = errors.New(response.Error)
 	}
@@ -218,7 +220,7 @@ func (t *transport) awaitContact(id raft.ServerID, address raft.ServerAddress, t
 			return false
 		}
 		<-t.in.started
-		if s, _ := findServer(t.in.servers(), withID(id)); s.Address != string(address) || t.in.leadingTerm() != term {
+		if s, _ := findServer(t.in.servers(), withID(id)); s.Address != plainAddress(address) || t.in.leadingTerm() != term {
 			return false
 		}
 	}

@@ -79,6 +79,11 @@ func DescribeElection(s *replica.Status) *Election {
 		}
 		e.Warnings = memberWarnings(s)
 		return e
+	case needsPromotion(s):
+		e.Summary = "There is no master within reach, and " + strings.Join(describeMoves(s.Members), ", ") +
+			". Moved members may be clones, so they wait for a master or for 'testudo ctl masters promote'."
+		e.Remedy = "Start all members. If the others have a master, run 'testudo readdress --master ADDRESS' here. Otherwise make sure that no member runs at an old address, " +
+			"and run 'testudo ctl masters promote --force' on one node, with --members ADDRESS,... for those that it doesn't find. It loses nothing if all answer."
 	case s.Suspended:
 		e.Summary = s.Name + " takes no part in the election, because it may be a clone or have an outdated log."
 		e.Remedy = "If it is a clone, stop it. Otherwise it joins again by itself when there is a master; if none can be elected, see 'testudo ctl masters promote --help'."
@@ -91,15 +96,18 @@ func DescribeElection(s *replica.Status) *Election {
 		e.Summary = s.Name + " takes no part in the election at present, although the others have a master."
 		e.Remedy = "Repair this node's problem; it then returns by itself."
 		return e
-	case s.Majority || countAnswering(s.Members) > voters/2:
+	case s.Majority || countVoting(s.Members) > voters/2:
 		e.Summary = "There is no master; the master-eligible nodes are electing one."
 		e.Remedy = "Wait a few seconds. If no master is elected, 'testudo ctl masters' shows why."
+		if s.Problem != "" {
+			e.Remedy = "Repair this node's problem: " + s.Problem + "."
+		}
 	default:
 		e.Summary = fmt.Sprintf("There is no master: %s doesn't reach a majority of the %d voters.", s.Name, voters)
 		if own, _ := s.Member(s.Name); voters == 1 && !own.Voter {
 			e.Summary = fmt.Sprintf("There is no master, and %s doesn't take over by itself, because it has no vote.", s.Name)
 		}
-		e.Remedy = "Start the missing nodes or repair the network. If they are lost for good, see 'testudo ctl masters promote --help'."
+		e.Remedy = "Start the missing nodes or repair the network. If they are lost for good or have new addresses, see 'testudo ctl masters promote --help'."
 	}
 	e.Effects = []string{StillWorks, DoesNotWork}
 	return e
@@ -121,6 +129,25 @@ func countVoters(members []replica.Member) (n int) {
 // countAnswering returns the number of voters that are known to answer.
 func countAnswering(members []replica.Member) int {
 	return countVoters(slices.DeleteFunc(slices.Clone(members), func(m replica.Member) bool { return !m.Reachable }))
+}
+
+// countVoting is like countAnswering, without the voters that wait to be admitted again.
+func countVoting(members []replica.Member) int {
+	return countAnswering(slices.DeleteFunc(slices.Clone(members), func(m replica.Member) bool { return m.State == replica.StateJoining }))
+}
+
+// needsPromotion reports whether members have moved, and too few others answer for an election.
+func needsPromotion(s *replica.Status) bool {
+	return !s.Majority && !s.OthersLed && len(describeMoves(s.Members)) > 0 && countVoting(s.Members) <= countVoters(s.Members)/2
+}
+
+func describeMoves(members []replica.Member) (moves []string) {
+	for _, m := range members {
+		if m.MovedTo != "" {
+			moves = append(moves, m.Name+" is now at "+m.MovedTo)
+		}
+	}
+	return moves
 }
 
 const memberSilent = "doesn't answer the master."
