@@ -18,6 +18,7 @@ type checkReport struct {
 	Home     string              `json:"home"`
 	Problems []checkProblem      `json:"problems"`
 	Settings []localnode.Setting `json:"settings,omitempty"`
+	Note     string              `json:"note,omitempty"` // see ctl.EditNote
 }
 
 type checkProblem struct {
@@ -46,7 +47,7 @@ func checkNode(e *command.Env, cfg *config.Config, problems []config.Problem, se
 }
 
 func checkJSON(e *command.Env, cfg *config.Config, problems []config.Problem, settings bool) error {
-	report := checkReport{OK: !config.HasErrors(problems), Home: cfg.Home, Problems: []checkProblem{}}
+	report := checkReport{OK: !config.HasErrors(problems), Home: cfg.Home, Problems: []checkProblem{}, Note: ctl.EditNote(e.Ctx, cfg.Home)}
 	for _, p := range problems {
 		report.Problems = append(report.Problems, checkProblem{
 			Severity: p.Severity.String(), File: p.File, Line: p.Line, Setting: p.Path, Code: int(p.Code), Text: p.Text,
@@ -83,5 +84,8 @@ func checkText(e *command.Env, cfg *config.Config, problems []config.Problem, se
 	}
 	what := fmt.Sprintf("%s %s of cluster %s", ctl.ConfiguredRole(cfg), cfg.Cluster.NodeName, cfg.Cluster.Name)
 	fmt.Fprintf(e.Out, "The configuration of %s is valid: %s.\n", cfg.Home, what)
+	if note := ctl.EditNote(e.Ctx, cfg.Home); note != "" {
+		fmt.Fprintln(e.Out, note)
+	}
 	return nil
 }

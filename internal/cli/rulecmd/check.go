@@ -8,6 +8,7 @@ import (
 	"testudo/internal/analysis/author/rulecheck"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/authoring"
+	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
 )
 
@@ -31,6 +32,7 @@ func (c *rulesetCheckCmd) Run(e *command.Env) error {
 		return err
 	}
 	report := rules.Check(authoring.CheckOptions{All: c.All, Strict: c.Strict, Ignore: c.Ignore})
+	report.Note = ctl.EditNote(e.Ctx, rules.Home())
 	return e.Report(c.JSON, report, findingsText(report), report.OK)
 }
 
@@ -45,6 +47,9 @@ func findingsText(r *authoring.CheckReport) string {
 		b.WriteString("The ruleset doesn't load. Fix these errors and check again: there may be more.\n")
 	} else if r.Hidden > 0 {
 		fmt.Fprintf(&b, "Other files have %s; see --all.\n", screen.Plural(r.Hidden, "finding"))
+	}
+	if r.Note != "" {
+		b.WriteString(r.Note + "\n")
 	}
 	return b.String()
 }

@@ -22,6 +22,7 @@ type CheckReport struct {
 	Warnings int                  `json:"warnings"`
 	Hidden   int                  `json:"hidden"` // number of findings in files that aren't selected
 	Findings []*rulecheck.Finding `json:"findings"`
+	Note     string               `json:"note,omitempty"` // set by the caller if edits in this home don't last
 }
 
 // Check checks the whole ruleset, but reports only the findings that concern the selected files.

@@ -43,3 +43,6 @@ func FileMessage(file string, line int, text string) string {
 	}
 	return screen.Printable(text) + "\n"
 }
+
+// Home returns the home whose ruleset this is.
+func (s *Ruleset) Home() string { return s.cfg.Home }

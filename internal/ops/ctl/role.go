@@ -98,6 +98,27 @@ func RunOnMaster(ctx context.Context, dir string) string {
 	if !identity.Exists(dir) {
 		return "run this on the master, which sends the change to the workers"
 	}
+	return "run this on the master, " + masterName(ctx, dir) + ", " + fault.OrLogIn
+}
+
+// EditNote warns that edits of the cluster's files in the home dir don't last. It returns "" on the
+// master, and if the node's role is unknown.
+func EditNote(ctx context.Context, dir string) string {
+	const effect = ", so edits of rules, decoders, lists and groups' files in this home are undone. Make them on the master, "
+	ctx, cancel := context.WithTimeout(ctx, roleTime)
+	defer cancel()
+	cfg, _ := config.Load(config.LoadOptions{Home: dir})
+	switch role, _, err := FindRole(ctx, cfg); {
+	case role == config.Worker:
+		return "This node isn't the master" + effect + masterName(ctx, dir) + "."
+	case errors.Is(err, ErrStoppedMember):
+		return "This node isn't the master while it is stopped" + effect + "which 'testudo ctl masters' names."
+	}
+	return ""
+}
+
+// masterName returns the name of the master of the worker in dir, or how to find it.
+func masterName(ctx context.Context, dir string) string {
 	ctx, cancel := context.WithTimeout(ctx, roleTime)
 	defer cancel()
 	master := "which 'testudo ctl nodes' names"
@@ -107,7 +128,7 @@ func RunOnMaster(ctx context.Context, dir string) string {
 			master = screen.Printable(n.Name)
 		}
 	}
-	return "run this on the master, " + master + ", " + fault.OrLogIn
+	return master
 }
 
 // IsJoinedWorker reports whether the node in dir has joined as a plain worker.
