@@ -67,9 +67,10 @@ type root struct {
 	Restore backupcmd.Restore `cmd:"" group:"Set up" help:"Take a node, or an elected cluster, back to a backup."`
 	Users   apicmd.Users      `cmd:"" group:"Set up" help:"Manage the users of the API and the page."`
 
-	Ctl     clustercmd.Ctl   `cmd:"" group:"Cluster" help:"Invite, list, drain and forget nodes, and manage the election."`
-	Files   clustercmd.Files `cmd:"" group:"Cluster" help:"Show the synchronisation state of files on each node."`
-	Witness nodecmd.Witness  `cmd:"" group:"Cluster" help:"Vote in the election of the master, without being a node."`
+	Ctl       clustercmd.Ctl     `cmd:"" group:"Cluster" help:"Invite, list, drain and forget nodes, and manage the election."`
+	Files     clustercmd.Files   `cmd:"" group:"Cluster" help:"Show the synchronisation state of files on each node."`
+	Readdress setupcmd.Readdress `cmd:"" group:"Cluster" help:"Give this node its new address, or the master's."`
+	Witness   nodecmd.Witness    `cmd:"" group:"Cluster" help:"Vote in the election of the master, without being a node."`
 
 	Replay   rulecmd.Replay       `cmd:"" group:"Tools" help:"Show which alerts old logs would have raised."`
 	API      apicmd.API           `cmd:"" group:"Tools" name:"api" help:"Call the HTTP API."`

@@ -143,7 +143,7 @@ func TestRemote_Usage(t *testing.T) {
 // localCommands lists the commands that don't ask a cluster, or need the node's machine. A name
 // stands for its subcommands too.
 var localCommands = []string{
-	"init", "join", "node", "reload", "stop", "execd", "firewall", "witness", "db", "backup", "restore", "agent list",
+	"init", "join", "readdress", "node", "reload", "stop", "execd", "firewall", "witness", "db", "backup", "restore", "agent list",
 	"alerts test", "alerts verify", "alerts resend", "ctl masters promote", "ctl masters disable", "ctl masters backup", "ctl masters restore",
 	"enrol", "replay", "ruleset", "demo", "simulate", "bench", "help", "completion", "complete", "man", "version",
 }

@@ -130,19 +130,24 @@ func (c *mastersTransferCmd) Run(e *command.Env) error {
 
 type mastersPromoteCmd struct {
 	mastersFlags
-	Force bool `help:"Accept that acknowledged changes may be lost. Without it, the command only explains."`
+	Force   bool     `help:"Accept that acknowledged changes may be lost. Without it, the command only explains."`
+	Members []string `placeholder:"HOST[:PORT]" help:"New addresses of members that this node doesn't find, separated by commas."`
 	command.YesFlag
 }
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*mastersPromoteCmd) Help() string {
-	return "Use this if the master of two nodes has failed, or if a majority is lost for good. Run it on any surviving node; it takes the newest log among the nodes that answer. " +
+	return "Use this if the master of two nodes has failed, or if a majority is lost for good or has new addresses. Run it on any surviving node; it takes the newest log among the nodes that answer. " +
 		"It shows the logs of the nodes that answer and what may be lost, and asks before it changes anything."
 }
 
 // Run explains the risks, asks for confirmation and promotes the node.
 func (c *mastersPromoteCmd) Run(e *command.Env) error {
-	report, err := c.ask(e, failover.Request{Op: failover.OpStatus})
+	survey := failover.Request{Op: failover.OpStatus}
+	if len(c.Members) > 0 {
+		survey = failover.Request{Op: failover.OpLocate, Addresses: c.Members}
+	}
+	report, err := c.ask(e, survey)
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 // overrides returns the overrides.yaml of a node that joins, or nil if it needs none. The file
@@ -70,6 +71,7 @@ var (
 	clusterSection = regexp.MustCompile(`(?is)<cluster\s*>.*?</cluster\s*>`)
 	keyElement     = regexp.MustCompile(`(?i)([ \t]*<!-- The secret of the cluster[^>]*-->\s*)?[ \t]*<key\s*>[^<]*</key\s*>\s*\n|<key\s*>[^<]*</key\s*>`)
 	typeElement    = regexp.MustCompile(`(?i)<node_type\s*>[^<]*<`)
+	bindElement    = regexp.MustCompile(`(?i)<bind_addr\s*>[^<]*<`)
 	nodeElement    = regexp.MustCompile(`(?i)<node\s*>[^<]*<`)
 )
 
@@ -115,6 +117,32 @@ func Rejoin(dir, master string, finish func() error) error {
 		return errors.Join(err, atomicfile.Write(root, config.ConfPath, old, durable))
 	}
 	return nil
+}
+
+// SetClusterAddresses replaces <bind_addr> and <node> in the home's ossec.conf. An empty value
+// leaves its element as it is.
+func SetClusterAddresses(root confine.Dir, bind, master string) error {
+	if bind == "" && master == "" {
+		return nil
+	}
+	text, err := root.ReadFile(config.ConfPath)
+	if err != nil {
+		return err
+	}
+	text = clusterSection.ReplaceAllFunc(text, func(section []byte) []byte {
+		if bind != "" {
+			section = bindElement.ReplaceAllLiteral(section, []byte("<bind_addr>"+bind+"<"))
+		}
+		if master != "" {
+			section = nodeElement.ReplaceAllLiteral(section, []byte("<node>"+master+"<"))
+		}
+		return section
+	})
+	got, _ := config.CheckJoinedConf(config.ConfPath, bytes.NewReader(text)) // the node's start reports other problems
+	if bind != "" && got.BindAddr != bind || master != "" && got.MasterAddress() != master {
+		return fmt.Errorf("can't edit <cluster> in %s; set its <bind_addr> and <node> by hand, and restart the node", config.ConfPath)
+	}
+	return atomicfile.Write(root, config.ConfPath, text, atomicfile.Options{Sync: true})
 }
 
 // WriteIdentity writes the node's identity, which only its account and group may read. For a

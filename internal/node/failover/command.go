@@ -23,6 +23,7 @@ const (
 	OpRemove   = "remove"   // make Name a plain worker
 	OpTransfer = "transfer" // make Name the master
 	OpPromote  = "promote"  // make this node the master without a majority; needs Force
+	OpLocate   = "locate"   // look for members at Addresses too
 	OpDisable  = "disable"  // end the election on this node
 	OpBackup   = "backup"   // write the ledger to File
 	OpRestore  = "restore"  // replace the ledger with File
@@ -37,6 +38,7 @@ type Request struct {
 	File    string `json:"file,omitempty"` // an absolute path, which the node itself opens
 	// Survivors names the members that must still answer for OpPromote.
 	Survivors []string `json:"survivors,omitempty"`
+	Addresses []string `json:"addresses,omitempty"` // HOST or HOST:PORT
 }
 
 // The values of Report.Mode.
@@ -128,6 +130,8 @@ func (c *Controller) change(ctx context.Context, r Request) (string, error) {
 		return transfer(ctx, e.replica, r.Name)
 	case OpPromote:
 		return c.promote(ctx, e.replica, r)
+	case OpLocate:
+		return "The members answer at their new addresses.", c.locate(ctx, e.replica, r.Addresses)
 	case OpDisable:
 		return c.disable(ctx, e)
 	case OpBackup:

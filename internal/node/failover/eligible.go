@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 // AddressPath is the file with the address at which the others reach this node. It is
@@ -70,7 +72,8 @@ func (c *Controller) electionAddress() (string, error) {
 	// master.
 	saved := c.follower.Masters()
 	if i := slices.IndexFunc(saved, func(m findmaster.Master) bool { return m.Name == c.name() }); i >= 0 && len(saved) > 1 && (c.fixedMaster.Load() || self.Role.Votes()) {
-		return saved[i].Address, nil
+		address, _ := savedAddress(cfg) // missing, unless the node has started since the loss
+		return cmp.Or(address, saved[i].Address), nil
 	}
 	if own, _ := c.cfg.Identity.Identity(); c.fixedMaster.Load() && self.Role.Votes() && len(own.Trust.Voters) > 1 {
 		if _, err := os.Lstat(c.path(ledger.StorePath(ledger.Identity))); err != nil {
@@ -118,6 +121,16 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 		return err
 	}
 	_, isListed := cfg.OwnMasterEntry()
+	seeds := addresses(slices.Concat(listed(cfg), others))
+	if !isListed {
+		address, err = followMachine(c.path(layout.MastersDir), cfg.Cluster.BindAddr, address, c.cfg.Log, c.saveMove)
+		if err != nil {
+			return fmt.Errorf("record this node's address: %w", err)
+		}
+		if configured, err := config.MasterAddress(cfg.Cluster.MasterAddress(), cfg.Cluster.Port); err == nil {
+			seeds = append(seeds, configured) // the only lead if all other members have moved
+		}
+	}
 	mayFound := isListed && c.fixedMaster.Load()
 	if mayFound && !replica.HasState(c.path(layout.MastersDir)) {
 		if created, err := c.ensureKey(); err != nil {
@@ -129,7 +142,7 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 	port := portConfig{bind: bind, keyPath: c.path(layout.MastersKey), identity: c.cfg.Identity, helloTimeout: cfg.Testudo.Limits.HelloTimeout, descriptors: c.cfg.Descriptors}
 	e, err := openElection(ctx, port, replica.Config{
 		Dir: c.path(layout.MastersDir), Cluster: cfg.Cluster.Name, Name: c.name(), Address: address,
-		Seeds: addresses(slices.Concat(listed(cfg), others)), MayFound: mayFound, Timeout: cfg.Testudo.Limits.ElectionTimeout,
+		Seeds: seeds, MayFound: mayFound, Timeout: cfg.Testudo.Limits.ElectionTimeout,
 		Log: c.cfg.Log, Metrics: c.cfg.Metrics, Health: c.cfg.Health, Readiness: c.readiness, Feed: &c.feed,
 	}, c.announce)
 	if err != nil {
@@ -148,8 +161,19 @@ func (c *Controller) saveAddress(address string) error {
 	if old, _ := savedAddress(c.cfg.Node); old == address {
 		return nil // skip the write, which could fail on a full disk
 	}
-	options := atomicfile.Options{Mode: 0o640, Sync: true}
-	return atomicfile.Write(c.cfg.Home, AddressPath, []byte(address+"\n"), options)
+	return WriteAddress(c.cfg.Home, address)
+}
+
+func (c *Controller) saveMove(address string) error {
+	if err := readdressIdentity(c.cfg.Identity, address); err != nil {
+		return err
+	}
+	return c.saveAddress(address)
+}
+
+// WriteAddress replaces AddressPath in a home. The node reads it when it starts.
+func WriteAddress(home confine.Dir, address string) error {
+	return atomicfile.Write(home, AddressPath, []byte(address+"\n"), atomicfile.Options{Mode: 0o640, Sync: true})
 }
 
 // announce passes the list of members to the connected workers, and to this node's own

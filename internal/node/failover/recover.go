@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
@@ -32,6 +33,17 @@ func (c *Controller) promote(ctx context.Context, own *replica.Replica, r Reques
 	}
 	_, err := waitMaster(ctx, own, s.Name)
 	return s.Name + " is the master. The other nodes join as standbys when they return.", err
+}
+
+// locate tells the replica where members have moved to.
+func (c *Controller) locate(ctx context.Context, own *replica.Replica, given []string) (err error) {
+	list := make([]string, len(given))
+	for i, text := range given {
+		if list[i], err = config.MasterAddress(text, c.cfg.Node.Cluster.Port); err != nil {
+			return err
+		}
+	}
+	return own.Locate(ctx, list...)
 }
 
 // backup writes the ledger to a new file atomically.

@@ -2,7 +2,9 @@ package failover
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
+	"net"
 	"time"
 
 	"testudo/internal/cluster/election/replica"
@@ -37,6 +39,13 @@ func RunWitness(ctx context.Context, cfg WitnessConfig) error {
 	own, err := identity.Open(cfg.Dir)
 	if err != nil {
 		return err
+	}
+	if joined, _ := own.Identity(); joined.Address == cfg.Address {
+		bind, _, _ := net.SplitHostPort(cfg.Listen) // openElection reports an invalid one
+		cfg.Address, err = followMachine(cfg.Dir, bind, cfg.Address, cfg.Log, func(address string) error { return readdressIdentity(own, address) })
+		if err != nil {
+			return fmt.Errorf("record the witness's address: %w", err)
+		}
 	}
 	e, err := openElection(ctx, portConfig{bind: cfg.Listen, keyPath: cfg.KeyFile, identity: own, descriptors: budget}, replica.Config{
 		Dir: cfg.Dir, Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Witness: true, Seeds: cfg.Join, Timeout: cfg.Timeout,

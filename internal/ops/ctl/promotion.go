@@ -46,6 +46,11 @@ func PromotionText(s *replica.Status, now time.Time, width int) string {
 	if len(lost) > 0 {
 		fmt.Fprintf(&b, " ! The log of %s was damaged or deleted, and may have been the newest.\n", strings.Join(lost, ", "))
 	}
+	for _, m := range s.Members {
+		if m.MovedTo != "" {
+			fmt.Fprintf(&b, " ! %s has moved to %s. Make sure that this is its newest home, and that none runs at %s.\n", printable(m.Name), printable(m.MovedTo), printable(m.Address))
+		}
+	}
 	if len(silent)+len(lost) == 0 {
 		return b.String()
 	}
@@ -57,7 +62,8 @@ func PromotionText(s *replica.Status, now time.Time, width int) string {
 		return b.String()
 	}
 	fmt.Fprintf(&b, " ! No answer from %s. If a master still runs there, both sides acknowledge changes until they\n"+
-		"   meet, and then the changes of the other side are dropped. Make sure that those nodes are stopped.\n", strings.Join(silent, ", "))
+		"   meet, and then the changes of the other side are dropped. Make sure that those nodes are stopped.\n"+
+		"   If they only have new addresses, give those with --members.\n", strings.Join(silent, ", "))
 	return b.String()
 }
 

@@ -2,7 +2,9 @@ package doctor
 
 import (
 	"context"
+	"net/netip"
 	"os"
+	"slices"
 	"time"
 
 	"testudo/internal/installation/certificate"
@@ -28,8 +30,19 @@ func (x *exam) api(ctx context.Context) {
 	}
 	if info, err := certificate.ReadInfo("", settings.HTTPS.Certificate); err == nil {
 		x.fine("The API's certificate is valid until %s, fingerprint %s.", info.NotAfter.UTC().Format(time.DateOnly), info.Fingerprint)
+		x.apiAddress(info)
 	}
 	if key, err := os.Stat(settings.HTTPS.Key); err == nil && key.Mode().Perm()&0o004 != 0 {
 		x.warn("chmod o-r "+settings.HTTPS.Key+".", "Any user can read the private key of the API.")
+	}
+}
+
+// apiAddress warns if the API has moved to an address that its generated certificate lacks.
+func (x *exam) apiAddress(info certificate.Info) {
+	ip, err := netip.ParseAddr(x.cfg.API.Host)
+	isGenerated := slices.Contains(info.Names, "localhost") && slices.Contains(info.Names, "::1")
+	if err == nil && ip.IsGlobalUnicast() && isGenerated && !slices.Contains(info.Names, ip.String()) {
+		x.warn("Delete "+x.cfg.API.HTTPS.Certificate+", restart the node, and give clients the new file.",
+			"The API listens on %s, but its certificate isn't valid for that address.", ip)
 	}
 }

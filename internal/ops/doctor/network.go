@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
@@ -140,7 +141,7 @@ func (x *exam) ports(ctx context.Context) {
 // master checks that a worker can connect to its master.
 func (x *exam) master(ctx context.Context, address string) {
 	if err := x.dial(ctx, "tcp", address); err != nil {
-		x.fail("Check that the master is running, that <nodes> and <port> point to it, and that no firewall blocks the port.",
+		x.fail("Check that the master is running, that <nodes> and <port> point to it, and that no firewall blocks the port. "+member.MovedRemedy,
 			"The master cannot be reached at %s: %s.", address, dialReason(err)).about(thisNode, why.NoMaster.Name)
 		return
 	}

@@ -38,7 +38,7 @@ func (p *Process) restartAndWait(ctx context.Context, timeout time.Duration, pro
 	began := time.Now()
 	name := Describe(p.dir).Node
 	_, lost := ctl.New(p.dir).Nodes(ctx, nil)
-	if err := p.restart(ctx, timeout, progress); err != nil {
+	if err := p.RestartOnly(ctx, timeout, progress); err != nil {
 		return err
 	}
 	wait := timeout
@@ -59,8 +59,8 @@ func (p *Process) restartAndWait(ctx context.Context, timeout time.Duration, pro
 	return nil
 }
 
-// restart restarts the node, unless it couldn't start again.
-func (p *Process) restart(ctx context.Context, timeout time.Duration, progress func(string)) error {
+// RestartOnly restarts the node, unless it couldn't start again. It doesn't wait until the node is ready.
+func (p *Process) RestartOnly(ctx context.Context, timeout time.Duration, progress func(string)) error {
 	if !IsWitness(p.dir) {
 		cfg, problems := home.ReadConfig(p.dir, home.StartedAs(p.dir))
 		if p.isStale { // otherwise the node runs the other checks itself

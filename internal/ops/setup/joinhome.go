@@ -183,7 +183,7 @@ func setAsideElection(dir string) error {
 // finish writes the cluster's settings and then the identity into a node's home.
 func (o *Join) finish(dir string, j identity.Joined) (err error) {
 	cfg, _ := config.Load(config.LoadOptions{Home: dir, Joining: true}) // settings.Join checks the result
-	j.Identity.Address = o.ownAddress(cfg.Cluster.BindAddr, cfg.Cluster.Port)
+	j.Identity.Address = o.ownAddress("", cfg.Cluster.Port)             // the node falls back to <bind_addr>, which may change
 	if cfg.Follows() && len(j.Settings) > 0 {
 		if o.result.SavedIn, err = settings.Join(dir, j.Settings, o.Again); err != nil {
 			return err

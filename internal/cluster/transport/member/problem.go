@@ -36,6 +36,9 @@ func (w *Worker) fail(text, remedy string, f *fault.Error) {
 	w.problem.Fail(text, remedy, err)
 }
 
+// MovedRemedy is the advice for a worker that reaches no master at the addresses that it knows.
+const MovedRemedy = "If the master has a new address, run 'testudo readdress --master ADDRESS' here."
+
 // recordDialError records a failed connection attempt as the worker's problem.
 func (w *Worker) recordDialError(err error) {
 	text := dialText(err)
@@ -44,7 +47,7 @@ func (w *Worker) recordDialError(err error) {
 		text = "the connection is refused"
 		hint = "Check that the master is running, and that <nodes> and <port> of this worker point to it."
 	}
-	w.fail(text, hint, nil)
+	w.fail(text, hint+" "+MovedRemedy, nil)
 }
 
 func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] + "." }

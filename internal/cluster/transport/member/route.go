@@ -74,7 +74,7 @@ func (w *Worker) findRoute(ctx context.Context) bool {
 	case ctx.Err() != nil:
 		return false
 	case err != nil:
-		w.fail("no master is elected or reachable: "+err.Error(), noMasterRemedy, nil)
+		w.fail("no master is elected or reachable: "+err.Error(), noMasterRemedy+" "+MovedRemedy, nil)
 		w.trouble.Fail(w.cfg.Log, slog.LevelWarn, "Can't find a master; still looking.", slog.Any("nodes", err))
 		return false
 	}
