@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/history"
+	"testudo/internal/node/holdings"
 )
 
 // operatorCommands lists the commands that a node takes from operators, on its local socket and
@@ -26,6 +27,7 @@ var operatorCommands = []operator.Spec{
 	drops.Command.Spec(),
 	failover.Command.Spec(),
 	history.Command.Spec(),
+	holdings.Command.Spec(),
 	rollout.Command.Spec(),
 	sharedkey.Command.Spec(),
 	why.Command.Spec(),
@@ -39,6 +41,7 @@ func (m *masterRole) handlers() operator.Handlers {
 		balance.Command.Name:   balance.Command.Handler(m.balance.Handle),
 		drops.Command.Name:     drops.Command.Handler(m.drops.Handle),
 		history.Command.Name:   history.Command.Handler(m.history.Handle),
+		holdings.Command.Name:  holdings.Command.Handler(m.holdings.Handle),
 		rollout.Command.Name:   rollout.Command.Handler(m.restarts.Handle),
 		sharedkey.Command.Name: sharedkey.Command.Handler(m.sharedKey.Handle),
 		why.Command.Name:       m.reasons.Ask,

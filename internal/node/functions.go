@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
+	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions"
@@ -21,6 +21,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/filecheck"
+	"testudo/internal/node/holdings"
 	"testudo/internal/node/remotectl"
 )
 
@@ -31,6 +32,7 @@ type apiFunctions struct {
 	manager  *managerapi.API
 	alerts   *alertapi.Store   // this node's alerts, which the pages of all nodes search
 	indexed  *alertapi.Indexer // the alerts that no node has, from OpenSearch
+	shelf    *holdings.Shelf   // describes this node's files of alerts to the master
 	executor dapi.Fallback     // runs the functions that the node lacks; nil unless one is configured
 
 	// survey samples this node's state for the operators' page. A node without the HTTP API
@@ -44,7 +46,7 @@ type apiFunctions struct {
 type nodeState interface {
 	isStarting(daemon string) bool
 	receivedEvents() uint64
-	analysisTime() time.Duration
+	analyser() *analyser.Service
 	vitals() survey.Vitals
 	restarter() func()
 	storeConf(ctx context.Context, text []byte, write func() error) error
@@ -65,7 +67,7 @@ func newFunctions(b *base, files *files, db *database, tokens *auth.Service, sta
 	commands := remotectl.New(b.current, handlers, b.options.Doctor)
 	s.parts = append(s.parts, commands)
 	s.run("remote commands", commands.Run)
-	s.addAlertStore(b, agents, state.analysisTime)
+	s.addAlertStore(b, agents, state.analyser)
 	if set := cfg.Testudo.Executor; set.Program != "" { // docs/internals/executor.md
 		pool := executor.New(executor.Config{
 			Program: set.Program, Home: cfg.Home, Processes: set.Processes, IdleTime: set.IdleTime,

@@ -68,8 +68,10 @@ func (s *roleRunner) noteParting(p member.Parting) {
 // announceStop tells the role's peers that the node stops on purpose.
 func (r *role) announceStop(ctx context.Context) {
 	if r.master != nil {
+		r.master.holdings.Flush(ctx)
 		r.master.member.AnnounceStop(ctx)
 	} else {
+		r.worker.holdings.Flush(ctx)
 		r.worker.member.AnnounceStop(ctx)
 	}
 }

@@ -36,6 +36,7 @@ import (
 	"testudo/internal/node/filecheck"
 	"testudo/internal/node/haproxy"
 	"testudo/internal/node/history"
+	"testudo/internal/node/holdings"
 )
 
 // masterRole holds the parts that only a master has. workerRole holds their counterparts.
@@ -63,6 +64,7 @@ type masterRole struct {
 	restarts  *rollout.Master
 	sharedKey *sharedkey.Master
 	history   *history.History
+	holdings  *holdings.Master
 	member    *member.Master
 	lease     ledger.Lease // nil on a fixed master
 	listener  net.Listener // accepts the workers
@@ -86,6 +88,7 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	}
 	s.masterHistory(r, spec.lease)
 	r.master.drops = s.masterDrops(spec.lease)
+	s.masterHoldings(ctx, r, spec.lease)
 	if err := s.masterMounted(ctx, r, spec.lease); err != nil {
 		return err
 	}
@@ -337,6 +340,7 @@ func (s *roleRunner) masterCluster(ctx context.Context, r *role, lease ledger.Le
 	})
 	r.group.Add("cluster", func(ctx context.Context) error { return m.member.Serve(ctx, m.listener) })
 	r.group.Add("balance of agents", m.balance.Run)
+	r.group.Add("record of alerts", m.holdings.Run)
 	s.masterAlarms(r, lease)
 	s.masterHAProxy(r)
 	return nil

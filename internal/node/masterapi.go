@@ -55,7 +55,7 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	})
 	m.reasons = s.masterWhy(r)
 	r.survey = s.functions.surveyOf(r, &survey.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: m.reasons.All}, nil)
-	alerts := alertapi.Functions{Store: s.functions.alerts, Nodes: func() []alertapi.Node { return s.alertNodes(m) }}
+	alerts := alertapi.Functions{Store: s.functions.alerts, Nodes: func() []alertapi.Node { return s.alertNodes(m) }, Losses: m.holdings.Losses}
 	registry, err := s.functions.registry(s.base, r, functions.Deps{
 		Nodes: m.nodes, Files: workersFiles{m.files, m}, Parts: []functions.Part{securityapi.New(m.users, m.hasher), alerts, r.survey},
 	})
@@ -78,7 +78,7 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 		},
 	}
 	return []member.Exchange{
-		m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, m.reasons, m.authority, m.restarts, m.balance, m.drops,
+		m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, m.reasons, m.authority, m.restarts, m.balance, m.drops, m.holdings,
 		relayedTo(r.commands.Operator), // last, because it takes the commands that the others leave
 	}, nil
 }
@@ -153,9 +153,14 @@ func (s *roleRunner) masterWhy(r *role) *why.Master {
 		Health: r.health, Recheck: s.recheck, Silence: s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
 		Identity: s.identity, Components: s.metrics, Registry: func() why.Registry { return m.member },
 		Revoke: func(ctx context.Context, name string) (identity.Role, error) { return s.revoke(ctx, m, name) },
-		Forget: func(ctx context.Context, name string) (why.Outcome, error) {
-			return s.forgetWorker(ctx, m, name)
+		Forget: func(ctx context.Context, name string) (outcome why.Outcome, err error) {
+			err = m.holdings.Forget(ctx, func() (err error) {
+				outcome, err = s.forgetWorker(ctx, m, name)
+				return err
+			})
+			return outcome, err
 		},
+		GoneWith: m.holdings.GoneWith, Remark: m.holdings.Remark,
 	})
 }
 

@@ -1,28 +1,38 @@
 package node
 
 import (
+	"context"
+	"os"
 	"time"
 
-	"os"
-
 	"testudo/internal/analysis/alerts/alertindex"
+	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/node/holdings"
 	"testudo/internal/platform/logging"
 )
 
 // addAlertStore builds the search in this node's alerts, and the task that indexes them. Both
 // only use the log files, so they also work with an external analysis engine.
-func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysisTime func() time.Duration) {
+func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis func() *analyser.Service) {
 	analyses, pacer := b.plan.Embeds(config.AnalysisService), &alertindex.Pacer{}
 	if analyses {
-		pacer.Analysis = analysisTime
+		pacer.Analysis = func() time.Duration { return analysis().Worked() }
 	}
 	s.alerts = alertapi.NewStore(alertapi.StoreConfig{
 		Home: b.cfg.Home, Node: b.cfg.Cluster.NodeName, Agents: agents, Pacer: pacer,
 		IsOff: func(archives bool) bool {
 			a := &b.current().Analysis
 			return analyses && (archives && !a.JSONArchives || !archives && !a.JSONAlerts)
+		},
+		Pending: func(since, until time.Time, visible func(agent.ID) bool) (isBehind, isUnwritten bool) {
+			if !analyses {
+				return false, false
+			}
+			return analysis().Pending(since, until, visible)
 		},
 		RetentionDays: func(archives bool) int {
 			if archives {
@@ -32,6 +42,7 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysisTi
 		},
 	})
 	s.onClose(s.alerts.Close)
+	s.shelf = holdings.NewShelf(b.cfg.Home, b.cfg.Cluster.NodeName, func() int { return b.current().Testudo.Retention.AlertDays })
 	host, _ := os.Hostname() // without it the analysis doesn't start, so no alert has it
 	s.indexed = alertapi.NewIndexer(alertapi.IndexerConfig{
 		Settings: func() *config.Indexer { return &b.current().Indexer }, Store: s.alerts, Cluster: b.cfg.Cluster.Name, Host: host,
@@ -39,4 +50,15 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysisTi
 	s.onClose(s.indexed.Close)
 	indexer := &alertindex.Indexer{Home: b.cfg.Home, Pacer: pacer, Log: b.log.With(logging.Task("Search")), Health: b.health}
 	s.run("index of alerts", indexer.Run)
+}
+
+// analyser returns the embedded analysis.
+func (n *Node) analyser() *analyser.Service { return n.analysis.analyser }
+
+// masterHoldings builds the master's record of which node holds which alerts.
+func (s *roleRunner) masterHoldings(ctx context.Context, r *role, lease ledger.Lease) {
+	m := r.master
+	m.holdings = holdings.OpenMaster(ctx, holdings.MasterConfig{
+		Shelf: s.functions.shelf, Home: s.home, Lease: lease, Members: m.members, Absent: m.absent, Health: r.health, Log: s.taskLog("Search"),
+	})
 }

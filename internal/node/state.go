@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"strings"
-	"time"
 
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/page/survey"
@@ -76,9 +75,6 @@ func (n *Node) restarter() func() { return n.execd.restart }
 
 // receivedEvents returns how many events the embedded analysis has received.
 func (n *Node) receivedEvents() uint64 { return n.analysis.analyser.Statistics().Received }
-
-// analysisTime returns the time that the embedded analysis has spent on events.
-func (n *Node) analysisTime() time.Duration { return n.analysis.analyser.Worked() }
 
 // vitals returns the data about this node that the operators' page shows.
 func (n *Node) vitals() survey.Vitals {

@@ -31,6 +31,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/filecheck"
+	"testudo/internal/node/holdings"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
 )
@@ -50,6 +51,7 @@ type workerRole struct {
 	identities  *authority.Worker
 	balance     *balance.Worker
 	drops       *drops.Worker
+	holdings    *holdings.Worker
 	relay       rollcall.Relay
 	member      *member.Worker
 	reload      chan struct{} // asks for a reload of the ruleset

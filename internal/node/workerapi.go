@@ -20,6 +20,7 @@ import (
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
+	"testudo/internal/node/holdings"
 	"testudo/internal/platform/logging"
 )
 
@@ -42,6 +43,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	restarts := &rollout.Worker{Node: s.restarts, FollowState: func() (bool, string) { return w.settings.FollowState() }}
 	w.balance = &balance.Worker{Name: s.cfg.Cluster.NodeName, Node: s.agentPort}
 	w.drops = s.workerDrops()
+	w.holdings = &holdings.Worker{Shelf: s.functions.shelf}
 	r.commands = localsock.Commands{
 		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Operator: w.handlers(s.nameMaster(w, nodes)),
 		DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },
@@ -52,7 +54,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 			return fault.New(fault.NotConnected, nil)
 		},
 	}
-	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, &sharedkey.Worker{Holder: s.key}, w.reasons, w.identities, restarts, w.balance, w.drops, &w.relay}, nil
+	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, &sharedkey.Worker{Holder: s.key}, w.reasons, w.identities, restarts, w.balance, w.drops, w.holdings, &w.relay}, nil
 }
 
 // nameMaster returns the handler of a command that only the master answers.

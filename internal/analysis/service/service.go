@@ -138,17 +138,18 @@ type Service struct {
 	control *unixsock.Listener  // answers commands such as "getstats" and "getconfig"
 	tests   *unixsock.Listener  // logtest socket; nil if it is disabled
 
-	listening  atomic.Bool // set once the three socket fields above are initialised
-	ready      chan struct{}
-	tried      chan struct{}
-	markTried  func()        // closes tried; may be called repeatedly
-	resumed    chan struct{} // closed once the workers may take events
-	running    atomic.Bool
-	isStalled  atomic.Bool
-	backlogAge atomic.Int64     // see Statistics.Backlog
-	reported   chan struct{}    // wakes watchOutput
-	worked     atomic.Int64     // see Worked
-	behind     status.Stopwatch // time that senders spend waiting for room in the spool, or workers for log file writes
+	listening      atomic.Bool // set once the three socket fields above are initialised
+	ready          chan struct{}
+	tried          chan struct{}
+	markTried      func()        // closes tried; may be called repeatedly
+	resumed        chan struct{} // closed once the workers may take events
+	running        atomic.Bool
+	isStalled      atomic.Bool
+	unwrittenSince atomic.Int64     // during a stall, the Unix time before which all alerts are written
+	backlogAge     atomic.Int64     // see Statistics.Backlog
+	reported       chan struct{}    // wakes watchOutput
+	worked         atomic.Int64     // see Worked
+	behind         status.Stopwatch // time that senders spend waiting for room in the spool, or workers for log file writes
 }
 
 // Ready returns a channel that is closed once the sockets exist.

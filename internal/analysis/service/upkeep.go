@@ -90,6 +90,9 @@ func (s *Service) IsStalled() bool { return s.isStalled.Load() }
 func (s *Service) Worked() time.Duration { return time.Duration(s.worked.Load()) }
 
 func (s *Service) setStalled(isStalled bool) {
+	if !s.IsStalled() {
+		s.unwrittenSince.Store(time.Now().Add(-stallMargin - time.Duration(s.backlogAge.Load())).Unix())
+	}
 	if s.isStalled.Swap(isStalled) != isStalled && s.c.Stalled != nil {
 		s.c.Stalled(isStalled)
 	}

@@ -176,3 +176,9 @@ func (s *Spool) reportMissing(segments []byte, files []fs.DirEntry) {
 		}
 	}
 }
+
+// IsLeftWaiting reports whether the node of a home has stopped in order while events were waiting.
+func IsLeftWaiting(home string) bool {
+	data, _ := os.ReadFile(filepath.Join(home, layout.EventSpoolMark)) // without the file, none wait
+	return bytes.HasPrefix(data, []byte(stoppedMagic))
+}

@@ -207,3 +207,20 @@ func (s *Spool) Backlogs(now time.Time) (floods []Backlog, oldest time.Time) {
 	slices.SortFunc(floods, func(x, y Backlog) int { return cmp.Or(y.Events-x.Events, strings.Compare(x.Sender, y.Sender)) })
 	return floods, time.Unix(first, 0)
 }
+
+// Overdue returns the senders that have a waiting event from before due, and one that has arrived
+// from since to just before until. A zero until is no limit. Arrivals are known to the second.
+func (s *Spool) Overdue(since, until, due time.Time) (senders []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for name, from := range s.senders {
+		if int64(from.entries[0].second) >= due.Unix() {
+			continue
+		}
+		i, _ := slices.BinarySearchFunc(from.entries, since.Unix(), func(e entry, second int64) int { return cmp.Compare(int64(e.second), second) })
+		if i < len(from.entries) && (until.IsZero() || time.Unix(int64(from.entries[i].second), 0).Before(until)) {
+			senders = append(senders, name)
+		}
+	}
+	return senders
+}

@@ -403,6 +403,22 @@ func TestOpen_MissesNoFileThatItHasDeleted(t *testing.T) {
 	}
 }
 
+func TestOverdue(t *testing.T) {
+	r := newRig(t, 4<<20)
+	at := func(second int64) time.Time { return time.Unix(second, 0) }
+	for _, second := range []int64{10, 30} {
+		check.Must(t, r.Spool.add(t.Context(), []byte("a 1"), origin{arrival: at(second).UnixNano()}))
+	}
+	for _, c := range []struct {
+		since, until, due int64
+		want              int
+	}{{0, 99, 10, 0}, {0, 99, 11, 1}, {0, 10, 99, 0}, {11, 30, 99, 0}, {30, 31, 11, 1}, {31, 99, 99, 0}} {
+		if got := r.Overdue(at(c.since), at(c.until), at(c.due)); len(got) != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
 // A datagram that has left its socket is analysed once, wherever a crash interrupts its way.
 func TestInbox(t *testing.T) {
 	ends, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_DGRAM, 0)

@@ -92,6 +92,9 @@ func (f *alertFollower) next() (isBehind bool, err error) {
 	if f.request.Cursor == "" {
 		f.say("Following new alerts; Ctrl-C ends.")
 	}
+	for _, note := range a.Notes {
+		f.say("testudo: " + note)
+	}
 	var missing []string
 	for _, gap := range a.Gaps {
 		missing, f.hasSkipped = append(missing, alertsearch.GapText(gap)), f.hasSkipped || gap.Partial

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/cli/command"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/platform/screen"
@@ -29,14 +30,33 @@ func (c *ctlForgetCmd) Run(e *command.Env) error {
 		return notForgotten(result)
 	case c.JSON:
 		return command.WriteJSON(e.Out, result)
-	case result.Revoked.Votes():
-		return e.Print(fmt.Sprintf("Revoked the identity of %s, and its vote. It has held all the cluster's secrets; "+
-			"if others may have its disk, run 'testudo ctl rotate authority', forget the strangers in 'testudo ctl identities', "+
-			"and set refuse_shared_key or edit <key> on every node.\n", screen.Printable(c.Node)))
-	case result.Revoked != "":
-		return e.Print(fmt.Sprintf("Revoked the identity of %s. It needs a new token to join again.\n", screen.Printable(c.Node)))
 	}
-	return e.Print(fmt.Sprintf("Forgot %s. It can join again as long as it has the cluster's key.\n", screen.Printable(c.Node)))
+	return e.Print(forgotten(result) + goneWith(result))
+}
+
+// forgotten says what the master has done.
+func forgotten(r why.ForgetResult) string {
+	name := screen.Printable(r.Node)
+	switch {
+	case r.Revoked.Votes():
+		return fmt.Sprintf("Revoked the identity of %s, and its vote. It has held all the cluster's secrets; "+
+			"if others may have its disk, run 'testudo ctl rotate authority', forget the strangers in 'testudo ctl identities', "+
+			"and set refuse_shared_key or edit <key> on every node.\n", name)
+	case r.Revoked != "":
+		return fmt.Sprintf("Revoked the identity of %s. It needs a new token to join again.\n", name)
+	}
+	return fmt.Sprintf("Forgot %s. It can join again as long as it has the cluster's key.\n", name)
+}
+
+// goneWith says which data leaves the cluster with the node.
+func goneWith(r why.ForgetResult) string {
+	if len(r.Alerts) == 0 {
+		return ""
+	}
+	all := alertapi.Loss{From: r.Alerts[0].From, Until: r.Alerts[len(r.Alerts)-1].Until}
+	return fmt.Sprintf("Its alerts %s go with it, and so do its archives and any events in its spool.\n"+
+		"Searches of that period report the gap until the node or its files are back, or you run 'testudo alerts gaps accept %s'.\n",
+		all.Period(), screen.Printable(r.Node))
 }
 
 // notForgotten returns an error that explains why the master refused to forget a node.

@@ -68,6 +68,8 @@ var rows = []Row{
 	{Readiness, LeftOut, ToNode}, // a restore must not undo a revocation
 	{TableFile("identity"), Archived, ToNode},
 	{TableFile("shared-key"), Archived, ToNode},
+	{TableFile("holdings") + "*", Archived, ToNode},
+	{LastRestore, LeftOut, ToNode},
 	{TableFile("alarms"), LeftOut, ToNode}, // they describe the running cluster, not the archived one
 	{TableFile("own-alarms"), LeftOut, ToNode},
 	{TableFile("drops") + "*", LeftOut, ToNode},

@@ -30,6 +30,7 @@ const (
 	Settings  Table = "settings"   // the settings that follow the master, and ruleset/; package settings
 	SharedKey Table = "shared-key" // the cluster's keys and the nodes that use them; package sharedkey
 	Mounted   Table = "mounted"    // the synchronised files that came from a mounted directory; package mounted
+	Holdings  Table = "holdings"   // which node has, or has lost, the alerts of which period; package holdings
 	Alarms    Table = "alarms"     // the problems that the master has announced with an alert; package alarm
 	Silences  Table = "silences"   // the latest alerts about silent agents; package monitor
 	OwnAlarms Table = "own-alarms" // the same for a node without a master; never replicated

@@ -65,6 +65,9 @@ func (s *Store) SaveChangesSeparately() {
 // StorePath returns the file of a Store, relative to the home.
 func StorePath(table Table) string { return layout.TableFile(string(table)) }
 
+// ChangesPath returns the second file of a Store that saves its changes separately.
+func ChangesPath(table Table) string { return StorePath(table) + changesSuffix }
+
 // OpenStore opens a table for one master role. lease is nil on a fixed master. The first
 // elected master imports the table from its file.
 func OpenStore(ctx context.Context, home confine.Dir, table Table, lease Lease) (*Store, error) {
@@ -95,7 +98,7 @@ func (s *Store) read() error {
 	if s.base == nil {
 		return nil
 	}
-	changes, _, err := s.readFile(StorePath(s.table) + changesSuffix)
+	changes, _, err := s.readFile(ChangesPath(s.table))
 	if bytes.Equal(changes.Base, s.base) { // otherwise the file has been rewritten since
 		maps.Copy(s.changes, changes.Records)
 	}
@@ -174,7 +177,7 @@ func (s *Store) save(records map[string][]byte) error {
 		apply(next, records)
 		return s.write(next)
 	}
-	_, err := s.writeFile(StorePath(s.table)+changesSuffix, storeFile{storeVersion, changes, s.base})
+	_, err := s.writeFile(ChangesPath(s.table), storeFile{storeVersion, changes, s.base})
 	if err == nil {
 		s.changes = changes
 	}

@@ -23,6 +23,7 @@ import (
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/history"
+	"testudo/internal/node/holdings"
 )
 
 // slow is the timeout of the commands that read or change much.
@@ -177,6 +178,12 @@ var table = map[string]row{
 		return map[string]rule{
 			authority.OpList: read(nodes), authority.OpInvite: changes, authority.OpRevoke: changes, authority.OpRotate: changes, authority.OpMigrate: changes,
 		}[r.Op]
+	}),
+	holdings.Command.Name: typed(holdings.Command, "", func(r holdings.Request) rule {
+		if r == (holdings.Request{}) {
+			return read(nodes)
+		}
+		return change(admin)
 	}),
 	history.Command.Name: typed(history.Command, "", func(r history.Request) rule {
 		return map[string]rule{

@@ -5,15 +5,18 @@ package alertsource
 import (
 	"context"
 	"errors"
+	"time"
 
 	"testudo/api/client"
 	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/analysis/spool"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/node/holdings"
 	"testudo/internal/ops/agentadmin"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
@@ -67,10 +70,12 @@ func (s *Source) fromFiles(ctx context.Context, r alertsearch.Request, whyAlone 
 		s.store = homeStore(s.node.Where, s.cfg)
 	}
 	cluster := &s.cfg.Cluster
+	var losses []alertapi.Loss
 	if !cluster.Present || cluster.Disabled {
 		whyAlone = ""
+		losses = holdings.Stored(ctx, s.node.Where)
 	}
-	return alertsearch.OfStore(s.store, cluster.NodeName, whyAlone).Run(ctx, alertsearch.Operator(), r)
+	return alertsearch.OfStore(s.store, cluster.NodeName, whyAlone, losses...).Run(ctx, alertsearch.Operator(), r)
 }
 
 // RefusalStatus returns the HTTP status with which a source has refused a request, or else 0.
@@ -90,6 +95,9 @@ func homeStore(dir string, cfg *config.Config) *alertapi.Store {
 		Home: dir, Node: cfg.Cluster.NodeName, Agents: homeAgents(dir),
 		IsOff: func(archives bool) bool {
 			return archives && !cfg.Analysis.JSONArchives || !archives && !cfg.Analysis.JSONAlerts
+		},
+		Pending: func(_, _ time.Time, _ func(agent.ID) bool) (isBehind, isUnwritten bool) {
+			return spool.IsLeftWaiting(dir), false
 		},
 		RetentionDays: func(archives bool) int {
 			if archives {

@@ -61,6 +61,7 @@ type Manifest struct {
 	Address string    `json:"address,omitempty"` // the node's address in the election, if it has joined one
 	UID     int       `json:"uid"`               // the account that ran the node
 	Alerts  bool      `json:"alerts"`            // the archive has the alerts and logs
+	Stopped bool      `json:"stopped,omitempty"` // the node wasn't running
 }
 
 // Contents describes a verified archive.

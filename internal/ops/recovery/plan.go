@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/home"
@@ -17,6 +18,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/failover"
+	"testudo/internal/node/holdings"
 	"testudo/internal/ops/agentadmin"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
@@ -129,6 +131,28 @@ func targetFor(dir string, b *backup.Contents, keysFile string) (t backup.Target
 	if b.Address != "" && !hasElection {
 		name, text := replica.EmptyState(b.Cluster, b.Node)
 		t.Extra[path.Join(layout.MastersDir, name)], t.Extra[failover.AddressPath] = text, []byte(b.Address+"\n")
+	}
+	if err != nil {
+		return t, err
+	}
+	return withRecordOfAlerts(t, now, b.Manifest)
+}
+
+// moveTime is how long a node that was stopped for its backup is assumed to stay stopped.
+const moveTime = time.Hour
+
+// withRecordOfAlerts keeps the record of the nodes' alerts in a home that was there before the backup.
+// On a new disk, it leaves a note that the node may have had alerts after the backup.
+func withRecordOfAlerts(t backup.Target, now, b backup.Manifest) (_ backup.Target, err error) {
+	isSameDisk := now.Key != "" && now.Key == b.Key || holdings.HasAlertsBefore(t.Dir, b.Made.Add(time.Second))
+	isMove := b.Stopped && time.Since(b.Made) < moveTime
+	switch {
+	case b.Kind == backup.Witness:
+	case isSameDisk && backup.CheckFinished(t.Dir) == nil:
+		t.Keep = append(t.Keep, ledger.StorePath(ledger.Holdings), ledger.ChangesPath(ledger.Holdings))
+	case !isMove:
+		note := holdings.Restore{Node: b.Node, Made: b.Made, Restored: time.Now(), HasRecords: b.Kind == backup.Master}
+		t.Extra[layout.LastRestore], err = note.Encode()
 	}
 	return t, err
 }

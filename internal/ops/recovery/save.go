@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"time"
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/home"
@@ -32,6 +33,8 @@ type Source struct{ backup.Source }
 func OpenSource(ctx context.Context, dir string, withAlerts bool) (*Source, error) {
 	s := &Source{backup.Source{Dir: dir, Manifest: localnode.Describe(dir)}}
 	s.Manifest.Alerts = withAlerts
+	_, isRunning, err := ctl.FindProcess(ctx, dir)
+	s.Manifest.Stopped = err == nil && !isRunning
 	if s.Manifest.Kind == "" {
 		return nil, fmt.Errorf("can't tell the name and role of the node in %s; 'testudo node -t' shows what to correct", dir)
 	}
@@ -46,6 +49,7 @@ func OpenSource(ctx context.Context, dir string, withAlerts bool) (*Source, erro
 		}
 		s.Ledger = ""
 	}
+	s.Manifest.Made = time.Now().UTC().Truncate(time.Second) // a restore relies on the replicated state being no newer
 	return s, nil
 }
 

@@ -50,7 +50,7 @@ type ClusterConfig struct {
 // same permissions who ask the same question share one answer, which they must not change.
 type Cluster struct {
 	cfg     ClusterConfig
-	nodes   cache[[]Node]
+	nodes   cache[roster]
 	results cache[*Result]
 }
 
@@ -58,13 +58,14 @@ type Cluster struct {
 func NewCluster(cfg ClusterConfig) *Cluster {
 	return &Cluster{
 		cfg:     cfg,
-		nodes:   cache[[]Node]{keep: shareFor, limit: 1},
+		nodes:   cache[roster]{keep: shareFor, limit: 1},
 		results: cache[*Result]{keep: shareFor, limit: maxCachedResults},
 	}
 }
 
-// errUnfinished keeps a Result that isn't done out of the cache.
-var errUnfinished = errors.New("the search isn't done")
+// errProvisional keeps a value out of a cache: a Result that isn't done, and anything with a loss
+// that an operator may accept before the next search.
+var errProvisional = errors.New("the answer is about to change")
 
 // Search returns the alerts that match q. It returns after about a second even if the nodes
 // aren't done; see Query.Now. Nodes that fail are listed in Result.Gaps. Search itself fails only
@@ -83,12 +84,12 @@ func (c *Cluster) Search(ctx context.Context, who User, q Query) (found *Result,
 	found, err = c.results.get(ctx, string(key), func(ctx context.Context) (*Result, error) {
 		q.Now = orNow(q.Now)
 		found := c.search(ctx, who, q)
-		if !found.Done {
-			return found, errUnfinished
+		if !found.Done || found.hasOpenLoss {
+			return found, errProvisional
 		}
 		return found, nil
 	})
-	if errors.Is(err, errUnfinished) {
+	if errors.Is(err, errProvisional) {
 		err = nil
 	}
 	return found, err
@@ -117,6 +118,8 @@ type round struct {
 	parts   []part
 	unknown error // why further nodes couldn't be asked; may be nil
 
+	unfilled []Loss // request.Lost, without the parts that the indexer supplies
+
 	axesFrom, axesTo time.Time // what the charts cover
 }
 
@@ -132,7 +135,7 @@ func (c *Cluster) search(ctx context.Context, who User, q Query) *Result {
 	if !r.askFirst(ctx) {
 		return &Result{Now: r.Now}
 	}
-	found, more := merge(r.request, r.parts, r.unknown)
+	found, more := r.merge()
 	if f := newFallback(r, in); found.Done && in != nil && f.isNeeded() {
 		found.Done = false
 		found.Progress = 0.99
@@ -142,17 +145,20 @@ func (c *Cluster) search(ctx context.Context, who User, q Query) *Result {
 	r.Wanted = more
 	if found.Done && !more.isEmpty() {
 		r.askAgain(ctx)
-		found, _ = merge(r.request, r.parts, r.unknown)
+		found, _ = r.merge()
 	}
 	return found
 }
 
 // askFirst sets the axes and asks all nodes. It returns false if the axes aren't known yet.
 func (r *round) askFirst(ctx context.Context) bool {
-	var nodes []Node
-	nodes, r.unknown = r.cluster.listNodes(ctx, r.who)
+	var known roster
+	known, r.unknown = r.cluster.listNodes(ctx, r.who)
+	nodes := known.Nodes
 	r.IsShared = len(nodes) > 1 || r.Handover
 	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
+	r.Lost = lossesIn(known.Losses, r.Text, since, until)
+	r.unfilled = r.Lost
 	first, last := since, r.Now
 	if r.Bars > 0 || r.Groups > 0 {
 		if !until.IsZero() {
@@ -193,8 +199,10 @@ func (c *Cluster) askAll(ctx context.Context, who User, nodes []Node, r *request
 	var wg sync.WaitGroup
 	for i, n := range nodes {
 		wg.Go(func() {
+			own := *r
+			own.Lost = slices.DeleteFunc(slices.Clone(r.Lost), func(l Loss) bool { return l.Node != n.Name })
 			parts[i].node = n
-			parts[i].reply, parts[i].err = ask[reply](ctx, c, who, n, findFunction, "request", r)
+			parts[i].reply, parts[i].err = ask[reply](ctx, c, who, n, findFunction, "request", &own)
 		})
 	}
 	wg.Wait()
@@ -212,12 +220,12 @@ func (c *Cluster) Alert(ctx context.Context, who User, node string, at Position)
 	} else if at.Document != "" {
 		return nil, ErrNoAlert
 	}
-	nodes, unknown := c.listNodes(ctx, who)
-	i := slices.IndexFunc(nodes, func(n Node) bool { return n.Name == node })
+	known, unknown := c.listNodes(ctx, who)
+	i := slices.IndexFunc(known.Nodes, func(n Node) bool { return n.Name == node })
 	if i < 0 {
 		return nil, cmp.Or(unknown, ErrNoAlert)
 	}
-	if a, err = ask[*Alert](ctx, c, who, nodes[i], alertFunction, "position", at); a == nil {
+	if a, err = ask[*Alert](ctx, c, who, known.Nodes[i], alertFunction, "position", at); a == nil {
 		return nil, cmp.Or(err, ErrNoAlert)
 	}
 	a.Node = node
@@ -231,18 +239,22 @@ func (s sentence) Error() string { return string(s) }
 
 // listNodes returns the nodes of the cluster. If the master can't list them, it returns
 // only this node, and the reason.
-func (c *Cluster) listNodes(ctx context.Context, who User) ([]Node, error) {
-	alone := []Node{{Name: c.cfg.Node, Connected: true, Testudo: true}}
+func (c *Cluster) listNodes(ctx context.Context, who User) (roster, error) {
+	alone := roster{Nodes: []Node{{Name: c.cfg.Node, Connected: true, Testudo: true}}}
 	if c.cfg.Alone {
 		return alone, sentence("The distributed API is turned off on this node. Search on each node.")
 	}
 	if c.cfg.WazuhMaster != nil && c.cfg.WazuhMaster() {
 		return alone, sentence("The master runs Wazuh, which doesn’t pass on alerts. Search on each Testudo node.")
 	}
-	nodes, err := c.nodes.get(ctx, "", func(ctx context.Context) ([]Node, error) {
-		return call[[]Node](ctx, c.cfg.Calls, who, &dapi.Request{Function: dapi.Callable(module, nodesFunction), Type: dapi.LocalMaster})
+	nodes, err := c.nodes.get(ctx, "", func(ctx context.Context) (roster, error) {
+		known, err := call[roster](ctx, c.cfg.Calls, who, &dapi.Request{Function: dapi.Callable(module, nodesFunction), Type: dapi.LocalMaster})
+		if slices.ContainsFunc(known.Losses, Loss.isOpen) {
+			return known, errProvisional
+		}
+		return known, err
 	})
-	if err != nil {
+	if err != nil && !errors.Is(err, errProvisional) {
 		return alone, sentence("The master doesn’t pass on requests. " + err.Error())
 	}
 	return nodes, nil
@@ -264,7 +276,8 @@ func ask[T any](ctx context.Context, c *Cluster, who User, n Node, function, nam
 	if err = errors.Join(err, r.Args.Set(name, value)); err != nil {
 		return none, err
 	}
-	return call[T](ctx, c.cfg.Calls, who, r)
+	a, err := call[answer[T]](ctx, c.cfg.Calls, who, r)
+	return a.Data, err
 }
 
 func call[T any](ctx context.Context, calls dapi.Caller, who User, r *dapi.Request) (none T, err error) {
@@ -287,11 +300,11 @@ func call[T any](ctx context.Context, calls dapi.Caller, who User, r *dapi.Reque
 	default:
 		return none, sentence("It answers: " + a.Err.Error())
 	}
-	var decoded answer[T]
+	var decoded T
 	if plain, ok := a.Result.(*result.Plain); !ok || json.Unmarshal(plain.Body, &decoded) != nil {
 		return none, sentence("Its answer can’t be read.")
 	}
-	return decoded.Data, nil
+	return decoded, nil
 }
 
 // Narrow reduces p to the permissions for reading agents, and adds the permission that the

@@ -77,19 +77,40 @@ func oldestIn(d alertindex.Dir, id dayfile.ID) (time.Time, bool) {
 // checkFiles finds out which part of the period the node has files for.
 func (j *job) checkFiles() {
 	j.store.checkOutput(&j.scan.problems, j.scan.filter.dir)
-	oldest, pruned := j.store.checkDays(j.scan)
+	j.store.checkPending(j.scan)
+	oldest, pruned := j.store.checkDays(j.scan, j.tally.Lost)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.oldest, j.pruned = oldest, pruned
 }
 
-// checkDays reports the deleted days between the files of a scan, and returns the results of start.
-func (s *Store) checkDays(sc *scan) (oldest time.Time, pruned bool) {
+// checkPending reports the events of a scan's period that aren't in the files yet.
+func (s *Store) checkPending(sc *scan) {
+	f := sc.filter
+	if s.cfg.Pending == nil || !mayMatchOn(f.query, f.node) {
+		return
+	}
+	isBehind, isUnwritten := s.cfg.Pending(f.since, f.until, f.visible)
+	if isBehind {
+		sc.report("Its analysis is behind: events of this period still wait in its spool. Search again later.")
+	}
+	if isUnwritten {
+		sc.report("It can’t write its latest alerts; their events wait in its spool.")
+	}
+}
+
+// checkDays reports the deleted days between the files of a scan, except for known losses. It
+// returns the results of start.
+func (s *Store) checkDays(sc *scan, lost []Loss) (oldest time.Time, pruned bool) {
 	f := sc.filter
 	listing := sc.listing
 	oldest, pruned = s.start(f.dir, listing, f.since)
 	since := slices.MaxFunc([]time.Time{f.since, oldest}, time.Time.Compare)
-	if days := listing.Deleted(since, f.until); len(days) == 1 {
+	days := slices.DeleteFunc(listing.Deleted(since, f.until), func(date time.Time) bool {
+		midnight := time.Date(date.Year(), date.Month(), date.Day(), 0, 0, 0, 0, time.Local)
+		return isLost(lost, f.node, midnight, midnight.Add(day))
+	})
+	if len(days) == 1 {
 		sc.report("The files of %s in %s were deleted.", days[0].Format(time.DateOnly), f.dir)
 	} else if len(days) > 1 {
 		sc.report("The files of %d days from %s to %s in %s were deleted.", len(days), days[0].Format(time.DateOnly), days[len(days)-1].Format(time.DateOnly), f.dir)

@@ -19,6 +19,8 @@ type fallback struct {
 	before map[string]time.Time // the nodes whose alerts the indexer supplies, and up to when; zero if unlimited
 	former time.Time            // the limit for nodes that have left the cluster
 
+	delivered map[int]holding // what the indexer has of the losses, by their index in request.Lost
+
 	notes []string
 	gaps  []Gap // of nodes that have no part
 }
@@ -32,7 +34,9 @@ func newFallback(r *round, in *indices) *fallback {
 // lacks reports whether a node's answer may lack a part of the period.
 func (f *fallback) lacks(p part) bool { return p.err != nil || isBefore(f.since, p.Oldest) }
 
-func (f *fallback) isNeeded() bool { return f.unknown != nil || slices.ContainsFunc(f.parts, f.lacks) }
+func (f *fallback) isNeeded() bool {
+	return f.unknown != nil || len(f.Lost) > 0 || slices.ContainsFunc(f.parts, f.lacks)
+}
 
 // isBefore reports whether t precedes a limit, which is zero if there is none.
 func isBefore(t, limit time.Time) bool { return limit.IsZero() || t.Before(limit) }
@@ -51,7 +55,7 @@ func (f *fallback) finish(ctx context.Context) *Result {
 			f.parts = append(f.parts, part{reply: indexed})
 		}
 	}
-	found, _ := merge(f.request, f.parts, f.unknown)
+	found, _ := f.merge()
 	found.Notes = append(found.Notes, f.notes...)
 	found.Gaps = append(found.Gaps, f.gaps...)
 	found.Took += time.Since(started)
@@ -69,8 +73,8 @@ func (f *fallback) ask(ctx context.Context) (s *indexerSearch, indexed reply, er
 		err = f.divide(ctx) // a node may have failed meanwhile
 	}
 	parts := slices.Clone(f.parts)
-	if err == nil && len(f.before) > 0 {
-		if s, err = f.in.newSearch(ctx, f.who, f.request, f.before); err == nil {
+	if err == nil && len(f.before)+len(f.delivered) > 0 {
+		if s, err = f.in.newSearch(ctx, f.who, f.request, f.supplied()); err == nil {
 			indexed, err = s.run(ctx)
 		}
 		parts = append(parts, part{reply: indexed, err: err})
@@ -124,7 +128,7 @@ func (f *fallback) divide(ctx context.Context) (err error) {
 			f.before[name] = limit
 		}
 	}
-	return nil
+	return f.findLost(ctx)
 }
 
 func (f *fallback) partOf(node string) *part {
@@ -141,13 +145,18 @@ func (f *fallback) first() (first time.Time) {
 			first = t
 		}
 	}
+	for _, held := range f.delivered {
+		if isBefore(held.first, first) {
+			first = held.first
+		}
+	}
 	return first
 }
 
 // widenAxes lets the charts of an unlimited period begin with the indexer's oldest alert. It
 // reports whether that has changed them.
 func (f *fallback) widenAxes() bool {
-	if !f.since.IsZero() || f.Bars == 0 && f.Groups == 0 || len(f.before) == 0 || !f.first().Before(f.axesFrom) {
+	if !f.since.IsZero() || f.Bars == 0 && f.Groups == 0 || f.first().IsZero() || !f.first().Before(f.axesFrom) {
 		return false
 	}
 	f.setAxes(f.first(), f.axesTo)

@@ -21,6 +21,9 @@ func (p *part) fails(reason string) {
 
 // blame adds the indexer's failure to each node whose answer lacks something.
 func (f *fallback) blame(failure string) {
+	if len(f.Lost) > 0 {
+		f.notes = append(f.notes, failure)
+	}
 	for i := range f.parts {
 		switch p := &f.parts[i]; {
 		case p.err != nil:
@@ -48,6 +51,7 @@ func (f *fallback) account(s *indexerSearch) {
 		return strings.Join(slices.Compact(slices.Sorted(slices.Values(problems))), " ")
 	}
 	f.accountForOthers(trouble(s != nil))
+	f.accountForLosses(trouble(s != nil))
 	for i := range f.parts {
 		if p := &f.parts[i]; f.lacks(*p) {
 			_, isSupplied := f.before[p.node.Name]
@@ -70,7 +74,7 @@ func (f *fallback) account(s *indexerSearch) {
 func (f *fallback) accountFor(p *part) {
 	name := p.node.Name
 	held := f.census.nodes[p.node.Name]
-	wasPruned := p.Pruned
+	wasPruned := p.Pruned && !isLost(f.Lost, name, f.since, p.Oldest)
 	limit, isSupplied := f.before[name]
 	beginsLate := !f.since.IsZero() && f.since.Before(held.first)
 	p.Pruned = false
@@ -123,7 +127,8 @@ func (f *fallback) noteLeftOut() {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(f.census.nodes)) {
 		held := f.census.nodes[name]
-		if f.partOf(name) == nil && !isBefore(held.last, f.former) && !held.last.Before(f.since) && isBefore(f.former, f.until) && isBefore(held.first, f.until) {
+		isAccounted := f.partOf(name) != nil || isLost(f.Lost, name, f.since, f.until)
+		if !isAccounted && !isBefore(held.last, f.former) && !held.last.Before(f.since) && isBefore(f.former, f.until) && isBefore(held.first, f.until) {
 			names = append(names, name)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -27,6 +28,25 @@ const maxFollowCursor = 256 << 10
 type followCursor struct {
 	Start time.Time              `json:"s"` // where a node begins that hasn't answered yet
 	Nodes map[string]followPlace `json:"n"`
+	Away  map[string]time.Time   `json:"a,omitempty"` // since when each failing node hasn't answered
+}
+
+// missed notes which nodes fail now, and returns the losses that others have had while they were failing.
+func (c *followCursor) missed(losses []Loss, gaps []Gap) []Loss {
+	before := c.Away
+	c.Away = map[string]time.Time{}
+	for _, gap := range gaps {
+		if gap.Node == "" { // without the master, nothing is known about the others
+			maps.Copy(c.Away, before)
+		}
+		if !gap.Partial {
+			c.Away[gap.Node] = cmp.Or(before[gap.Node], time.Now().Add(-2*nodeTimeout))
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(losses), func(l Loss) bool {
+		since := cmp.Or(before[l.Node], before[""])
+		return since.IsZero() || l.Until.Before(since)
+	})
 }
 
 type followPlace struct {
@@ -68,7 +88,8 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 			return nil, ErrCursor
 		}
 	}
-	nodes, unknown := c.listNodes(ctx, who)
+	known, unknown := c.listNodes(ctx, who)
+	nodes := known.Nodes
 	replies, errs := make([]followReply, len(nodes)), make([]error, len(nodes))
 	var wg sync.WaitGroup
 	for i, n := range nodes {
@@ -90,6 +111,12 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 	if unknown != nil {
 		feed.Gaps = append(feed.Gaps, Gap{Reason: unknown.Error()})
 	}
+	missed := places.missed(known.Losses, feed.Gaps)
+	if cursor != "" {
+		known.Losses = missed
+	}
+	gaps, notes := describeLosses(lossesIn(known.Losses, q.Text, places.Start, time.Time{}))
+	feed.Gaps, feed.Notes = append(feed.Gaps, gaps...), notes
 	slices.SortStableFunc(feed.Rows, byTime)
 	text, err := json.Marshal(places)
 	feed.Cursor = base64.RawURLEncoding.EncodeToString(text)
@@ -147,7 +174,7 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 	case r.AtEnd:
 		files = files[max(len(files)-1, 0):]
 	case f.Next == Position{}:
-		if oldest, pruned := s.checkDays(f.scan); pruned && !selected.since.IsZero() && selected.since.Before(oldest) {
+		if oldest, pruned := s.checkDays(f.scan, nil); pruned && !selected.since.IsZero() && selected.since.Before(oldest) {
 			f.scan.report(prunedFormat, minute(oldest))
 		}
 	case f.Next.Offset > 0 && !slices.Contains(files, f.Next.file()): // the node deletes a file that stays empty

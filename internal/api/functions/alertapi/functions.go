@@ -40,10 +40,18 @@ type answer[T any] struct {
 	Data T `json:"data"`
 }
 
+// roster is the result of nodesFunction. An older master sends no losses.
+type roster struct {
+	Nodes  []Node `json:"data"`
+	Losses []Loss `json:"losses,omitempty"`
+}
+
 // Functions exposes a Store to the cluster's nodes through the distributed API.
 type Functions struct {
 	Store *Store
 	Nodes func() []Node // returns the master and all its known workers; nil on a worker
+
+	Losses func(context.Context) []Loss // may be nil
 }
 
 // Functions returns the functions to register with the distributed API.
@@ -92,9 +100,13 @@ func (f Functions) alert(ctx context.Context, c *dapi.Call, args alertArgs) (res
 	return result.NewPlain(answer[*Alert]{a})
 }
 
-func (f Functions) nodes(context.Context, *dapi.Call, struct{}) (result.Result, error) {
+func (f Functions) nodes(ctx context.Context, _ *dapi.Call, _ struct{}) (result.Result, error) {
 	if f.Nodes == nil {
 		return nil, fault.New(fault.Unspecified, "only the master knows the nodes")
 	}
-	return result.NewPlain(answer[[]Node]{f.Nodes()})
+	r := roster{Nodes: f.Nodes()}
+	if f.Losses != nil {
+		r.Losses = f.Losses(ctx)
+	}
+	return result.NewPlain(r)
 }

@@ -31,8 +31,8 @@ type indexerSearch struct {
 	notes    problems // what can differ
 }
 
-// newSearch prepares a search for the alerts of some nodes, each before its time unless that is zero.
-func (in *indices) newSearch(ctx context.Context, who User, r *request, before map[string]time.Time) (s *indexerSearch, err error) {
+// newSearch prepares a search among the documents that supplied selects.
+func (in *indices) newSearch(ctx context.Context, who User, r *request, supplied object) (s *indexerSearch, err error) {
 	ctx, cancel := context.WithTimeout(ctx, indexerTimeout)
 	defer cancel()
 	s = &indexerSearch{indices: in, request: r}
@@ -43,7 +43,7 @@ func (in *indices) newSearch(ctx context.Context, who User, r *request, before m
 	if err != nil {
 		return nil, sentence(fmt.Sprintf("The indexer can’t be searched, because this node can’t look up the agents: %v.", err))
 	}
-	scope := allOf(between(selected.since, selected.until), in.ofNodes(before))
+	scope := allOf(between(selected.since, selected.until), supplied)
 	ids := sync.OnceValues(func() ([]string, error) { return s.agentIDs(ctx, scope) })
 	var listErr error
 	agents := func(passes func(agent.ID) bool) object {
@@ -82,7 +82,8 @@ func between(since, until time.Time) object {
 	return object{"range": object{timeField: limits}}
 }
 
-func (in *indices) ofNodes(before map[string]time.Time) object {
+// ofNodes returns clauses for the alerts of some nodes, each before its time unless that is zero.
+func (in *indices) ofNodes(before map[string]time.Time) []object {
 	byLimit := map[time.Time][]string{}
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		byLimit[before[name]] = append(byLimit[before[name]], name)
@@ -91,7 +92,7 @@ func (in *indices) ofNodes(before map[string]time.Time) object {
 	for _, limit := range slices.SortedFunc(maps.Keys(byLimit), time.Time.Compare) {
 		clauses = append(clauses, allOf(oneOf(nodeName, byLimit[limit], in.Store.cfg.Node), between(time.Time{}, limit)))
 	}
-	return anyOf(clauses...)
+	return clauses
 }
 
 // agentIDs lists the agents that have documents. The database can't, because it forgets removed agents.

@@ -41,7 +41,7 @@ func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
 		if p.node.Name != "" {
 			p.nameRows()
 		}
-		out.add(p)
+		out.add(p, r.Lost)
 		groups = append(groups, p.Groups)
 		for field, top := range p.Top[:min(len(p.Top), len(tops))] {
 			tops[field] = append(tops[field], top)
@@ -100,7 +100,7 @@ func (p *part) nameRows() {
 const prunedFormat = "Its files before %s were deleted."
 
 // add merges one node's counts and problems into r.
-func (r *Result) add(p *part) {
+func (r *Result) add(p *part, lost []Loss) {
 	r.Done = r.Done && p.Done
 	r.Progress = min(r.Progress, p.Progress)
 	r.Took = max(r.Took, p.Took)
@@ -114,7 +114,7 @@ func (r *Result) add(p *part) {
 		r.Bars[i].High += p.Bars[i].High
 	}
 	problems := p.Problems
-	if p.Pruned && !r.Since.IsZero() && r.Since.Before(p.Oldest) {
+	if p.Pruned && !r.Since.IsZero() && r.Since.Before(p.Oldest) && !isLost(lost, p.node.Name, r.Since, p.Oldest) {
 		problems = append(problems, fmt.Sprintf(prunedFormat, minute(p.Oldest)))
 	}
 	if len(problems) > 0 {

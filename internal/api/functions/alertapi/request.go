@@ -20,6 +20,9 @@ type request struct {
 
 	IsShared bool `json:"is_shared,omitempty"` // the reply may be merged with others
 
+	// Lost holds the losses in the period. The Cluster reports them, so a node needn't.
+	Lost []Loss `json:"lost,omitempty"`
+
 	// Wanted doesn't change the search. It only adds to the reply.
 	Wanted wanted `json:"wanted,omitzero"`
 
@@ -49,7 +52,7 @@ func (r *request) setAxes(first, last time.Time) {
 
 func (r *request) validate() error {
 	isValid := !r.Now.IsZero() && r.Chart.isValid(MaxBars) && r.GroupAxis.isValid(GroupBars) && (r.Groups == 0 || r.GroupAxis.Count > 0) &&
-		len(r.Wanted.Groups) <= maxWanted && len(r.Wanted.Values) <= len(r.Top)
+		len(r.Lost) <= maxWanted && len(r.Wanted.Groups) <= maxWanted && len(r.Wanted.Values) <= len(r.Top)
 	for _, values := range r.Wanted.Values {
 		isValid = isValid && len(values) <= maxWanted
 	}

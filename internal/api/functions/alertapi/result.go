@@ -36,6 +36,8 @@ type Result struct {
 	Gaps  []Gap    // what is missing from the answer
 	Notes []string // sentences to show with the answer, such as that a part comes from the indexer
 	Hints []string // sentences about why nothing may have matched
+
+	hasOpenLoss bool
 }
 
 // Complete reports whether every alert of the period was searched.
@@ -155,8 +157,9 @@ type Group struct {
 
 // Feed is the answer of Cluster.Follow.
 type Feed struct {
-	Rows   []Row  // the oldest first, with JSON
-	Cursor string // continues after Rows
-	More   bool   // further alerts are waiting already
-	Gaps   []Gap  // a missing node's alerts follow when it is back
+	Rows   []Row    // the oldest first, with JSON
+	Cursor string   // continues after Rows
+	More   bool     // further alerts are waiting already
+	Gaps   []Gap    // a missing node's alerts follow when it is back
+	Notes  []string // as in Result
 }

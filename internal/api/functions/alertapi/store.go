@@ -31,6 +31,10 @@ type StoreConfig struct {
 
 	IsOff         func(archives bool) bool // reports whether ossec.conf turns the JSON file off
 	RetentionDays func(archives bool) int  // 0 if nothing is deleted
+
+	// Pending reports whether events of a period and of visible agents have been waiting for their
+	// analysis, and whether alerts of the period can't be written.
+	Pending func(since, until time.Time, visible func(agent.ID) bool) (isBehind, isUnwritten bool)
 }
 
 // Store searches the alerts and the archives of this node. It is safe for concurrent use.

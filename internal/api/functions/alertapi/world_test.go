@@ -149,8 +149,9 @@ func (n *testNode) index() {
 // world is a test cluster that calls its nodes' functions directly, without a network. The
 // first node is the master and receives the searches.
 type world struct {
-	t     testing.TB
-	nodes []*testNode
+	t      testing.TB
+	nodes  []*testNode
+	losses []Loss
 	*Cluster
 
 	mu       sync.Mutex
@@ -186,7 +187,7 @@ func (w *world) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 		w.searches++
 		w.mu.Unlock()
 	}
-	functions := Functions{Store: n.Store, Nodes: func() (list []Node) {
+	functions := Functions{Store: n.Store, Losses: func(context.Context) []Loss { return w.losses }, Nodes: func() (list []Node) {
 		for _, n := range w.nodes {
 			list = append(list, n.Node)
 		}

@@ -64,6 +64,7 @@ func (s *Service) follow(ctx context.Context, who alertapi.User, r *Request, q a
 		return nil, invalid(err)
 	}
 	var skipped []alertapi.Gap // a node reports a damaged part only once, when the cursor passes it
+	var notes []string
 	for end := time.Now().Add(time.Duration(min(r.Wait, maxWait)) * time.Second); ; {
 		feed, err := s.cluster.Follow(ctx, who, q, cursor)
 		if errors.Is(err, alertapi.ErrCursor) {
@@ -79,9 +80,10 @@ func (s *Service) follow(ctx context.Context, who alertapi.User, r *Request, q a
 				skipped = append(skipped, gap)
 			}
 		}
+		notes = append(notes, feed.Notes...)
 		cursor = feed.Cursor
 		if len(feed.Rows) > 0 || !time.Now().Before(end) {
-			a := newAnswer(append(absent, skipped...), nil)
+			a := newAnswer(append(absent, skipped...), notes)
 			a.Items, a.Cursor, a.More = itemsOf(feed.Rows), r.sealCursor(cursor), feed.More
 			return s.withUnasked(a), nil
 		}

@@ -206,9 +206,9 @@ func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 	})
 }
 
-// keptTables say which nodes may connect. A master that has them keeps them in a restore, which
-// would otherwise undo revocations and rotations.
-var keptTables = []ledger.Table{ledger.Identity, ledger.SharedKey}
+// keptTables say which nodes may connect, and which alerts they hold. A master that has them keeps
+// them in a restore, which would otherwise undo revocations and rotations, and hide lost alerts.
+var keptTables = []ledger.Table{ledger.Identity, ledger.SharedKey, ledger.Holdings}
 
 // kept returns the present records of keptTables.
 func (s *Lease) kept() (changes []ledger.Change) {

@@ -267,12 +267,15 @@ func (a *Assessment) markTroubled(reports []Report) {
 	}
 }
 
-// addGaps says which present nodes haven't told everything.
+// addGaps says which present nodes haven't told everything, and adds the master's remark.
 func (a *Assessment) addGaps(reports []Report) {
 	for _, r := range reports {
 		isChecked := slices.ContainsFunc(reports, func(other Report) bool { return other.Node == r.Node && other.Checked })
 		if a.Nodes[r.Node].IsPresent() && !isChecked {
 			a.Unchecked = appendOnce(a.Unchecked, r.Node)
+		}
+		if r.Remark != "" {
+			a.Notes = appendOnce(a.Notes, r.Remark)
 		}
 		if r.Abridged {
 			a.Abridged = appendOnce(a.Abridged, r.Node)

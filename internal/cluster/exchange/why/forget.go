@@ -3,6 +3,7 @@ package why
 import (
 	"context"
 	"encoding/json"
+	"time"
 
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
@@ -31,6 +32,13 @@ type ForgetResult struct {
 	Outcome Outcome       `json:"outcome"`
 	Revoked identity.Role `json:"revoked,omitempty"` // the role in the node's identity, if it had one
 	Absent  []string      `json:"absent,omitempty"`  // the disconnected workers; set only for NoSuchNode
+	Alerts  []Period      `json:"alerts,omitempty"`  // the alerts that no other node has
+}
+
+// Period is the time from a first to a last alert.
+type Period struct {
+	From  time.Time `json:"from,omitzero"` // zero if unknown
+	Until time.Time `json:"until"`
 }
 
 // Forget answers ForgetCommand.
@@ -52,6 +60,9 @@ func (m *Master) Forget(ctx context.Context, payload []byte) ([]byte, error) {
 		if result.Revoked != "" { // a node that has never connected has no other records
 			result.Outcome = Forgotten
 		}
+	}
+	if result.Outcome == Forgotten && m.cfg.GoneWith != nil {
+		result.Alerts = m.cfg.GoneWith(name)
 	}
 	if result.Outcome == NoSuchNode {
 		for _, d := range m.cfg.Registry().Absent() {

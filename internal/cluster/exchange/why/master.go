@@ -47,6 +47,10 @@ type MasterConfig struct {
 	Revoke func(ctx context.Context, name string) (identity.Role, error)
 	// Forget deletes everything that the master has stored about another node.
 	Forget func(ctx context.Context, name string) (Outcome, error)
+	// GoneWith returns the periods of the alerts that a forgotten node has taken along. It may be nil.
+	GoneWith func(name string) []Period
+	// Remark returns Report.Remark. It may be nil.
+	Remark func() string
 }
 
 // Master answers Command and ForgetCommand on the master node.
@@ -156,6 +160,9 @@ func (m *Master) reportSelf(registry Registry) Report {
 	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(m.cfg.Started), Auth: AuthOf(m.cfg.Identity.Has()), Checked: true}
 	if e := FindElection(m.cfg.Components); e != nil {
 		r.Witnesses = e.witnesses
+	}
+	if m.cfg.Remark != nil {
+		r.Remark = m.cfg.Remark()
 	}
 	r.addConditions(m.cfg.Health.All(), onThisNode)
 	r.addComponents(m.cfg.Components)

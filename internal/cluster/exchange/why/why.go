@@ -77,6 +77,9 @@ type Report struct {
 	Witnesses []string `json:"witnesses,omitempty"` // set in a master's report on itself; they have no reports
 
 	Uptime time.Duration `json:"-"` // how long the node has run, or 0 if unknown; only the rounds need it
+
+	// Remark is a sentence of the master that goes with the verdict, but is no problem.
+	Remark string `json:"remark,omitempty"`
 }
 
 // Answer is the JSON reply to Command.

@@ -24,7 +24,7 @@ var workerCommands = []string{
 	// agents' states, groups and events
 	"syn_a_w_m_p", "syn_a_w_m", "t_ag_brief",
 	"syn_w_g_c", "syn_w_g_e", "syn_w_g_err", "syn_wgc_e", "syn_wgc_err", "t_gr_sub",
-	"t_sightings", "t_dropped",
+	"t_sightings", "t_dropped", "t_ask_me",
 	// the state of the nodes; t_restart gives a restricted worker only its report, and t_balance
 	// also lets it drain itself
 	"get_nodes", "get_health", "t_why", "t_restart", "t_balance",
@@ -34,7 +34,7 @@ var workerCommands = []string{
 }
 
 // closedCommands lists the operators' commands that are left out of workerCommands on purpose.
-var closedCommands = []string{"t_alerts", "t_forget", "t_history", "t_identity", "t_key", "t_lossy", "t_masters"}
+var closedCommands = []string{"t_alerts", "t_forget", "t_gaps", "t_history", "t_identity", "t_key", "t_lossy", "t_masters"}
 
 // HasDecisionOn reports whether an operator's command is listed as either open or closed to restricted workers.
 func HasDecisionOn(command string) bool {

@@ -1,0 +1,72 @@
+package alertapi
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+)
+
+// ofLoss selects the documents of a lost period.
+func (in *indices) ofLoss(l Loss) object {
+	return allOf(oneOf(nodeName, []string{l.Node}, in.Store.cfg.Node), between(l.From, l.Until.Add(time.Millisecond)))
+}
+
+// findLost finds out what the indexer has of each lost period.
+func (f *fallback) findLost(ctx context.Context) error {
+	f.delivered = map[int]holding{}
+	if len(f.Lost) == 0 {
+		return nil
+	}
+	aggs := object{}
+	periods := make([]object, len(f.Lost))
+	for i, l := range f.Lost {
+		periods[i] = f.in.ofLoss(l)
+		aggs["lost"+strconv.Itoa(i)] = object{"filter": periods[i], "aggs": holdingAggs}
+	}
+	found, err := f.in.aggregate(ctx, new(problems), anyOf(periods...), aggs) // a failed shard leaves its period a gap
+	for i := range f.Lost {
+		if held := holdingOf(found.at("lost" + strconv.Itoa(i))); !held.first.IsZero() {
+			f.delivered[i] = held
+		}
+	}
+	return err
+}
+
+// supplied selects the documents that the indexer adds to the answers of the nodes.
+func (f *fallback) supplied() object {
+	clauses := f.in.ofNodes(f.before)
+	for i, l := range f.Lost {
+		if _, ok := f.delivered[i]; ok {
+			clauses = append(clauses, f.in.ofLoss(l))
+		}
+	}
+	return anyOf(clauses...)
+}
+
+// accountForLosses reduces each loss to the parts before and after the indexer's alerts.
+func (f *fallback) accountForLosses(trouble string) {
+	var rest []Loss
+	for i, l := range f.Lost {
+		held, ok := f.delivered[i]
+		if !ok {
+			rest = append(rest, l)
+			continue
+		}
+		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s %s come from the indexer; any that it hadn’t delivered are missing.", l.Node, l.Period()))
+		if trouble != "" {
+			f.gaps = append(f.gaps, Gap{Node: l.Node, Partial: true, Reason: trouble})
+		}
+		hasEarlier := isBefore(f.census.nodes[l.Node].first, l.From) // the delivery had begun by then
+		if !hasEarlier && held.first.After(l.From) {
+			head := l
+			head.Until = held.first.Add(-time.Millisecond)
+			rest = append(rest, head)
+		}
+		if held.last.Before(l.Newest) {
+			l.From = held.last.Add(time.Millisecond)
+			rest = append(rest, l)
+		}
+	}
+	f.unfilled = lossesIn(rest, f.Text, f.since, f.until)
+}

@@ -1,0 +1,86 @@
+package alertapi
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
+)
+
+func hoursAgo(n time.Duration) time.Time {
+	return time.Now().Add(-n * time.Hour).Truncate(time.Millisecond)
+}
+
+// worldWithLoss has forgotten the node "dead", whose alerts are two to five hours old.
+func worldWithLoss(t *testing.T) *world {
+	w := worldWithDeadNode(t)
+	w.nodes = w.nodes[:1]
+	w.losses = []Loss{{Node: "dead", From: hoursAgo(5), Newest: hoursAgo(2), Until: hoursAgo(2), Cause: Left}}
+	return w
+}
+
+func TestSearch_Losses(t *testing.T) {
+	w := worldWithLoss(t)
+	for _, q := range []Query{{Since: "1h"}, {Until: "6h"}, {Text: "node:master"}} {
+		wantGaps(t, w.ask(admin, q))
+	}
+	q := Query{Since: "3h", Count: true}
+	wantGaps(t, w.ask(admin, q), "dead: It has left the cluster")
+	w.losses[0].Accepted = true
+	found, err := w.Finish(t.Context(), admin, q, nil) // with the caches
+	check.Must(t, err)
+	wantGaps(t, found)
+	wantNote(t, found, "The alerts of dead from")
+}
+
+func TestFollow_ReportsEachLossOnce(t *testing.T) {
+	w := worldWithDeadNode(t)
+	w.losses = []Loss{{Node: "master", Until: hoursAgo(1), Cause: Vanished}}
+	cursor := ""
+	expect := func(want ...string) {
+		t.Helper()
+		feed, err := w.Follow(t.Context(), admin, Query{Since: "3h"}, cursor)
+		check.Must(t, err)
+		wantGaps(t, &Result{Gaps: feed.Gaps}, want...)
+		cursor = feed.Cursor
+	}
+	expect("dead: It isn’t connected", "master: Its alerts before")
+	w.nodes = w.nodes[:1]
+	w.losses = append(w.losses, Loss{Node: "dead", Until: time.Now(), Cause: Left})
+	expect("dead: It has left")
+	expect()
+}
+
+func TestSearch_IndexerFillsALoss(t *testing.T) {
+	for undelivered, want := range map[time.Duration][]string{0: nil, time.Hour: {"dead: It has left"}} {
+		w := worldWithLoss(t)
+		l := w.losses[0]
+		url, _ := fakeIndexer(t, func(out http.ResponseWriter, r *http.Request, body string) {
+			if !strings.Contains(body, "lost0") {
+				answerWithOneAlert(healthy)(out, r, body)
+				return
+			}
+			fmt.Fprintf(out, `{%s,"aggregations":{"lost0":{"doc_count":2,"first":{"value":%d},"last":{"value":%d}}}}`,
+				healthy, l.From.UnixMilli(), l.Newest.Add(-undelivered).UnixMilli())
+		})
+		w.useIndexer(url)
+		found := w.ask(admin, Query{Since: "24h", Rows: 5})
+		wantNames(t, found, "own indexed")
+		wantGaps(t, found, want...)
+		wantGaps(t, w.ask(admin, Query{Since: "24h", Until: "4h", Rows: 5}))
+	}
+}
+
+func TestSearch_BacklogOfVisibleAgents(t *testing.T) {
+	w := newWorld(t, "master", "slow")
+	w.nodes[1].cfg.Pending = func(_, _ time.Time, visible func(agent.ID) bool) (bool, bool) {
+		return visible == nil || visible(2), false
+	}
+	wantGaps(t, w.find(admin, "", 1, ""), "slow: Its analysis is behind")
+	wantGaps(t, w.find(admin, "node:master", 1, ""))
+	wantGaps(t, w.find(user(t, `{"rbac_mode":"white","agent:read":{"agent:id:001":"allow"}}`), "", 1, ""))
+}

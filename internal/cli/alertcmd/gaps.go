@@ -1,0 +1,80 @@
+package alertcmd
+
+import (
+	"errors"
+
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/cli/command"
+	"testudo/internal/node/holdings"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/screen"
+)
+
+// alertsGapsCmd groups the subcommands of "testudo alerts gaps".
+type alertsGapsCmd struct {
+	List   gapsListCmd   `cmd:"" default:"withargs" help:"List the periods whose alerts no node has any more."`
+	Accept gapsAcceptCmd `cmd:"" help:"Accept the present gaps. Searches then still mention them, but count as complete."`
+}
+
+type gapsListCmd struct{ command.ClusterFlags }
+
+// Run prints the gaps.
+func (c *gapsListCmd) Run(e *command.Env) error {
+	return showGaps(e, &c.ClusterFlags, holdings.Request{})
+}
+
+type gapsAcceptCmd struct {
+	command.ClusterFlags
+	Node string `arg:"" optional:"" help:"Name of the node that had the alerts."`
+	All  bool   `help:"Accept the gaps of all nodes."`
+}
+
+// Validate demands either a node or --all.
+func (c *gapsAcceptCmd) Validate() error {
+	if c.All == (c.Node != "") {
+		return errors.New("give either a node's name or --all")
+	}
+	return nil
+}
+
+// Run accepts gaps, and prints all.
+func (c *gapsAcceptCmd) Run(e *command.Env) error {
+	return showGaps(e, &c.ClusterFlags, holdings.Request{Accept: c.Node, AcceptAll: c.All})
+}
+
+var causeTexts = map[alertapi.Cause]string{
+	alertapi.Left:     "the node has left",
+	alertapi.Vanished: "files are gone",
+	alertapi.Restored: "after its backup",
+}
+
+func showGaps(e *command.Env, flags *command.ClusterFlags, q holdings.Request) error {
+	client, where, err := flags.Connect(e)
+	if err != nil {
+		return err
+	}
+	report, err := ctl.Send(e.Ctx, client, holdings.Command, q)
+	switch {
+	case err != nil:
+		return command.WithRemedy(err, where)
+	case flags.JSON:
+		return command.WriteJSON(e.Out, report)
+	case len(report.Gaps) == 0:
+		return e.Print("No alerts are known to be gone.\n")
+	}
+	advice := ""
+	rows := make([][]string, len(report.Gaps))
+	for i, gap := range report.Gaps {
+		from, state := "unknown", "accepted"
+		if !gap.From.IsZero() {
+			from = alertTime(gap.From)
+		}
+		if !gap.Accepted {
+			state = "open"
+			advice = "\nAn open gap makes searches incomplete. Put its files back, or run 'testudo alerts gaps accept NODE'.\n"
+		}
+		rows[i] = []string{screen.Printable(gap.Node), from, alertTime(gap.Until), screen.OrDash(causeTexts[gap.Cause]), state}
+	}
+	columns := []screen.Column{{Title: "Node"}, {Title: "From (UTC)"}, {Title: "Until (UTC)"}, {Title: "Cause"}, {Title: "State"}}
+	return e.Print(screen.Table(columns, rows, screen.New(e.Out).Width()) + advice)
+}
