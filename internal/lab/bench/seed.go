@@ -182,9 +182,10 @@ func fillGroups(c *sqlitedb.Conn) error {
 
 const insertAgent = `INSERT INTO agent (id, name, ip, register_ip, internal_key, os_name, os_version, os_major, os_minor, os_codename,
 	os_platform, os_uname, os_arch, version, config_sum, merged_sum, manager_host, node_name, date_add, last_keepalive, "group",
-	group_hash, connection_status, group_config_status)
+	group_hash, connection_status, group_config_status, disconnection_time)
 	VALUES (?1, ?2, ?3, 'any', ?4, 'Ubuntu', '22.04.4 LTS', '22', '04', 'Jammy Jellyfish', 'ubuntu', ?5, 'x86_64', ?6,
-	'ab73af41699f13fdd81903b5f23d8d00', 'f10b8f2bf9e8a3d1e2d1d9e4f8a1c0b7', ?7, ?7, ?8, ?8, ?9, ?10, ?11, 'synced')`
+	'ab73af41699f13fdd81903b5f23d8d00', 'f10b8f2bf9e8a3d1e2d1d9e4f8a1c0b7', ?7, ?7, ?8, ?8, ?9, ?10, ?11, 'synced',
+	iif(?11 = 'disconnected', ?8, 0))`
 
 func fillAgents(c *sqlitedb.Conn, agents int, rowOf func(id int) seedRow) error {
 	began := time.Now().Add(-time.Hour).Unix()
