@@ -21,7 +21,6 @@ type agentMonitor struct {
 // is external, the node must also replace wazuh-monitord, which would send the same events.
 func newMonitor(b *base, db *database, events events, roles *roleSwitch) *agentMonitor {
 	s := &agentMonitor{disconnected: func([]agent.ID) {}}
-	s.run("last states of agents", roles.flushCopiesAtStop) // stops after the listener, and before the role
 	if db.store == nil || !b.plan.Embeds(config.AnalysisService) && !b.plan.Embeds(config.MonitorService) {
 		return s
 	}
@@ -48,11 +47,16 @@ func (s *roleSwitch) term() (lease ledger.Lease, isMaster bool) {
 	return nil, false
 }
 
-// flushCopiesAtStop waits until ctx ends. A master then sends its workers the agents' latest states.
-func (s *roleSwitch) flushCopiesAtStop(ctx context.Context) error {
-	<-ctx.Done()
-	if m := s.master(); m != nil && m.copies != nil {
-		m.copies.Flush(ctx)
-	}
-	return nil
+// newLastStates builds the service with which a master that stops sends its workers the agents'
+// latest states. It must stop after the listener, and before the role.
+func newLastStates(roles *roleSwitch) *service {
+	s := new(service)
+	s.run("last states of agents", func(ctx context.Context) error {
+		<-ctx.Done()
+		if m := roles.master(); m != nil && m.copies != nil {
+			m.copies.Flush(ctx)
+		}
+		return nil
+	})
+	return s
 }

@@ -209,6 +209,7 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	}
 	events := n.analysis.events
 	n.add(newLocalLogs(b, n.analysis))
+	n.add(newLastStates(roles))
 	n.monitor = newMonitor(b, n.db, events, roles)
 	n.add(n.monitor)
 	n.add(newDaily(b, &n.notify.pool))
