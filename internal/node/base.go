@@ -17,6 +17,7 @@ import (
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/status/export"
 )
 
 // base holds the dependencies that all of the node's services are built with. Its fields
@@ -37,6 +38,8 @@ type base struct {
 	live     reloadState       // for Reload and NeedsRestart
 	restarts *restart.Restarter
 	checks   *checkup.Checker // set by newHealth
+
+	balancers export.Checks
 
 	isMaster atomic.Bool    // whether the current role, or the one being built, is the master
 	tag      logging.TagVar // the tag in the lines of log; setMaster updates it

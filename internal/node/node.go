@@ -18,6 +18,7 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
+	"sync/atomic"
 
 	"testudo/internal/agents/link/syslogport"
 	"testudo/internal/analysis/respond/response"
@@ -32,6 +33,7 @@ import (
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/node/mounted"
 	"testudo/internal/node/remotectl"
+	"testudo/internal/platform/handover"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/sdnotify"
 	"testudo/internal/platform/status"
@@ -52,6 +54,8 @@ type Options struct {
 	// its warnings. It must end the context of Run, and build a new node afterwards. If
 	// it is nil, the node logs such a request as an error.
 	Restart func(*config.Config, []config.Problem)
+	// Sockets keeps the ports for agents, enrolment and syslog open during a restart. It may be nil.
+	Sockets *handover.Store
 	// SetLogLevel is called with the configuration at the start and in each reload. If it is nil,
 	// a new log level needs a restart.
 	SetLogLevel func(*config.Config)
@@ -101,6 +105,7 @@ type Node struct {
 	syslog    *syslogPorts
 	http      *httpAPI
 
+	isLeaving  atomic.Bool     // see LeaveBalancers
 	stopWanted <-chan struct{} // closed when the context of Run ends
 	onClosing  func(stage)     // lets a test see the order of closing; may be nil
 }

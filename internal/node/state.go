@@ -50,7 +50,12 @@ func (n *Node) needsNoRuleset() bool {
 // still counts as a success.
 func (n *Node) takesAgents() bool { return n.whyTakesNoAgents() == "" }
 
-func (n *Node) whyTakesNoAgents() string { return cmp.Or(n.listen.whyTurnsAway(), n.whyNotReady()) }
+func (n *Node) whyTakesNoAgents() string {
+	if n.isLeaving.Load() {
+		return "it is restarting"
+	}
+	return cmp.Or(n.listen.whyTurnsAway(), n.whyNotReady())
+}
 
 // whyUnwell is like whyNotReady, but also objects to a worker that is cut off from its master.
 func (n *Node) whyUnwell() string {

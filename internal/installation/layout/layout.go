@@ -92,6 +92,7 @@ const (
 	Digests           = "queue/db/testudo-digests"          // a cache of the synchronised files' digests
 	TaskDB            = "queue/tasks/tasks.db"              // the tasks that upgrade agents
 	LastGoodSettings  = "queue/db/testudo-last-good.json"   // the files of settings with which the node last ran
+	HandoverSocket    = "var/run/handover"                  // "testudo restart" holds the node's sockets here between two processes
 	Lock              = "var/run/testudo.lock"              // held by the node, or by a command that keeps it from starting
 	MastersDir        = "queue/masters"                     // the election state of a master-eligible node
 	MastersKey        = "etc/masters.key"                   // the secret that master-eligible nodes share

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
+	"testudo/internal/platform/handover"
 )
 
 // wantedPort is a port that a node opens at start-up.
@@ -89,6 +90,16 @@ func wantedPorts(cfg *config.Config) (ports []wantedPort) {
 		add(metricsSetting, "", "tcp", true, address)
 	}
 	return ports
+}
+
+// KeptPorts returns the ports that a node takes over from its predecessor.
+func KeptPorts(cfg *config.Config) (kept []handover.Port) {
+	for _, p := range wantedPorts(cfg) {
+		if p.service == config.ListenerService.Setting() || p.service == config.EnrolmentService.Setting() {
+			kept = append(kept, handover.PortOf(p.protocol+p.family, p.address))
+		}
+	}
+	return kept
 }
 
 // addressSettings maps the name of a port setting to the name of the matching

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/preflight"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/handover"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -52,7 +53,7 @@ func (p *Process) restartAndWait(ctx context.Context, timeout time.Duration, pro
 	case ready:
 		progress(fmt.Sprintf("%s is back and ready after %.1fs.", name, time.Since(began).Seconds()))
 	case hasNoMaster:
-		progress(name + " is back, but isn't ready until it reaches its master; see 'testudo doctor'.")
+		progress(name + " is back, but isn't ready until it reaches its master, or falls back on its last files; see 'testudo doctor'.")
 	default:
 		return fmt.Errorf("%s has restarted, but isn't ready after %s; see 'testudo doctor'", name, wait)
 	}
@@ -75,14 +76,33 @@ func (p *Process) RestartOnly(ctx context.Context, timeout time.Duration, progre
 		return errors.New("the node's program has been replaced, and only a new process runs the new one; end it with 'testudo stop', and start it as before")
 	case p.isStale:
 		progress("The node's program has been replaced, so it gets a new process.")
-		if err := p.Stop(ctx); err != nil {
-			return err
-		}
-		return p.Start(ctx)
+		return p.replace(ctx, progress)
 	case IsWitness(p.dir):
 		return p.restartWitness(ctx, timeout)
 	}
 	return restartInPlace(ctx, p.dir, timeout)
+}
+
+// replace gives the node a new process, which takes over the sockets of the old one.
+func (p *Process) replace(ctx context.Context, progress func(string)) error {
+	if p.unit != "" {
+		_, err := systemctl(ctx, "restart", "--", p.unit)
+		return err
+	}
+	var release func()
+	err := home.AsOwner(p.dir, func() (err error) {
+		release, err = handover.Hold(filepath.Join(p.dir, layout.HandoverSocket))
+		return err
+	})
+	if err == nil {
+		defer release()
+	} else {
+		progress("Can't keep the ports open, so agents are refused meanwhile: " + err.Error() + ".")
+	}
+	if err := p.Stop(ctx); err != nil {
+		return err
+	}
+	return p.Start(ctx)
 }
 
 // restartInPlace makes the node rebuild itself in its process.

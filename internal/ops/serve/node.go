@@ -21,10 +21,12 @@ import (
 	"testudo/internal/node/restart"
 	"testudo/internal/ops/doctor"
 	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/handover"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sdnotify"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
 )
 
 // Node holds the options of a node that runs in this process.
@@ -68,6 +70,9 @@ type runner struct {
 	level   slog.LevelVar
 	metrics *status.Registry
 
+	sockets handover.Store
+	deliver func(parcel *os.File) error // gives the sockets to the next process; nil if none follows
+
 	detached  bool  // detach has run, which a rebuilt node doesn't repeat
 	restarted bool  // the node has been asked to restart
 	failure   error // why the node couldn't start with its files, if Config holds its last good settings
@@ -76,6 +81,8 @@ type runner struct {
 // LogProblems only writes the configuration's errors and warnings to the log, as the node's user.
 func (n *Node) LogProblems() error {
 	r := &runner{Node: *n}
+	_ = r.inherit() // only to close the ports, which no node will serve
+	defer r.sockets.Close()
 	if err := r.becomeOwner(); err != nil {
 		return err
 	}
@@ -83,10 +90,13 @@ func (n *Node) LogProblems() error {
 		return err
 	}
 	r.logProblems()
+	r.passOn()
 	return r.log.Close()
 }
 
 func (r *runner) run(ctx context.Context) (err error) {
+	inheritErr := r.inherit() // first, so that any failure closes the ports
+	defer r.sockets.Close()
 	garbage.Tune()
 	sized := garbage.Limit()
 	as := ""
@@ -121,6 +131,10 @@ func (r *runner) run(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, r.log.Close()) }()
 	r.logProblems()
+	defer r.passOn()
+	if inheritErr != nil {
+		r.log.Logger().Warn("Can't take over the sockets of the previous process; the events in them are lost.", "error", inheritErr)
+	}
 	if sized != "" {
 		r.log.Logger().Info(sized)
 	}
@@ -151,7 +165,7 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 	hangup := make(chan os.Signal, 1) // registered early, because an unhandled SIGHUP ends the process
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
-	o := node.Options{Log: r.log.Logger(), Lock: lock, SetLogLevel: r.setLogLevel, Mounted: r.Mounted, Standing: r.Standing}
+	o := node.Options{Log: r.log.Logger(), Lock: lock, Sockets: &r.sockets, SetLogLevel: r.setLogLevel, Mounted: r.Mounted, Standing: r.Standing}
 	dir := r.Config.Home
 	o.Doctor = func(ctx context.Context, q remotectl.DoctorQuery) any {
 		if q.Glance {
@@ -166,9 +180,9 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 			r.Config, r.Problems, r.restarted, r.failure = cfg, warnings, true, nil
 			stop()
 		}
-		built, err := node.New(ctx, o)
+		built, err := r.build(ctx, o)
 		if err == nil {
-			err = r.runNode(ctx, built, hangup)
+			err = r.runNode(process, ctx, built, hangup)
 		}
 		stop()
 		switch taken, ok := errors.AsType[*upkeep.TakenError](err); {
@@ -216,7 +230,7 @@ func (r *runner) fallBack(cause error) bool {
 }
 
 // runNode runs a node together with the tasks that maintain the log, and closes it.
-func (r *runner) runNode(ctx context.Context, built *node.Node, hangup <-chan os.Signal) error {
+func (r *runner) runNode(process, ctx context.Context, built *node.Node, hangup <-chan os.Signal) error {
 	defer built.Close()
 	if err := r.detach(); err != nil {
 		return err
@@ -227,7 +241,16 @@ func (r *runner) runNode(ctx context.Context, built *node.Node, hangup <-chan os
 	tasks.Add("reload", r.reload(built, hangup))
 	tasks.Add("signal", r.logSignal(ctx.Done()))
 	tasks.Add("start", r.reportStart(built), lifecycle.OptionalEnd)
-	return tasks.Run(ctx)
+	running, stop := context.WithCancel(context.WithoutCancel(ctx))
+	defer stop()
+	tasks.Add("handover", func(task context.Context) error {
+		if wakeup.Wait(task, ctx.Done()) {
+			r.prepareStop(process, built)
+			stop()
+		}
+		return nil
+	}, lifecycle.OptionalEnd)
+	return tasks.Run(running)
 }
 
 // detach prepares a daemon for the exit of its parent process.

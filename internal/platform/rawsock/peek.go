@@ -81,9 +81,19 @@ func NewDatagrams(conn *net.UDPConn, limit int) *Datagrams {
 // Next waits for a datagram, and returns it. It is valid until the next call.
 func (d *Datagrams) Next() ([]byte, error) {
 	if err := d.conn.Read(d.tryFunc); err != nil {
+		d.release()
 		return nil, err
 	}
 	return d.buffer[:d.size], os.NewSyscallError("recvfrom", d.err)
+}
+
+// release takes the last datagram from the socket even after the deadline, so that the socket's
+// next reader doesn't get it again.
+func (d *Datagrams) release() {
+	if d.isHeld {
+		d.isHeld = false
+		_ = d.conn.Control(func(fd uintptr) { _, _ = receive(fd, nil, 0, nil) })
+	}
 }
 
 // try takes the last datagram from the socket, and peeks at the next. It returns false if

@@ -1,15 +1,14 @@
-// Package sdnotify reports to systemd that the service is ready or stopping. It
-// does nothing if NOTIFY_SOCKET is not set.
+// Package sdnotify reports to systemd that the service is ready or stopping, and stores files
+// for its next process. It does nothing if NOTIFY_SOCKET is not set.
 package sdnotify
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"time"
 
-	"testudo/internal/platform/unixsock"
+	"golang.org/x/sys/unix"
 )
 
 // ErrAddress is returned when NOTIFY_SOCKET names no Unix socket.
@@ -19,12 +18,12 @@ var ErrAddress = errors.New("NOTIFY_SOCKET is neither an absolute path nor an ab
 const timeout = time.Second
 
 // Ready reports that the service has started.
-func Ready() error { return send("READY=1") }
+func Ready() error { return send("READY=1", nil) }
 
 // Stopping reports that the service has begun to stop.
-func Stopping() error { return send("STOPPING=1") }
+func Stopping() error { return send("STOPPING=1", nil) }
 
-func send(state string) error {
+func send(state string, control []byte) error {
 	address := os.Getenv("NOTIFY_SOCKET")
 	if address == "" {
 		return nil
@@ -32,8 +31,25 @@ func send(state string) error {
 	if address[0] != '/' && address[0] != '@' {
 		return fmt.Errorf("notify service manager: %w", ErrAddress)
 	}
-	if err := unixsock.SendDatagram(context.Background(), address, []byte(state), timeout); err != nil {
+	if err := sendDatagram(address, state, control); err != nil {
 		return fmt.Errorf("notify service manager: %w", err)
 	}
 	return nil
+}
+
+// sendDatagram avoids package net, which sends no control message on a connected datagram socket.
+func sendDatagram(address, text string, control []byte) error {
+	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	defer unix.Close(fd)
+	if err := unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_SNDTIMEO, new(unix.NsecToTimeval(int64(timeout)))); err != nil {
+		return err
+	}
+	for {
+		if err := unix.Sendmsg(fd, []byte(text), control, &unix.SockaddrUnix{Name: address}, 0); !errors.Is(err, unix.EINTR) {
+			return err
+		}
+	}
 }

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/handover"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
@@ -78,6 +79,7 @@ type Config struct {
 	Log       *slog.Logger     // may be nil
 	Metrics   *status.Registry // may be nil
 
+	Sockets     *handover.Store     // keeps the port open during a restart; may be nil
 	Descriptors *descriptors.Budget // may lower Connections if file descriptors are scarce; may be nil
 	Proxy       *proxy.Gate         // reads the client's address from a load balancer's PROXY header; may be nil
 }

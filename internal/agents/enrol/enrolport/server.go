@@ -95,14 +95,14 @@ func (s *Server) listen(ctx context.Context) error {
 		return err
 	}
 	for _, end := range ends {
-		ln, err := new(net.ListenConfig).Listen(ctx, end.network, end.address)
+		ln, err := s.cfg.Sockets.ListenTCP(ctx, net.ListenConfig{}, end.network, end.address)
 		if err != nil {
 			if errors.Is(err, syscall.EADDRINUSE) {
 				return fmt.Errorf("enrolment port: %s is in use by another program: %w", end.address, err)
 			}
 			return fmt.Errorf("enrolment port: %w", err)
 		}
-		s.listeners = append(s.listeners, ln.(*net.TCPListener))
+		s.listeners = append(s.listeners, ln)
 	}
 	return nil
 }

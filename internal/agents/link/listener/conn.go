@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -55,6 +56,8 @@ type conn struct {
 	// The fields in this group belong to the reading goroutine.
 	sender       sender
 	partial      []byte // incomplete frame left from the previous read
+	greeting     []byte // the latest start-up message or keep-alive, still encrypted; see begin
+	isResuming   bool   // the greeting is being handled again
 	received     readResult
 	backlog      eventqueue.Buffer // events that the analysis engine hasn't accepted yet
 	previous     *conn             // the agent's previous connection, whose events must be delivered first
@@ -71,6 +74,7 @@ type conn struct {
 	throttled    atomic.Bool                // reading lags because the analysis engine can't keep up
 	replaced     atomic.Bool                // the agent has a newer connection; remaining events are still delivered
 	sealed       atomic.Bool                // the agent is leaving, and gets no more messages; see sendLast
+	paused       atomic.Bool                // the next listener takes over; see pause
 	pendingEntry *list.Element              // element of pendingConns.list, guarded by its mutex
 	out          outbox
 	done         chan struct{} // closed once all received messages are handled
@@ -185,14 +189,16 @@ func frameSize(b []byte) int {
 
 // serve reads and handles messages until the connection ends. It returns once all
 // received events are delivered, or when the listener's StopTimeout expires.
-func (c *conn) serve() {
+func (c *conn) serve(state *connState) {
 	defer close(c.done)
 	defer c.closeNow()
-	var err error
-	if c.remote, err = c.l.c.Proxy.Client(c.tcp); err != nil {
+	if !c.begin(state) {
 		return
 	}
 	c.heard.Store(true)
+	if c.paused.Load() { // pause has come before heard was set
+		_ = c.tcp.SetReadDeadline(time.Now())
+	}
 	for c.backlog.Size() == 0 || c.drainBacklog() {
 		c.pace()
 		if c.replaced.Load() && c.l.serving.Load() {
@@ -201,6 +207,10 @@ func (c *conn) serve() {
 		data, err := c.receive(c.backlog.Size() == 0)
 		if errors.Is(err, errWouldBlock) {
 			continue
+		}
+		if err != nil && c.paused.Load() && errors.Is(err, os.ErrDeadlineExceeded) {
+			c.handOver()
+			break
 		}
 		if err != nil || c.received.closed {
 			c.release()
@@ -337,6 +347,7 @@ func (c *conn) decode(now time.Time, wire []byte) (event *[]byte, err error) {
 		c.l.pending.leave(c)
 	}
 	if text, ok := m.IsControl(); ok {
+		c.noteGreeting(text, wire)
 		c.l.control(&c.sender, c, c.remote, text)
 		return nil, nil
 	}

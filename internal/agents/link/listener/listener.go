@@ -19,6 +19,7 @@ import (
 	"testudo/internal/installation/keytable"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/handover"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
 )
@@ -104,6 +105,7 @@ type Config struct {
 	// query such as "id:007" or "ip:192.0.2.1". It must not block.
 	UnknownKey func(query string)
 
+	Sockets     *handover.Store     // keeps the port open during a restart; may be nil
 	Descriptors *descriptors.Budget // limits the TCP connections; may be nil
 	Proxy       *proxy.Gate         // reads the client's address from a load balancer's PROXY header; may be nil
 

@@ -152,8 +152,10 @@ func (l *Listener) admit(s *sender, c *conn, from netip.AddrPort, now time.Time,
 	if !l.claim(s.agent, c, from, now, isControl) {
 		return refusal{reason: InUse, agent: s.agent.id, level: slog.LevelWarn, text: fmt.Sprintf("Agent key already in use: agent ID '%s'", s.agent.id)}
 	}
-	if err := l.counters.accept(s, m); err != nil {
-		return err
+	if c == nil || !c.isResuming {
+		if err := l.counters.accept(s, m); err != nil {
+			return err
+		}
 	}
 	s.agent.markHeard(now, m.Cipher)
 	return nil

@@ -131,20 +131,20 @@ func (l *Listener) bind() error {
 	if !l.c.UDP {
 		return nil
 	}
-	udp, err := net.ListenPacket(l.network("udp"), address)
+	udp, err := l.c.Sockets.ListenUDP(l.network("udp"), address)
 	if err != nil {
 		return err
 	}
-	l.udp = newUDPServer(l, udp.(*net.UDPConn))
+	l.udp = newUDPServer(l, udp)
 	l.address = cmp.Or(l.address, udp.LocalAddr().(*net.UDPAddr).AddrPort())
 	return nil
 }
 
 func (l *Listener) bindTCP(address string) error {
-	config := net.ListenConfig{KeepAliveConfig: l.c.KeepAlive, Control: boundBuffers}
-	tcp, err := config.Listen(context.Background(), l.network("tcp"), address)
+	config := net.ListenConfig{KeepAlive: -1, Control: boundBuffers} // add sets the keep-alive
+	tcp, err := l.c.Sockets.ListenTCP(context.Background(), config, l.network("tcp"), address)
 	if err == nil {
-		l.tcp = tcp.(*net.TCPListener)
+		l.tcp = tcp
 	}
 	return err
 }
@@ -203,8 +203,8 @@ func (l *Listener) Close() {
 }
 
 // Run serves agents until ctx ends. It then asks them to reconnect, so that they move
-// to another node, and returns once their remaining events are delivered. Call it only
-// once.
+// to another node, and returns once their remaining events are delivered. Before a restart,
+// it leaves their connections in Config.Sockets instead. Call it only once.
 func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 	l.handler, l.events = h, e
 	l.spool, _ = e.(eventqueue.Spool)
@@ -223,6 +223,7 @@ func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 		l.tasks.Go(l.udp.submit)
 	}
 	l.serving.Store(true)
+	l.resumeAll()
 	l.runAdmission(ctx)
 	l.serving.Store(false)
 	l.stop()
@@ -256,18 +257,22 @@ func (l *Listener) accept(ctx context.Context) {
 		l.count.acceptFailures.Add(1)
 		l.acceptFailed(err)
 		l.failing.Fail(l.log, slog.LevelError, "Can't accept agent connections; the agents will retry", slog.Any("err", err))
-	}, func(tcp *net.TCPConn) {
-		l.accepted++
-		c, ok := l.wrap(tcp, l.accepted)
-		if !ok || !l.pending.enter(ctx, c) {
-			_ = tcp.Close()
-			return
-		}
-		l.mu.Lock()
-		l.conns[c] = struct{}{}
-		l.mu.Unlock()
-		l.tasks.Go(func() { l.serve(c) })
-	})
+	}, func(tcp *net.TCPConn) { l.add(ctx, tcp, nil) })
+}
+
+// add serves a connection. state is nil unless the previous listener has left the connection.
+func (l *Listener) add(ctx context.Context, tcp *net.TCPConn, state *connState) {
+	_ = tcp.SetKeepAliveConfig(l.c.KeepAlive) // it fails if the peer has already gone
+	l.accepted++
+	c, ok := l.wrap(tcp, l.accepted)
+	if !ok || !l.pending.enter(ctx, c) {
+		_ = tcp.Close()
+		return
+	}
+	l.mu.Lock()
+	l.conns[c] = struct{}{}
+	l.mu.Unlock()
+	l.tasks.Go(func() { l.serve(c, state) })
 }
 
 func (l *Listener) wrap(tcp *net.TCPConn, number uint64) (*conn, bool) {
@@ -280,11 +285,11 @@ func (l *Listener) wrap(tcp *net.TCPConn, number uint64) (*conn, bool) {
 	return c, true
 }
 
-func (l *Listener) serve(c *conn) {
+func (l *Listener) serve(c *conn, state *connState) {
 	l.log.Debug("New TCP connection", slog.Uint64("connection", c.number), slog.String("from", c.remote.String()))
 	l.count.connections.Add(1)
 	defer l.count.connections.Add(-1)
-	c.serve()
+	c.serve(state)
 	l.admission.forget(c)
 	l.pending.open.Add(-1)
 	l.pending.leave(c)

@@ -101,6 +101,8 @@ type outbox struct {
 	writing bool // flush is running
 	closed  bool
 
+	isAnswered bool // the peer has been sent a message
+
 	current []byte // input of tryWrite, which stores the number of bytes written in n
 	n       int
 }
@@ -113,6 +115,7 @@ func (c *conn) write(frame []byte, isLast bool) error {
 	if c.out.closed || c.sealed.Load() {
 		return ErrNotConnected
 	}
+	c.out.isAnswered = true
 	if isLast {
 		c.sealed.Store(true)
 		c.l.admission.sealed.Add(1)

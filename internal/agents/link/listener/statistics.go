@@ -3,8 +3,6 @@ package listener
 import (
 	"sync/atomic"
 	"time"
-
-	"testudo/internal/platform/rawsock"
 )
 
 // counts holds the atomic counters that Statistics reads.
@@ -53,7 +51,7 @@ func (l *Listener) Statistics() Statistics {
 	s.Discarded -= s.Lost[BadEvent]
 	if l.udp != nil {
 		s.QueueUsed = l.udp.waiting.Len()
-		s.Drops = rawsock.Drops(l.udp.conn)
+		s.Drops = l.udp.conn.Drops()
 	}
 	return s
 }

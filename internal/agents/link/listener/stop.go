@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"testudo/internal/platform/handover"
 )
 
 // leaveTime is how long agents get to disconnect after being asked to reconnect. Agents
@@ -13,9 +15,12 @@ const leaveTime = time.Second
 // stopBatches limits the batches at a stop, so that asking all agents takes at most 5 s.
 const stopBatches = 50
 
-// stop dismisses all agents, and returns once their connections have ended and their events are
-// delivered. The TCP port must be closed.
+// stop dismisses the agents that no next listener takes over, and returns once their connections
+// have ended and their events are delivered. The TCP port must be closed.
 func (l *Listener) stop() {
+	if scope := l.c.Sockets.Scope(); scope != handover.Nothing {
+		l.pauseAll(scope)
+	}
 	l.TurnAway("it is stopping") // else an agent that uses UDP would connect again before the port closes
 	all := l.departures()
 	if len(all) > 0 {
@@ -56,8 +61,9 @@ func (l *Listener) stop() {
 	}
 }
 
+// connections returns the connections that aren't paused.
 func (l *Listener) connections() []*conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Collect(maps.Keys(l.conns))
+	return slices.DeleteFunc(slices.Collect(maps.Keys(l.conns)), func(c *conn) bool { return c.paused.Load() })
 }

@@ -33,6 +33,8 @@ var (
 	// Any reply but an ack makes an agent give up its attempt at once. Since 4.6 it logs the text.
 	elsewhereMessage = []byte(`#!-err {"message":"This node sends its agents to other nodes"}`)
 	startupMark      = []byte("agent startup ")
+	shutdownMark     = []byte("agent shutdown ")
+	answerMark       = []byte("req ")
 )
 
 // portClosed means that another program took the agents' port while the node sent its agents
@@ -309,14 +311,14 @@ func (l *Listener) sendLastDatagram(a *agentState, message []byte) {
 func (l *Listener) sendsElsewhere(a *agentState, c *conn, text []byte) bool {
 	isStartup := bytes.HasPrefix(text, startupMark)
 	switch {
-	case c != nil && !isStartup, !l.admission.refuses(a.id, isStartup):
+	case c != nil && (!isStartup || c.paused.Load()), !l.admission.refuses(a.id, isStartup):
 		return false
 	case c != nil:
 		c.sendLast(a, elsewhereMessage)
 		c.replace() // the agent would keep the connection open until its next attempt
 	case isStartup:
 		l.sendLastDatagram(a, elsewhereMessage)
-	case bytes.HasPrefix(text, []byte("agent shutdown ")), bytes.HasPrefix(text, []byte("req ")):
+	case bytes.HasPrefix(text, shutdownMark), bytes.HasPrefix(text, answerMark):
 		return false
 	default:
 		l.sendLastDatagram(a, reconnectMessage)

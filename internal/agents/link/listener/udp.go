@@ -13,6 +13,7 @@ import (
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/agents/link/eventqueue"
 	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/handover"
 	"testudo/internal/platform/rawsock"
 )
 
@@ -26,20 +27,22 @@ const maxWaitingBytes = 64 << 20
 // and dropped when the queue is full.
 type udpServer struct {
 	l       *Listener
-	conn    *net.UDPConn
+	conn    *handover.UDPConn
+	done    chan struct{} // closed when read returns
 	waiting *eventqueue.Queue
 	text    []byte // reusable buffer for decrypted messages
 }
 
-func newUDPServer(l *Listener, conn *net.UDPConn) *udpServer {
+func newUDPServer(l *Listener, conn *handover.UDPConn) *udpServer {
 	_ = conn.SetReadBuffer(udpBuffer) // the kernel may grant less
-	return &udpServer{l: l, conn: conn, waiting: eventqueue.NewQueue(l.c.QueueSize, garbage.Fit(maxWaitingBytes))}
+	return &udpServer{l: l, conn: conn, done: make(chan struct{}), waiting: eventqueue.NewQueue(l.c.QueueSize, garbage.Fit(maxWaitingBytes))}
 }
 
 // read handles datagrams until the socket is closed.
 func (d *udpServer) read() {
+	defer close(d.done)
 	defer d.waiting.End()
-	datagrams := rawsock.NewDatagrams(d.conn, envelope.MaxSize+1)
+	datagrams := rawsock.NewDatagrams(d.conn.UDPConn, envelope.MaxSize+1)
 	for {
 		wire, err := datagrams.Next()
 		if errors.Is(err, net.ErrClosed) || errors.Is(err, os.ErrDeadlineExceeded) {

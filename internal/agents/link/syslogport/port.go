@@ -22,6 +22,7 @@ import (
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/handover"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/proxy"
@@ -58,6 +59,7 @@ type Config struct {
 	Denied  []netip.Prefix // takes precedence over Allowed
 	Proxy   *proxy.Gate    // reads the device's address from a load balancer's PROXY header; may be nil
 
+	Sockets     *handover.Store     // keeps the port open during a restart; may be nil
 	Descriptors *descriptors.Budget // may lower Connections; may be nil
 	Connections int                 // maximum number of open TCP connections; default 1024
 	QueueSize   int                 // maximum number of queued UDP messages; default 131,072
@@ -85,20 +87,19 @@ type Port struct {
 	c      Config
 	name   string       // such as "0.0.0.0:514/UDP"
 	log    *slog.Logger // adds name to each line
-	tcp    net.Listener
-	udp    *net.UDPConn
+	tcp    *net.TCPListener
+	udp    *handover.UDPConn
 	events Events
 	spool  eventqueue.Spool       // events, or nil if the analysis has no spool
 	access atomic.Pointer[Config] // for TLS, Allowed and Denied; see Use
 
-	life    context.Context // cancelled at shutdown to stop waiting for the analysis engine
-	kill    context.CancelFunc
-	tasks   sync.WaitGroup
-	conns   admit.Conns[*connection] // open TCP connections; those that have sent nothing can be evicted
-	share   *descriptors.Share       // limits the number of open TCP connections
-	mu      sync.Mutex               // guards stopped, and is held while a connection is added
-	stopped bool
-	peeking sync.Mutex // held by Port.refuse, so that it waits on only one refused connection at a time
+	life      context.Context // cancelled at shutdown to stop waiting for the analysis engine
+	kill      context.CancelFunc
+	tasks     sync.WaitGroup
+	conns     admit.Conns[*connection] // open TCP connections; those that have sent nothing can be evicted
+	share     *descriptors.Share       // limits the number of open TCP connections
+	accepting sync.WaitGroup
+	peeking   sync.Mutex // held by Port.refuse, so that it waits on only one refused connection at a time
 
 	waiting *eventqueue.Queue // UDP messages waiting for the analysis engine
 	losses  status.Losses
@@ -165,14 +166,14 @@ func (p *Port) listen() error {
 	}
 	if !p.c.UDP {
 		var err error
-		p.tcp, err = net.Listen("tcp"+family, p.c.Address)
+		p.tcp, err = p.c.Sockets.ListenTCP(context.Background(), net.ListenConfig{}, "tcp"+family, p.c.Address)
 		return err
 	}
-	conn, err := net.ListenPacket("udp"+family, p.c.Address)
+	conn, err := p.c.Sockets.ListenUDP("udp"+family, p.c.Address)
 	if err != nil {
 		return err
 	}
-	p.udp = conn.(*net.UDPConn)
+	p.udp = conn
 	_ = p.udp.SetReadBuffer(udpBuffer) // the kernel may grant less
 	return nil
 }
@@ -218,7 +219,7 @@ func (p *Port) Run(ctx context.Context, e Events) error {
 		p.tasks.Go(p.submitWaiting)
 		stop = func() { _ = p.udp.SetReadDeadline(time.Now().Add(drainTime)) }
 	} else {
-		p.tasks.Go(func() { p.accept(ctx) })
+		p.accepting.Go(func() { p.accept(ctx) })
 		stop = p.closeConns
 	}
 	for lifecycle.WaitTick(ctx, healthInterval) {

@@ -6,8 +6,6 @@ import (
 	"net/netip"
 	"strings"
 	"time"
-
-	"testudo/internal/platform/rawsock"
 )
 
 // Loss says why a message was lost or cut, or why a sender was refused.
@@ -73,7 +71,7 @@ func (p *Port) Statistics() Statistics {
 		s.Lost[i] = p.lost[i].Load()
 	}
 	if p.udp != nil {
-		s.Lost[Dropped] = max(s.Lost[Dropped], rawsock.Drops(p.udp))
+		s.Lost[Dropped] = max(s.Lost[Dropped], p.udp.Drops())
 	}
 	return s
 }

@@ -108,11 +108,6 @@ func (p *Port) refuse(conn *connection) {
 // enter registers a connection. At the limit it evicts the oldest connection that
 // hasn't sent anything, and returns false if there is none.
 func (p *Port) enter(conn *connection) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.stopped {
-		return false
-	}
 	limit := p.share.Limit()
 	if p.conns.Add(conn, limit) {
 		return true
@@ -138,9 +133,11 @@ func (p *Port) leave(conn *connection) {
 // closeConns stops accepting and ends all connections.
 func (p *Port) closeConns() {
 	_ = p.tcp.Close()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.stopped = true
+	p.accepting.Wait()
+	if p.conns.Len() == 0 {
+		return
+	}
+	time.Sleep(drainTime) // a device that has just connected sends its first message
 	for _, conn := range p.conns.All() {
 		p.drain(conn)
 	}

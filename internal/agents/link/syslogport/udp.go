@@ -15,7 +15,7 @@ import (
 // analysis engine can't keep up.
 func (p *Port) read() {
 	defer p.waiting.End()
-	datagrams := rawsock.NewDatagrams(p.udp, maxLine)
+	datagrams := rawsock.NewDatagrams(p.udp.UDPConn, maxLine)
 	var out []byte
 	for {
 		datagram, err := datagrams.Next()

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"time"
 
 	"testudo/internal/platform/status"
 )
@@ -32,7 +33,8 @@ func (s *Server) handler() http.Handler {
 		r := s.report()
 		s.writeJSON(w, r, r.Status != status.Critical.String())
 	})
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, request *http.Request) {
+		s.Checks.note(request, time.Now())
 		r := s.report()
 		s.writeJSON(w, r, r.Ready)
 	})

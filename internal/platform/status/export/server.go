@@ -27,6 +27,7 @@ type Server struct {
 	Registry *status.Registry // source of /metrics and /status
 	Health   *status.Board    // source of the conditions in /healthz and /readyz
 	Ready    func() bool      // nil means always ready
+	Checks   *Checks          // records the requests for /readyz
 	Election func() any       // returns the election state to show in /healthz and /readyz, or nil
 	Profiles func() bool      // whether /debug/pprof/ is served at the moment; nil means never
 	Conns    int              // limit of open connections; further clients wait in the listen backlog

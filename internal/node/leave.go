@@ -1,0 +1,34 @@
+package node
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"testudo/internal/platform/lifecycle"
+)
+
+// moveTime limits the wait for agents that a restarting node has asked to reconnect.
+const moveTime, moveStep = 10 * time.Second, 20 * time.Millisecond
+
+// LeaveBalancers moves agents to other nodes before a restart, if a load balancer asks /readyz and
+// hasOthers reports that another node takes agents. Busy agents stay, because a kept connection is
+// safer for them than even a quick move (docs/reference/moving-agents.md#restarts).
+func (n *Node) LeaveBalancers(ctx context.Context, hasOthers func() bool) {
+	port, notice := n.listen.listener, n.balancers.NoticeTime(time.Now())
+	if port == nil || notice == 0 {
+		return
+	}
+	if agents, _ := port.Count(); agents == 0 || !hasOthers() {
+		return
+	}
+	n.taskLog("Agents").Info("Waiting for the load balancer to notice the restart.", "wait", notice.Round(time.Second))
+	n.isLeaving.Store(true)
+	lifecycle.Sleep(ctx, notice)
+	port.Shed(math.MaxInt, false, true)
+	ctx, cancel := context.WithTimeout(ctx, moveTime)
+	defer cancel()
+	for leaving := 1; leaving > 0 && lifecycle.Sleep(ctx, moveStep); {
+		_, leaving = port.Count()
+	}
+}
