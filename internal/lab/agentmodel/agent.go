@@ -26,10 +26,11 @@ type Agent struct {
 	// Line.Offer. Only Run calls it, so it may be replaced until Run starts.
 	Offer func(message []byte) bool
 
-	counts counts
-	tables []*Table
-	work   chan struct{} // wakes Run
-	using  sync.Mutex    // held while the tables are in use
+	counts   counts
+	tables   []*Table
+	work     chan struct{}  // wakes Run
+	using    sync.Mutex     // held while the tables are in use
+	accepted map[*Table]int // the highest id of a reply that each table accepts; guarded by using
 
 	mu      sync.Mutex
 	id      int      // id of the latest synchronisation
@@ -66,7 +67,7 @@ type Counts struct {
 // NewAgent returns an agent that isn't connected yet. It sets c.Command.
 // Agents may share tables that don't change.
 func NewAgent(c fakeagent.Config, tables []*Table) (*Agent, error) {
-	a := &Agent{tables: tables, work: make(chan struct{}, 1)}
+	a := &Agent{tables: tables, accepted: map[*Table]int{}, work: make(chan struct{}, 1)}
 	a.counts.room = make(chan struct{}, 1)
 	a.counts.Watcher = cmp.Or[fakeagent.Watcher](c.Watcher, fakeagent.NopWatcher{})
 	c.Watcher, c.Command = &a.counts, a.receive
@@ -85,8 +86,8 @@ func (a *Agent) Counts() Counts {
 }
 
 // Synchronise starts a synchronisation of all tables, as a real agent does after each
-// interval. It returns the synchronisation's id, and doesn't wait. The agent ignores
-// replies that belong to earlier synchronisations.
+// interval. It returns the synchronisation's id, and doesn't wait. Before its first one, the
+// agent ignores the node's questions.
 func (a *Agent) Synchronise() (id int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -140,25 +141,31 @@ func (a *Agent) step(ctx context.Context) {
 	a.mu.Unlock()
 	if due {
 		for _, t := range a.tables {
+			a.accepted[t] = id
 			a.sendCheck(ctx, t, fakeagent.FirstCheck(t, id))
 		}
 	}
 	for _, reply := range replies {
-		a.handle(ctx, id, reply)
+		a.handle(ctx, reply)
 	}
 }
 
-// handle reacts to a reply of the form "COMPONENT dbsync RESULT JSON".
-func (a *Agent) handle(ctx context.Context, id int, reply string) {
+// handle reacts to a reply of the form "COMPONENT dbsync RESULT JSON". Like the real agent, it
+// accepts a lower id than its own, and then ignores the replies to its own checks.
+func (a *Agent) handle(ctx context.Context, reply string) {
 	component, rest, _ := strings.Cut(reply, " dbsync ")
 	result, data, _ := strings.Cut(rest, " ")
 	at := slices.IndexFunc(a.tables, func(t *Table) bool { return t.Component() == component })
 	var c fakeagent.Check
-	if at < 0 || json.Unmarshal([]byte(data), &c) != nil || c.ID != id {
+	if at < 0 || json.Unmarshal([]byte(data), &c) != nil || c.ID > a.accepted[a.tables[at]] {
 		return
 	}
 	t := a.tables[at]
+	a.accepted[t] = c.ID
 	checks, states := fakeagent.React(t, c, result)
+	if result == "checksum_fail" && c.Begin != c.End { // the real agent can't split a wider range with one row
+		states = nil
+	}
 	for _, c := range checks {
 		a.sendCheck(ctx, t, c)
 	}

@@ -116,6 +116,9 @@ func (c *component) compare(s *session, begin, end, agentSum string) string {
 	case rows > 1 && begin == end: // duplicates of one key: delete them all; the agent resends its row
 		s.exec(c.deleteRange, text(begin), text(end))
 		return "ok checksum_fail"
+	case sum != agentSum && rows <= fewRows && (begin == lowestKey || end == highestKey):
+		s.exec(c.deleteRange, text(begin), text(end))
+		return "ok no_data"
 	case sum != agentSum:
 		return "ok checksum_fail"
 	case unknown > 0: // the checksums match, so the rows without a checksum are stale

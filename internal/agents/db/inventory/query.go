@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -58,6 +59,30 @@ func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte,
 // commands. It is interrupted if it keeps the agent's events waiting.
 func (s *Store) Read(ctx context.Context, id agent.ID, fn func(*sqlitedb.Conn) error) error {
 	return s.withDB(ctx, id, func(ctx context.Context, f *file) error { return f.db.Read(ctx, fn) })
+}
+
+// ReadVersioned is like Read, and also passes the database's schema version.
+func (s *Store) ReadVersioned(ctx context.Context, id agent.ID, fn func(*sqlitedb.Conn, agenttable.Version) error) error {
+	return s.withDB(ctx, id, func(ctx context.Context, f *file) error {
+		return f.db.Read(ctx, func(c *sqlitedb.Conn) error { return fn(c, f.version) })
+	})
+}
+
+// Import replaces parts of the agent's data with another node's rows, in one transaction. It returns
+// the database's schema version.
+func (s *Store) Import(ctx context.Context, id agent.ID, parts agenttable.Parts, rows []agenttable.Rows) (v agenttable.Version, err error) {
+	if !s.Admit(ctx, id) {
+		return 0, ErrNoAgent
+	}
+	err = s.withFile(ctx, id, func(f *file) error {
+		v = f.version
+		if f.isReadOnly() {
+			return errReadOnly
+		}
+		s.forgetResults(f)
+		return f.db.Write(ctx, func(c *sqlitedb.Conn) error { return parts.Import(c, v, rows) })
+	})
+	return v, err
 }
 
 // Vacuum compacts the agent's database and returns the remaining fragmentation in
