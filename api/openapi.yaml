@@ -1656,7 +1656,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["ciscat:read"]
       x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.ciscat.get_ciscat_results
           type: distributed_master
@@ -3607,7 +3607,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rootcheck:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [4000]
+      x-item-errors: [2090, 4000]
       x-calls:
         - function: wazuh.rootcheck.get_rootcheck_agent
           type: distributed_master
@@ -3670,7 +3670,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rootcheck:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [4000]
+      x-item-errors: [2090, 4000]
       x-calls:
         - function: wazuh.rootcheck.get_last_scan
           type: distributed_master
@@ -4037,7 +4037,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["sca:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.sca.get_sca_list
           type: distributed_master
@@ -4132,7 +4132,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["sca:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.sca.get_sca_checks
           type: distributed_master
@@ -4244,7 +4244,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscheck:read"]
       x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [4000]
+      x-item-errors: [2090, 4000]
       x-calls:
         - function: wazuh.syscheck.files
           type: distributed_master
@@ -4309,7 +4309,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscheck:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [4000]
+      x-item-errors: [2090, 4000]
       x-calls:
         - function: wazuh.syscheck.last_scan
           type: distributed_master
@@ -4654,7 +4654,7 @@ paths:
       x-experimental: true
       x-actions: ["ciscat:read"]
       x-errors: [1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 2091, 4000]
       x-calls:
         - function: wazuh.ciscat.get_ciscat_results
           type: distributed_master
@@ -4722,7 +4722,7 @@ paths:
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 2091, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -4771,7 +4771,7 @@ paths:
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 2091, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -4831,7 +4831,7 @@ paths:
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 2091, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -4880,7 +4880,7 @@ paths:
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 2091, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -4936,7 +4936,7 @@ paths:
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 2091, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -4985,7 +4985,7 @@ paths:
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 2091, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5038,7 +5038,7 @@ paths:
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 2091, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5097,7 +5097,7 @@ paths:
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 2091, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5141,7 +5141,7 @@ paths:
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 2091, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5178,7 +5178,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5215,7 +5215,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5260,7 +5260,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 3094, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5303,7 +5303,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 3094, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5346,7 +5346,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 3094, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5389,7 +5389,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 3094, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5436,7 +5436,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5496,7 +5496,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5544,7 +5544,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5582,7 +5582,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5623,7 +5623,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5675,7 +5675,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -5733,7 +5733,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1701, 4000]
+      x-item-errors: [1701, 2090, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
           type: distributed_master
@@ -8238,6 +8238,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {type: object}}
@@ -8431,6 +8432,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/CiscatResult"}}
@@ -8719,6 +8721,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/Finding"}}
@@ -8735,6 +8738,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/ScanTimes"}}
@@ -8751,6 +8755,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/MonitoredFile"}}
@@ -8767,6 +8772,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/SCAPolicy"}}
@@ -8783,6 +8789,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/SCACheck"}}
@@ -8799,6 +8806,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/Hardware"}}
@@ -8815,6 +8823,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/Address"}}
@@ -8831,6 +8840,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/Interface"}}
@@ -8847,6 +8857,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/Route"}}
@@ -8863,6 +8874,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/OperatingSystem"}}
@@ -8879,6 +8891,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/Package"}}
@@ -8895,6 +8908,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/Port"}}
@@ -8911,6 +8925,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/Process"}}
@@ -8927,6 +8942,7 @@ components:
                   data:
                     allOf:
                       - $ref: "#/components/schemas/Totals"
+                      - $ref: "#/components/schemas/DataAge"
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/Hotfix"}}
@@ -9348,6 +9364,15 @@ components:
           type: integer
         total_failed_items: {type: integer}
         failed_items: {type: array, items: {$ref: "#/components/schemas/FailedItem"}}
+
+    DataAge:
+      description: The member of `data` that says how old the reports of agents are.
+      type: object
+      properties:
+        as_of:
+          description: When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+          type: object
+          additionalProperties: {type: string, format: date-time}
 
     FailedItem:
       description: The objects that failed with the same error.

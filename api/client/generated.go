@@ -567,6 +567,12 @@ type DaemonStats struct {
 	Uptime string `json:"uptime,omitempty,omitzero"`
 }
 
+// DataAge The member of `data` that says how old the reports of agents are.
+type DataAge struct {
+	// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+	AsOf map[string]time.Time `json:"as_of,omitempty,omitzero"`
+}
+
 // Decoder A decoder of the analysis engine.
 type Decoder struct {
 	// Details The decoder's patterns and options, by element name.
@@ -1396,8 +1402,11 @@ type ActionsAnswer struct {
 // AddressesAnswer defines model for AddressesAnswer.
 type AddressesAnswer struct {
 	Data struct {
-		AffectedItems []Address    `json:"affected_items"`
-		FailedItems   []FailedItem `json:"failed_items"`
+		AffectedItems []Address `json:"affected_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -1585,7 +1594,10 @@ type ChangesAnswer struct {
 type CiscatResultsAnswer struct {
 	Data struct {
 		AffectedItems []CiscatResult `json:"affected_items"`
-		FailedItems   []FailedItem   `json:"failed_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -1752,8 +1764,11 @@ type FilesAnswer struct {
 // FindingsAnswer defines model for FindingsAnswer.
 type FindingsAnswer struct {
 	Data struct {
-		AffectedItems []Finding    `json:"affected_items"`
-		FailedItems   []FailedItem `json:"failed_items"`
+		AffectedItems []Finding `json:"affected_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -1847,8 +1862,11 @@ type GroupsAnswer struct {
 // HardwareAnswer defines model for HardwareAnswer.
 type HardwareAnswer struct {
 	Data struct {
-		AffectedItems []Hardware   `json:"affected_items"`
-		FailedItems   []FailedItem `json:"failed_items"`
+		AffectedItems []Hardware `json:"affected_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -1883,8 +1901,11 @@ type HealthAnswer struct {
 // HotfixesAnswer defines model for HotfixesAnswer.
 type HotfixesAnswer struct {
 	Data struct {
-		AffectedItems []Hotfix     `json:"affected_items"`
-		FailedItems   []FailedItem `json:"failed_items"`
+		AffectedItems []Hotfix `json:"affected_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -1949,8 +1970,11 @@ type InfoAnswer struct {
 // InterfacesAnswer defines model for InterfacesAnswer.
 type InterfacesAnswer struct {
 	Data struct {
-		AffectedItems []Interface  `json:"affected_items"`
-		FailedItems   []FailedItem `json:"failed_items"`
+		AffectedItems []Interface `json:"affected_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -2073,7 +2097,10 @@ type MitreObjectsAnswer struct {
 type MonitoredFilesAnswer struct {
 	Data struct {
 		AffectedItems []MonitoredFile `json:"affected_items"`
-		FailedItems   []FailedItem    `json:"failed_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -2168,7 +2195,10 @@ type ObjectAnswer struct {
 type ObjectsAnswer struct {
 	Data struct {
 		AffectedItems []map[string]any `json:"affected_items"`
-		FailedItems   []FailedItem     `json:"failed_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -2186,7 +2216,10 @@ type ObjectsAnswer struct {
 type OperatingSystemsAnswer struct {
 	Data struct {
 		AffectedItems []OperatingSystem `json:"affected_items"`
-		FailedItems   []FailedItem      `json:"failed_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -2215,8 +2248,11 @@ type OverviewAnswer struct {
 // PackagesAnswer defines model for PackagesAnswer.
 type PackagesAnswer struct {
 	Data struct {
-		AffectedItems []Package    `json:"affected_items"`
-		FailedItems   []FailedItem `json:"failed_items"`
+		AffectedItems []Package `json:"affected_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -2251,8 +2287,11 @@ type PoliciesAnswer struct {
 // PortsAnswer defines model for PortsAnswer.
 type PortsAnswer struct {
 	Data struct {
-		AffectedItems []Port       `json:"affected_items"`
-		FailedItems   []FailedItem `json:"failed_items"`
+		AffectedItems []Port `json:"affected_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -2269,8 +2308,11 @@ type PortsAnswer struct {
 // ProcessesAnswer defines model for ProcessesAnswer.
 type ProcessesAnswer struct {
 	Data struct {
-		AffectedItems []Process    `json:"affected_items"`
-		FailedItems   []FailedItem `json:"failed_items"`
+		AffectedItems []Process `json:"affected_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -2334,8 +2376,11 @@ type RolesAnswer struct {
 // RoutesAnswer defines model for RoutesAnswer.
 type RoutesAnswer struct {
 	Data struct {
-		AffectedItems []Route      `json:"affected_items"`
-		FailedItems   []FailedItem `json:"failed_items"`
+		AffectedItems []Route `json:"affected_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -2388,8 +2433,11 @@ type RulesetSyncAnswer struct {
 // SCAChecksAnswer defines model for SCAChecksAnswer.
 type SCAChecksAnswer struct {
 	Data struct {
-		AffectedItems []SCACheck   `json:"affected_items"`
-		FailedItems   []FailedItem `json:"failed_items"`
+		AffectedItems []SCACheck `json:"affected_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -2406,8 +2454,11 @@ type SCAChecksAnswer struct {
 // SCAPoliciesAnswer defines model for SCAPoliciesAnswer.
 type SCAPoliciesAnswer struct {
 	Data struct {
-		AffectedItems []SCAPolicy  `json:"affected_items"`
-		FailedItems   []FailedItem `json:"failed_items"`
+		AffectedItems []SCAPolicy `json:"affected_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
@@ -2424,8 +2475,11 @@ type SCAPoliciesAnswer struct {
 // ScanTimesAnswer defines model for ScanTimesAnswer.
 type ScanTimesAnswer struct {
 	Data struct {
-		AffectedItems []ScanTimes  `json:"affected_items"`
-		FailedItems   []FailedItem `json:"failed_items"`
+		AffectedItems []ScanTimes `json:"affected_items"`
+
+		// AsOf When the data of each agent was last known to be current, by the agent's ID. An agent is missing if its node doesn't know that.
+		AsOf        map[string]time.Time `json:"as_of,omitempty,omitzero"`
+		FailedItems []FailedItem         `json:"failed_items"`
 
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"testudo/internal/agents/db/stay"
 	"testudo/internal/agents/link/eventsocket"
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/enrich"
@@ -60,16 +61,18 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 	s.onClose(rules.Close)
 	sender := outbox.New(cfg.Home, log)
 	s.onClose(always(sender.Close))
-	modules := builtin.New(builtin.Options{
-		Env:      module.Env{Database: db.queries, Sender: sender, Log: log},
-		Settings: &cfg.Analysis, Home: cfg.Home,
-	})
+	env := module.Env{Database: db.queries, Sender: sender, Log: log}
+	if db.stays != nil {
+		keeper := db.stays.keeper
+		env.Database, env.Policies, env.WaitMemory = stay.Watched{Keeper: keeper, Database: db.queries}, keeper, keeper.WaitMemory
+	}
+	modules := builtin.New(builtin.Options{Env: env, Settings: &cfg.Analysis, Home: cfg.Home})
 	reloads := &analysisReloads{base: b, settings: files.settings}
 	c := analyser.Config{
 		Home: cfg.Home, Settings: b.analysisSettings(cfg), NodeName: cfg.Cluster.NodeName,
 		Health: b.health, Metrics: b.metrics, Log: b.log, Descriptors: b.budget,
 		Database: db.queries, Labels: newLabels(b, cfg, db), Techniques: reloads, Extra: mitre.Paths(cfg.Home),
-		Modules: modules.Worker, Responses: s.addResponses(b, db, sender, roles, log),
+		Modules: modules.Worker, BeforeDiff: env.WaitMemory, Responses: s.addResponses(b, db, sender, roles, log),
 		Watch: rules.Watch, Replacing: func() bool { return files.tree.IsApplying() || files.settings.IsReplacing() }, Held: files.settings.CheckLoss, ConfFile: cfg.ConfFile,
 		Reload: reloads.read, Loaded: reloads.prepare, MemoryBytes: correlationBytes(cfg),
 		SpoolBytes: int64(cfg.Testudo.Spool.Bytes), Stalled: stalled, StartsPaused: b.isWorker() && !b.isAlone(),
@@ -86,6 +89,9 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 	}
 	s.onClose(s.analyser.Close)
 	s.events = s.analyser
+	if db.stays != nil {
+		db.stays.analyser, db.stays.hosts = s.analyser, modules.Hosts()
+	}
 	s.addAppliers(b, db)
 	s.keepChanging(config.AnalysisService, s.analyser.Sockets)
 	s.run("analysis", s.analyser.Run)

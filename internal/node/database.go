@@ -70,6 +70,7 @@ type database struct {
 	store      *agentdb.Store
 	inventory  *inventory.Store
 	mirror     atomic.Pointer[inventoryindex.Mirror] // nil unless indexer.inventory is on
+	stays      *stays                                // also nil if the listener or the analysis is external
 	tasks      wdb.EmbeddedTasks
 	reconciler *reconcile.Reconciler
 	watcher    *filetree.Tree // watches etc/shared and var/multigroups
@@ -121,7 +122,7 @@ func newDatabase(ctx context.Context, b *base, roles *roleSwitch, disconnected f
 	}
 	db.maintain(b, roles, disconnected)
 	db.useEmbedded(b)
-	return db, nil
+	return db, db.keepStays(ctx, b)
 }
 
 func (db *database) useExternal(b *base) {
@@ -236,7 +237,12 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 		Home: b.home, Keys: b.keys, IsMaster: b.isMaster.Load, NodeName: b.cfg.Cluster.NodeName, Release: b.releases.presented,
 		Agents: table, Groups: table, Self: table, Watch: db.watcher.Watch, Changes: db.watcher.Follow(), Replaced: db.store.Replaced(),
 		Databases: db.inventory, KeysArrived: roles.keysArrived,
-		Removed:  func(ctx context.Context, id agent.ID) error { return rows.RemoveInventory(ctx, db.inventory, id) },
+		Removed: func(ctx context.Context, id agent.ID) error {
+			if db.stays != nil {
+				db.stays.keeper.Forget(id)
+			}
+			return rows.RemoveInventory(ctx, db.inventory, id)
+		},
 		Expected: func() map[agent.ID]bool { return roles.expectedAgents(b.isWorker()) },
 		Log:      b.taskLog("Database"), Metrics: b.metrics, Health: b.health,
 	})
@@ -295,6 +301,7 @@ func (db *database) newMirror(b *base, cfg *config.Config, health *status.Board,
 		AskMaster: func(ctx context.Context, request string) ([]byte, error) {
 			return roles.askMaster(ctx, "inventory", fmt.Appendf(nil, `{"daemon_name":"wazuh-db","message":%q}`, request))
 		},
+		Doubt:          db.stays.doubt,
 		HighestRemoved: func() int { return keystore.RecordedHighest(b.home) },
 	})
 }

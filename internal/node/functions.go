@@ -57,9 +57,13 @@ func newFunctions(b *base, files *files, db *database, tokens *auth.Service, sta
 	analyses := b.plan.Embeds(config.AnalysisService)
 	agents, changes := agentFunctions(b, db)
 	ruleset := rulesetapi.New(rulesetapi.Config{Home: b.home, ExternalAnalysis: !analyses, Loads: uploadCheck(cfg)})
+	modules := moduleapi.Config{Home: b.home, Database: db.queries, Agents: changes, Release: b.releases.presented}
+	if db.stays != nil {
+		modules.Stays = db.stays.keeper
+	}
 	s.parts = []functions.Part{
 		agents, changes, s.manager, ruleset, tokens,
-		moduleapi.New(moduleapi.Config{Home: b.home, Database: db.queries, Agents: changes, Release: b.releases.presented}),
+		moduleapi.New(modules),
 		mitreapi.New(mitreapi.Config{Home: cfg.Home, Release: b.releases.presented}),
 		// Requests about vulnerabilities are refused, unless an executor may be able to answer them.
 		moduleapi.NoScanner{Agents: changes, Off: cfg.Testudo.Executor.Program != ""},

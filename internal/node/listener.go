@@ -66,8 +66,14 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 		keys = localcmd.NewKeyRequests(cfg.Home, b.taskLog("Agents"))
 		port.UnknownKey = keys.Ask
 	}
+	if db.stays != nil {
+		port.Arrived = db.stays.arrived
+	}
 	if s.listener, err = listener.New(port); err != nil {
 		return err
+	}
+	if db.stays != nil {
+		db.stays.listener = s.listener
 	}
 	s.onClose(always(s.listener.Close))
 	requests := request.New(request.Config{

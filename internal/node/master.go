@@ -93,6 +93,7 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 		return err
 	}
 	agents := s.masterAgents(r)
+	agents = append(agents, s.db.stays.masterEnd(s.base, r)...)
 	if r.master.keySync != nil {
 		agents = append(agents, r.master.keySync)
 	}

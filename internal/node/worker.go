@@ -75,6 +75,7 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 		return err
 	}
 	agents := s.workerAgents(r.worker)
+	agents = append(agents, s.db.stays.workerEnd()...)
 	if r.worker.keySync != nil {
 		agents = append(agents, r.worker.keySync)
 	}

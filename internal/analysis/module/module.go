@@ -27,7 +27,27 @@ type Decoder interface {
 type Env struct {
 	Database Database
 	Sender   Sender
+	Policies Policies // may be nil
 	Log      *slog.Logger
+	// WaitMemory, if set, waits for what an agent's previous node remembers outside the Database.
+	WaitMemory func(agentID string)
+}
+
+// Policies knows whether the stored results of an agent's policies are current, which they may not
+// be after a move (docs/internals/stays.md#alerts). Call it only after a request to the Database
+// for the same message, because that waits for the agent's data.
+type Policies interface {
+	// Check says whether a result is a change, or only repeats what another node has heard. If it
+	// says neither, the stored result decides. turnsFailed is true if that differs from a failure.
+	Check(agentID, policyID string, check int, turnsFailed bool) (isNews, isRepeat bool)
+	// Summary is like Check, for the summary of a scan.
+	Summary(agentID, policyID string, isFirst, isForced bool) (isNews, isRepeat bool)
+	// DumpEnded notes the end of a dump, and whether a summary of the policy is stored.
+	DumpEnded(agentID, policyID string, hasSummary bool)
+	// Compared notes whether the stored results match the stored summary.
+	Compared(agentID, policyID string, matches bool)
+	// Listed notes the agent's policies.
+	Listed(agentID string, listed map[string]bool)
 }
 
 // Database takes requests in the wazuh-db protocol, such as "agent 001 sca query 7".

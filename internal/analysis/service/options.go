@@ -56,7 +56,7 @@ func (s *Service) engineOptions() engine.Options {
 	a := s.settings.Load()
 	return engine.Options{
 		Home: s.c.Home, FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize,
-		DropFirewall: a.Options.LogFirewall, Log: s.log,
+		DropFirewall: a.Options.LogFirewall, Log: s.log, BeforeDiff: s.c.BeforeDiff,
 	}
 }
 

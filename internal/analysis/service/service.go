@@ -54,6 +54,8 @@ type Config struct {
 	// Modules creates a decoder for the messages that aren't log lines; each worker gets
 	// its own. If Modules is nil, these messages are only archived.
 	Modules func() module.Decoder
+	// BeforeDiff is engine.Options.BeforeDiff.
+	BeforeDiff func(agentID string)
 
 	// Responses sends active responses. The service passes it each new version of
 	// ossec.conf. It may be nil.

@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/analysis/alerts/output"
@@ -37,6 +38,9 @@ type worker struct {
 	memo    spool.Memo
 	event   event.Event
 	batch   spool.Batch
+
+	taking   sync.Mutex  // held while batch is filled
+	hasBatch atomic.Bool // batch is being analysed
 }
 
 // maxBatch bounds the events of a batch, and so how long a new event waits for its turn.
@@ -101,7 +105,11 @@ func (w *worker) run() {
 
 // analyseBatch takes up to limit events from the spool, and returns how many it took.
 func (w *worker) analyseBatch(limit int) int {
+	w.taking.Lock()
 	taken := w.service.spool.Take(w.index, limit, &w.batch)
+	w.hasBatch.Store(true)
+	w.taking.Unlock()
+	defer w.hasBatch.Store(false)
 	w.busy.Lock()
 	defer w.busy.Unlock()
 	w.engine.Update()

@@ -72,6 +72,14 @@ func (s *Spool) Waiting(worker int) int {
 	return s.queues[worker].waiting
 }
 
+// HasEventsOf reports whether a sender has events that no worker has taken.
+func (s *Spool) HasEventsOf(name string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	from := s.senders[name]
+	return from != nil && len(from.entries) > 0
+}
+
 // Event is an event that a worker has taken.
 type Event struct {
 	Ticket   Ticket

@@ -27,7 +27,9 @@ func (a agentItem) Tabs(current string) (tabs []tab) {
 type agentView struct {
 	Agent        agentItem
 	Tab, Heading string
-	Absent       *problem // why there is nothing to show
+	Absent       *problem  // why there is nothing to show
+	InDoubt      bool      // the data may be incomplete or outdated
+	AsOf         time.Time // when data in doubt was last current; zero if that is unknown
 }
 
 // dataSource is a module of the agent, whose reports the API serves.
@@ -44,6 +46,9 @@ var (
 
 // unreported says that the agent has sent no data. what is a plural noun, such as "packages".
 func (v *agentView) unreported(s dataSource, what string) *problem {
+	if v.InDoubt {
+		return &problem{http.StatusOK, "This node has no " + what + " of " + v.Agent.Name + " yet.", "That doesn’t mean that the agent has none."}
+	}
 	if v.Agent.Status == "never_connected" {
 		s.advice = "It has never connected."
 	}
@@ -55,7 +60,11 @@ func (v *agentView) unreported(s dataSource, what string) *problem {
 func (h *Handler) readData(r *request, v *agentView, s dataSource, what, target string) ([]dataItem, int, error) {
 	var found affected[dataItem]
 	err := h.get(r, target, &found)
-	if failed := found.Data.Failed; err == nil && len(failed) > 0 {
+	failed := found.Data.Failed
+	if len(failed) == 1 && fault.Code(failed[0].Error.Code) == fault.DataInDoubt {
+		v.InDoubt, v.AsOf, failed = true, found.Data.AsOf[v.Agent.ID], nil
+	}
+	if err == nil && len(failed) > 0 {
 		if fault.Code(failed[0].Error.Code) != fault.PermissionDenied {
 			return nil, 0, &problem{http.StatusServiceUnavailable, "The " + what + " of " + v.Agent.Name + " can’t be read.", sentence(failed[0].Error.Message)}
 		}

@@ -175,6 +175,10 @@ func (h *Handler) agentChecks(r *request) (content, error) {
 			p.Policy = policy
 		}
 	}
+	if p.Policy == nil && p.InDoubt {
+		p.Absent = p.unreported(policies, "such policy")
+		return content{template: "agentchecks", title: p.Heading, data: p, still: true}, nil
+	}
 	if p.Policy == nil {
 		return content{}, &problem{http.StatusNotFound, a.Name + " has reported no such policy.", "The agent’s view Policies lists those that it has."}
 	}

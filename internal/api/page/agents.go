@@ -33,6 +33,7 @@ type affected[T any] struct {
 				Message, Remediation string
 			}
 		} `json:"failed_items"`
+		AsOf map[string]time.Time `json:"as_of"`
 	}
 }
 

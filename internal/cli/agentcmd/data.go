@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"time"
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/cli/command"
+	"testudo/internal/installation/agent"
 	"testudo/internal/ops/agentadmin"
 	"testudo/internal/platform/screen"
 )
@@ -52,6 +54,9 @@ type dataReport struct {
 	Name  string          `json:"name"`
 	Total int             `json:"total"`
 	Items []result.Object `json:"items"`
+
+	AsOf    time.Time `json:"as_of,omitzero"`
+	InDoubt bool      `json:"in_doubt,omitempty"`
 }
 
 // printAgentJSON writes a report that has texts from an agent. It doesn't use command.WriteJSON, which
@@ -87,12 +92,24 @@ func (c *agentDataCmd) Run(e *command.Env) error {
 		Kind: c.Kind, Policy: c.Policy, Search: c.Search, Query: c.Query, Fields: c.Fields,
 		Sort: c.Sort, Desc: c.Desc, Offset: c.Offset, Limit: c.Limit,
 	}
-	items, total, err := admin.Data(e.Ctx, key.ID.String(), query)
-	switch {
-	case err != nil:
+	rows, err := admin.Data(e.Ctx, key.ID.String(), query)
+	if err != nil {
 		return err
+	}
+	err = c.print(e, key, query, rows)
+	if rows.InDoubt {
+		return errors.Join(err, agentadmin.ErrInDoubt)
+	}
+	return err
+}
+
+func (c *agentDataCmd) print(e *command.Env, key agent.Key, query agentadmin.DataQuery, rows agentadmin.Rows) error {
+	items, total := rows.Items, rows.Total
+	switch {
 	case c.JSON:
-		return printAgentJSON(e, dataReport{key.Text, key.Name, total, append([]result.Object{}, items...)})
+		return printAgentJSON(e, dataReport{key.Text, key.Name, total, append([]result.Object{}, items...), rows.AsOf, rows.InDoubt})
+	case total == 0 && rows.InDoubt:
+		return nil
 	case total == 0 && c.Search+c.Query+c.Policy == "":
 		return e.Print(screen.Printable(fmt.Sprintf("Agent %s, %s, has reported no data of the kind %s.", key.Text, key.Name, c.Kind)) + "\n")
 	case total == 0:

@@ -2,6 +2,7 @@ package agentcmd
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -54,10 +55,14 @@ func detailsText(d *agentadmin.Details, width int) string {
 		}
 		return screen.FormatTime(new(t.Local()))
 	}
-	reported := func(n *int) string {
+	reported := func(name string, n *int) string {
 		switch {
 		case n == nil:
 			return "unknown"
+		case slices.Contains(d.InDoubt, name) && *n == 0:
+			return "unknown: not synchronised yet"
+		case slices.Contains(d.InDoubt, name):
+			return strconv.Itoa(*n) + ", but not synchronised yet"
 		case *n == 0:
 			return "none reported"
 		}
@@ -71,7 +76,11 @@ func detailsText(d *agentadmin.Details, width int) string {
 		{"state", d.State}, {"address", d.Address}, {"groups", strings.Join(d.Groups, ", ")}, {"configuration", d.Configuration}, {"node", d.Node},
 		{"last keep-alive", when(d.LastKeepalive)}, {"enrolled", when(d.Enrolled)}, {"version", strings.TrimPrefix(d.Version, "Wazuh ")},
 		{"system", strings.TrimSpace(d.System.Name + " " + d.System.Version + " " + d.System.Architecture)},
-		{"packages", reported(d.Packages)}, {"ports", reported(d.Ports)}, {"watched files", reported(d.Files)}, {"policies", reported(policies)},
+		{"packages", reported("packages", d.Packages)}, {"ports", reported("ports", d.Ports)},
+		{"watched files", reported("files", d.Files)}, {"policies", reported("policies", policies)},
+	}
+	if !d.AsOf.IsZero() {
+		facts = append(facts, []string{"data as of", when(d.AsOf)})
 	}
 	for _, fact := range facts {
 		fact[1] = screen.Printable(screen.OrDash(fact[1]))

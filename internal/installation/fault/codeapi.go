@@ -139,6 +139,9 @@ const (
 	LogtestRefused Code = 7000
 	LogtestToken   Code = 7001 // the session token is missing
 
+	DataInDoubt     Code = 2090 // an agent's data may be incomplete or outdated; Wazuh doesn't have this code
+	DataUnreachable Code = 2091 // an agent's node hasn't answered; Wazuh doesn't have this code
+
 	NoScanner Code = 8090 // the node has no vulnerability scanner; Wazuh doesn't have this code
 )
 

@@ -134,6 +134,12 @@ var apiCodes = map[Code]definition{
 	LogtestRefused: {ClassBadRequest, "Error trying to get logtest response", ""},
 	LogtestToken:   {ClassBadRequest, "Error trying to read logtest session token", "Give the token of a logtest session."},
 
+	DataInDoubt: {
+		ClassBadRequest, "The answer may be incomplete or outdated",
+		"The node fetches it from the agent's previous node, or from the agent once that is connected. To get all of it at once, restart the agent.",
+	},
+	DataUnreachable: {ClassBadRequest, "The answer lacks the agent", "Start that node, or wait until the agent has connected to another one."},
+
 	NoScanner: {ClassBadRequest, "This node has no vulnerability scanner", "Testudo does not scan for vulnerabilities. Give the inventory from /syscollector to a scanner of your choice."},
 }
 

@@ -54,6 +54,7 @@ var rows = []Row{
 	{ClusterDB + "*", Archived, ToNode},
 	{DatabaseDir + "/[0-9]*.db*", Archived, ToNode},
 	{DatabaseDir + "/.*.lock", LeftOut, ToNode},
+	{AgentStays, Archived, ToNode},
 	{TaskDB + "*", Archived, ToNode},
 	{SecurityDir + "/rbac.db*", Archived, ToNode},
 	{SecurityDir + "/security.yaml", Archived, ToNode},

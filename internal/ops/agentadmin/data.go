@@ -7,6 +7,7 @@ import (
 	"math"
 	"net/http"
 	"strings"
+	"time"
 
 	"testudo/api/client"
 	"testudo/internal/api/call/result"
@@ -98,26 +99,45 @@ func (q DataQuery) args(id string) ctl.Args {
 	return args
 }
 
-// Data asks the node that an agent reports to for rows of the agent's data. It also returns the
-// number of matches without the limit.
-func (a *Admin) Data(ctx context.Context, id string, q DataQuery) (rows []result.Object, total int, err error) {
+// Rows holds rows of an agent's data.
+type Rows struct {
+	Items   []result.Object
+	Total   int       // the number of matches without the limit
+	AsOf    time.Time // when the data was current; zero if the node doesn't say
+	InDoubt bool      // the data may be incomplete or outdated
+}
+
+// ErrInDoubt is the error of a command that has shown data in doubt.
+var ErrInDoubt = errors.New("the agent's data may be incomplete or outdated, because it isn't synchronised yet after a move or a loss; " +
+	"try again later, or restart the agent")
+
+// Data asks the node that an agent reports to for rows of the agent's data.
+func (a *Admin) Data(ctx context.Context, id string, q DataQuery) (rows Rows, err error) {
 	args := q.args(id)
 	hasOneRow := q.Kind == "os" || q.Kind == "hardware" // their operations have no pages
 	for {
 		if q.Offset > 0 || !hasOneRow {
-			args["offset"] = q.Offset + len(rows)
-			args["limit"] = min(cmp.Or(q.Limit, math.MaxInt)-len(rows), ctl.MaxPage)
+			args["offset"] = q.Offset + len(rows.Items)
+			args["limit"] = min(cmp.Or(q.Limit, math.MaxInt)-len(rows.Items), ctl.MaxPage)
 		}
 		outcome, err := a.node.Call(ctx, q.kind().operation, args)
 		if hasNoDatabase(err) {
-			return nil, 0, nil
+			return Rows{}, nil
+		}
+		if isInDoubt(outcome.Failed[id]) {
+			rows.InDoubt, err = true, nil
 		}
 		page, err := ctl.Items[result.Object](outcome, err)
-		rows = append(rows, page...)
-		if err != nil || len(page) < ctl.MaxPage || len(rows) == q.Limit {
-			return rows, outcome.Total, a.node.Advise(err)
+		rows.Items, rows.Total, rows.AsOf = append(rows.Items, page...), outcome.Total, outcome.AsOf[id]
+		if err != nil || len(page) < ctl.MaxPage || len(rows.Items) == q.Limit {
+			return rows, a.node.Advise(err)
 		}
 	}
+}
+
+func isInDoubt(err error) bool {
+	refusal, ok := errors.AsType[*client.Error](err)
+	return ok && refusal.Code == int(fault.DataInDoubt) || fault.Has(err, fault.DataInDoubt)
 }
 
 // hasNoDatabase reports whether err only says that an agent has never reported anything.

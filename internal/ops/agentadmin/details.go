@@ -34,6 +34,8 @@ type Details struct {
 	Ports         *int            `json:"ports"`
 	Files         *int            `json:"files"`
 	Policies      []PolicySummary `json:"policies"`
+	AsOf          time.Time       `json:"as_of,omitzero"`     // when the oldest of those four was current
+	InDoubt       []string        `json:"in_doubt,omitempty"` // which of them may be incomplete or outdated
 }
 
 // System is an agent's operating system.
@@ -91,6 +93,15 @@ func (a *Admin) Details(ctx context.Context, id string) (*Details, error) {
 	return d, nil
 }
 
+func (d *Details) addStanding(name string, rows Rows) {
+	if rows.InDoubt {
+		d.InDoubt = append(d.InDoubt, name)
+	}
+	if d.AsOf.IsZero() || !rows.AsOf.IsZero() && rows.AsOf.Before(d.AsOf) {
+		d.AsOf = rows.AsOf
+	}
+}
+
 // AddReports adds the counts and the policies. It returns the reasons for those that it can't read.
 func (a *Admin) AddReports(ctx context.Context, d *Details) error {
 	var unread, reasons []string
@@ -109,19 +120,21 @@ func (a *Admin) AddReports(ctx context.Context, d *Details) error {
 		return false
 	}
 	count := func(kind string) *int {
-		if _, total, err := a.Data(ctx, d.ID, DataQuery{Kind: kind, Limit: 1}); isRead(kind, err) {
-			return &total
+		if rows, err := a.Data(ctx, d.ID, DataQuery{Kind: kind, Limit: 1}); isRead(kind, err) {
+			d.addStanding(kind, rows)
+			return &rows.Total
 		}
 		return nil
 	}
 	d.Packages, d.Ports, d.Files = count("packages"), count("ports"), count("files")
-	items, _, err := a.Data(ctx, d.ID, DataQuery{Kind: "sca", Limit: maxPolicies})
-	policies := make([]PolicySummary, len(items))
-	for i := 0; i < len(items) && err == nil; i++ {
-		err = json.Unmarshal(items[i].JSON(), &policies[i])
+	rows, err := a.Data(ctx, d.ID, DataQuery{Kind: "sca", Limit: maxPolicies})
+	policies := make([]PolicySummary, len(rows.Items))
+	for i := 0; i < len(policies) && err == nil; i++ {
+		err = json.Unmarshal(rows.Items[i].JSON(), &policies[i])
 	}
 	if isRead("sca", err) {
 		d.Policies = policies
+		d.addStanding("policies", rows)
 	}
 	if unread == nil {
 		return nil

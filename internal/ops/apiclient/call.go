@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"testudo/api/client"
 	"testudo/internal/api/contract"
@@ -30,15 +31,16 @@ func (c Cluster) Call(ctx context.Context, op *contract.Operation, args ctl.Args
 	}
 	var answer struct {
 		Data struct {
-			Items  []json.RawMessage   `json:"affected_items"`
-			Total  int                 `json:"total_affected_items"`
-			Failed []client.FailedItem `json:"failed_items"`
+			Items  []json.RawMessage    `json:"affected_items"`
+			Total  int                  `json:"total_affected_items"`
+			Failed []client.FailedItem  `json:"failed_items"`
+			AsOf   map[string]time.Time `json:"as_of"`
 		}
 	}
 	if err := json.Unmarshal(text, &answer); err != nil {
 		return ctl.Outcome{}, fmt.Errorf("decode the answer to %s: %w", op, err)
 	}
-	o := ctl.Outcome{IsList: answer.Data.Items != nil, Total: answer.Data.Total, Failed: map[string]error{}}
+	o := ctl.Outcome{IsList: answer.Data.Items != nil, Total: answer.Data.Total, Failed: map[string]error{}, AsOf: answer.Data.AsOf}
 	for _, item := range answer.Data.Items {
 		o.Items = append(o.Items, utcOffset.ReplaceAll(item, []byte(`${1}Z"`)))
 	}

@@ -42,10 +42,11 @@ const MaxPage = 100000
 
 // Outcome is the result of an API function.
 type Outcome struct {
-	Items  []json.RawMessage // with dates as strings in the format of RFC 3339, in UTC
-	IsList bool              // false if the function has returned only a message
-	Total  int               // the number of items on all pages
-	Failed map[string]error  // the failed items, by their IDs
+	Items  []json.RawMessage    // with dates as strings in the format of RFC 3339, in UTC
+	IsList bool                 // false if the function has returned only a message
+	Total  int                  // the number of items on all pages
+	Failed map[string]error     // the failed items, by their IDs
+	AsOf   map[string]time.Time // when the data of each agent was current, for the functions that say so
 }
 
 // Caller runs the function behind an operation of the HTTP API. If items have failed, it returns
@@ -153,6 +154,7 @@ func OutcomeOf(r result.Result) (Outcome, error) {
 		return Outcome{}, nil
 	}
 	o := Outcome{IsList: true, Total: affected.Total, Failed: map[string]error{}}
+	_ = json.Unmarshal(affected.Extra.Get("as_of"), &o.AsOf) // most results have none
 	for _, item := range affected.Items {
 		o.Items = append(o.Items, plainDates(item))
 	}

@@ -72,7 +72,7 @@ func moduleAgentKeys() string { return "001 real any " + agentKey(1) + "\n" }
 func newManager(t *testing.T, master impl, workers ...impl) *cluster {
 	t.Helper()
 	c := newCluster(t, plan{master: master, workers: workers, listens: true})
-	if !c.offers("modules") || !c.offers("listener") {
+	if !c.offers("modules") || master == theirs && !c.offers("listener") {
 		need.Reference.Skip(t, `the reference has no "modules" or no "listener"`)
 	}
 	c.master.publish(keysFile, moduleAgentKeys())
@@ -120,12 +120,13 @@ func (c *cluster) startManager() {
 }
 
 // startModules starts a Wazuh agent that inspects h and connects to a loopback port. Its
-// home is the subdirectory "name" of the cluster's directory.
-func (c *cluster) startModules(name string, h *host, port int) *realAgent {
+// home is the subdirectory "name" of the cluster's directory. changes holds pairs of a text in
+// moduleSettings and its replacement.
+func (c *cluster) startModules(name string, h *host, port int, changes ...string) *realAgent {
 	c.t.Helper()
 	a := c.newAgent(name)
 	settings := strings.NewReplacer("HOST", h.dir, "LOG", a.log, "PORT", strconv.Itoa(port)).Replace(moduleSettings)
-	a.write("etc/ossec.conf", settings, 0o640)
+	a.write("etc/ossec.conf", strings.NewReplacer(changes...).Replace(settings), 0o640)
 	a.write("etc/local_internal_options.conf", "wazuh_modules.task_nice=0\n", 0o640) // otherwise a busy machine starves the scans
 	a.write(keysFile, moduleAgentKeys(), 0o640)
 	a.run("modules", a.home)

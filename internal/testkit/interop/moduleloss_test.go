@@ -31,14 +31,21 @@ type lossTest struct {
 
 func startLossTest(t *testing.T, files int, workers ...impl) *lossTest {
 	t.Helper()
+	l := newLossTest(t, files, workers...)
+	l.agent = l.startModules("agent", l.host, l.relay.port)
+	return l
+}
+
+// newLossTest starts all but the agent. The nodes accept an agent of any release.
+func newLossTest(t *testing.T, files int, workers ...impl) *lossTest {
+	t.Helper()
 	need.Reference.Require(t)
 	t.Parallel()
 	l := &lossTest{cluster: newManager(t, ours, workers...)}
 	l.host = l.newHost(files)
-	l.master.write("etc/testudo.yaml", "metrics:\n  address: \"\"\nagentdb:\n  sql_writes: true\n")
+	l.master.write("etc/testudo.yaml", "version: 4.14.7\nmetrics:\n  address: \"\"\nagentdb:\n  sql_writes: true\n")
 	l.startManager()
 	l.relay = newRelay(t, l.master)
-	l.agent = l.startModules("agent", l.host, l.relay.port)
 	return l
 }
 

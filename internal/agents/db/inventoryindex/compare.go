@@ -21,6 +21,10 @@ import (
 // stays pending after an error.
 func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, ready kindSet) {
 	began := time.Now()
+	var doubt agenttable.Parts
+	if m.Doubt != nil {
+		doubt = m.Doubt(e.id)
+	}
 	tables, err := m.tablesOf(ctx, e)
 	if err == nil {
 		e.pending, e.held = e.pending&tables, e.held&tables
@@ -30,6 +34,7 @@ func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, read
 		if e.pending&ready&bit == 0 || m.failureOf(t, nil) != nil {
 			continue
 		}
+		isInDoubt := !e.removed && doubt&agenttable.PartOfTable(t.table) != 0
 		s, busy := snapshot{digest: 1}, false
 		if !e.removed {
 			if s, busy, err = m.readTable(ctx, e, t, e.synced.has(i) && now.Sub(e.syncedAt) < quietTime); err != nil {
@@ -38,7 +43,7 @@ func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, read
 		}
 		if !busy && s.digest != e.digests[i] {
 			var failure error
-			if busy, failure = m.compareTable(ctx, e, i, s); failure != nil {
+			if busy, failure = m.compareTable(ctx, e, i, s, isInDoubt); failure != nil {
 				_ = m.failureOf(t, failure)
 				continue
 			}
@@ -109,8 +114,8 @@ func (m *Mirror) readTable(ctx context.Context, e *entry, t *target, mayBeBusy b
 
 // compareTable makes the agent's documents in an index equal to s. If another node has
 // written them, this node's table may be older. It is then held until the agent has
-// synchronised it.
-func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot) (held bool, err error) {
+// synchronised it. A table in doubt replaces no documents at all.
+func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot, isInDoubt bool) (held bool, err error) {
 	t, bit := &m.targets[i], kindSet(1)<<i
 	e.digests[i] = 0
 	if t.refreshed() != nil {
@@ -131,8 +136,11 @@ func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot) 
 		if !ok {
 			stale = append(stale, document{id: id})
 		}
-		held = held || !mayReplace && m.isForeign(source)
+		held = held || isInDoubt || !mayReplace && m.isForeign(source)
 	})
+	if held && isInDoubt {
+		e.synced &^= bit // wait for MarkConfirmed, and not for the agent's silence
+	}
 	if err != nil || held {
 		return held, err
 	}

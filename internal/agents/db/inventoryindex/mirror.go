@@ -42,6 +42,8 @@ type Config struct {
 	AskMaster func(ctx context.Context, request string) (reply []byte, err error)
 	// HighestRemoved returns at least the highest id that this node has ever purged.
 	HighestRemoved func() int
+	// Doubt returns the parts of an agent's data that may be incomplete or outdated. It may be nil.
+	Doubt func(agent.ID) agenttable.Parts
 
 	Log    *slog.Logger
 	Health *status.Board
@@ -96,11 +98,28 @@ func (m *Mirror) Mark(id agent.ID, c agenttable.Change) {
 			set |= 1 << i
 		}
 	}
+	m.mark(id, set, c.Sync)
+}
+
+// MarkConfirmed notes that parts are no longer in doubt, so they may replace another node's documents.
+func (m *Mirror) MarkConfirmed(id agent.ID, parts agenttable.Parts) {
+	var set kindSet
+	for i := range kinds {
+		if parts&agenttable.PartOfTable(kinds[i].table) != 0 {
+			set |= 1 << i
+		}
+	}
+	if set != 0 {
+		m.mark(id, set, true)
+	}
+}
+
+func (m *Mirror) mark(id agent.ID, set kindSet, isSynced bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	marked := m.marks[id]
 	marked.changed |= set
-	if c.Sync {
+	if isSynced {
 		marked.synced |= set
 	}
 	m.marks[id] = marked

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/opensearch"
 	"testudo/internal/testkit/check"
@@ -317,4 +318,18 @@ func TestChoose_BoundsARoundAndPrefersChanges(t *testing.T) {
 	if len(chosen) != othersPerRound+1 || urgent != 1 {
 		t.Errorf("%d agents, %d with a change", len(chosen), urgent)
 	}
+}
+
+func TestOpenSearch_TableInDoubtReplacesNothing(t *testing.T) {
+	n := newMaster(t, 1)
+	n.send(1, hotfix("INSERTED", "A"), hotfix("INSERTED", "B"))
+	n.expect(0, "001_A 001_B")
+	n.Doubt = func(agent.ID) agenttable.Parts { return agenttable.AllParts }
+	n.send(1, checkOf("B", "C"))
+	n.expect(time.Second, "001_A 001_B")
+	n.expect(time.Hour, "001_A 001_B")
+	n.Doubt = nil
+	n.MarkConfirmed(1, agenttable.Inventory)
+	n.after(time.Minute)
+	n.expect(quietTime, "001_B")
 }

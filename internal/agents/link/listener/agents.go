@@ -94,6 +94,8 @@ type agentState struct {
 	firstHeard   atomic.Int64                 // time of the first valid message, in Unix nanoseconds
 	cipher       atomic.Uint32                // envelope.Cipher of the latest message
 	events       atomic.Uint64
+	stayLast     atomic.Uint64         // see Stay
+	stayHeard    atomic.Int64          // in Unix milliseconds
 	visit        atomic.Pointer[visit] // nil until the first control message
 
 	linkMu        sync.Mutex // serialises changes of link

@@ -16,6 +16,7 @@ import (
 	"net/netip"
 	"time"
 
+	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
@@ -104,6 +105,9 @@ type Config struct {
 	// UnknownKey, if set, is called for each message without a matching key, with a
 	// query such as "id:007" or "ip:192.0.2.1". It must not block.
 	UnknownKey func(query string)
+	// Arrived, if set, is called when an agent connects, before its events are passed on. It gets the
+	// counter of the first message, and the agent's stay until then. It must not block.
+	Arrived func(id string, first envelope.Counter, before Stay)
 
 	Sockets     *handover.Store     // keeps the port open during a restart; may be nil
 	Descriptors *descriptors.Budget // limits the TCP connections; may be nil

@@ -1,6 +1,7 @@
 package listener
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -18,7 +19,8 @@ import (
 type sender struct {
 	agent        *agentState
 	registration *registration
-	byAddress    bool // identified by address, since its messages carry no id
+	byAddress    bool             // identified by address, since its messages carry no id
+	counter      envelope.Counter // of the current message
 }
 
 // Pools for decryption. An envelope.Opener has large buffers, and thousands of
@@ -158,6 +160,7 @@ func (l *Listener) admit(s *sender, c *conn, from netip.AddrPort, now time.Time,
 		}
 	}
 	s.agent.markHeard(now, m.Cipher)
+	l.noteMessage(s, c, now, m)
 	return nil
 }
 
@@ -171,7 +174,11 @@ func (l *Listener) control(s *sender, c *conn, from netip.AddrPort, text []byte)
 	}
 	l.count.control.Add(1)
 	if l.sendsElsewhere(s.agent, c, text) {
+		s.extendStay()
 		return
+	}
+	if bytes.HasPrefix(text, startupMark) {
+		l.arrive(s)
 	}
 	p := (&link{c, from, s.registration}).peer(s.registration)
 	s.agent.controlMu.Lock()

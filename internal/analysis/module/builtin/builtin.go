@@ -36,8 +36,13 @@ type Set struct {
 
 // New returns a Set.
 func New(o Options) *Set {
-	return &Set{o: o, hosts: hostinfo.New(o.Home)}
+	hosts := hostinfo.New(o.Home)
+	hosts.Wait = o.Env.WaitMemory
+	return &Set{o: o, hosts: hosts}
 }
+
+// Hosts returns the decoder of port scans.
+func (s *Set) Hosts() *hostinfo.Decoder { return s.hosts }
 
 // Worker returns a decoder for all kinds of messages. It is not safe for concurrent use.
 func (s *Set) Worker() module.Decoder {

@@ -27,17 +27,22 @@ const (
 	// maxBytes limits the total size of the latest line of each host. Superseded lines can
 	// make the file up to twice as large.
 	maxBytes = 4 << 20
+	// maxMovedBytes limits the lines that move to another node with one agent.
+	maxMovedBytes = 256 << 10
 )
 
 // Decoder implements module.Decoder. Any agent can scan any host, so all analysis
 // workers share one Decoder. It is safe for concurrent use.
 type Decoder struct {
+	Wait func(agentID string) // see module.Env.WaitMemory; may be nil
+
 	path           string
 	limit          int
 	added, changed event.Decoder
 
 	mu       sync.Mutex
 	ports    map[string]string // each host's ports, by address; nil until the file has been read
+	scanners map[string]string // the agent that last reported each host in ports, since the start
 	size     int               // total size of each host's latest line, in bytes
 	fileSize int64             // file size after the last write; if it differs, the file is rewritten
 }
@@ -45,9 +50,10 @@ type Decoder struct {
 // New returns a Decoder. If home is "", it keeps the hosts in memory only.
 func New(home string) *Decoder {
 	d := &Decoder{
-		limit:   maxBytes,
-		added:   event.Decoder{Name: "hostinfo_new", Type: module.Type},
-		changed: event.Decoder{Name: "hostinfo_modified", Type: module.Type},
+		limit:    maxBytes,
+		scanners: map[string]string{},
+		added:    event.Decoder{Name: "hostinfo_new", Type: module.Type},
+		changed:  event.Decoder{Name: "hostinfo_modified", Type: module.Type},
 	}
 	if home != "" {
 		d.path = filepath.Join(home, File)
@@ -65,6 +71,9 @@ func (d *Decoder) Decode(_ context.Context, e *event.Event) (toRules bool, err e
 	}
 	address, _, _ := strings.Cut(host, " ")
 	ports = strings.TrimPrefix(ports, " ")
+	if d.Wait != nil {
+		d.Wait(e.AgentID)
+	}
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -72,6 +81,7 @@ func (d *Decoder) Decode(_ context.Context, e *event.Event) (toRules bool, err e
 	if err := d.load(); err != nil {
 		return true, err
 	}
+	defer d.noteScanner(address, e.AgentID)
 	old, known := d.ports[address]
 	if old, known = e.SettleFound("ports", old, known); known {
 		if old == ports {
@@ -86,6 +96,47 @@ func (d *Decoder) Decode(_ context.Context, e *event.Event) (toRules bool, err e
 		return true, fmt.Errorf("save the host: %w", err)
 	}
 	return true, nil
+}
+
+func (d *Decoder) noteScanner(address, agentID string) {
+	if _, known := d.ports[address]; known && d.scanners[address] != agentID {
+		d.scanners[strings.Clone(address)] = strings.Clone(agentID)
+	}
+}
+
+// ScannedBy returns the ports of the hosts that an agent was the last to report, by address.
+func (d *Decoder) ScannedBy(agentID string) map[string]string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	hosts, size := map[string]string{}, 0
+	for address, scanner := range d.scanners {
+		if scanner == agentID && size < maxMovedBytes {
+			hosts[address] = d.ports[address]
+			size += len(line(address, hosts[address]))
+		}
+	}
+	return hosts
+}
+
+// Adopt stores the result of ScannedBy on another node. It skips the hosts that have no room.
+func (d *Decoder) Adopt(agentID string, hosts map[string]string) error {
+	if len(hosts) == 0 {
+		return nil
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err := d.load(); err != nil {
+		return err
+	}
+	var lines strings.Builder
+	for address, ports := range hosts {
+		fitsLine := !strings.ContainsAny(address, " \n") && !strings.Contains(ports, "\n")
+		if fitsLine && d.remember(address, ports) {
+			d.noteScanner(address, agentID)
+			lines.WriteString(line(address, ports))
+		}
+	}
+	return d.save(lines.String())
 }
 
 func line(address, ports string) string { return address + " " + ports + "\n" }

@@ -27,7 +27,7 @@ type check struct {
 	message, body cjson.Value
 	scanID, id    int
 
-	policy, title, result string
+	policy, policyID, title, result string
 
 	description, rationale, remediation, references, reason cjson.Value
 	targets                                                 [len(targets)]cjson.Value
@@ -48,7 +48,7 @@ func (c *check) read(message cjson.Value) error {
 	c.message = message
 	c.scanID = m.id(message, "id")
 	c.policy = m.text(message, "policy")
-	m.policyID(message)
+	c.policyID = m.policyID(message)
 	c.body = m.value(message, "check")
 	c.id = m.id(c.body, "id")
 	c.title = m.text(c.body, "title")
@@ -79,7 +79,14 @@ func (d *Decoder) check(ctx context.Context, e *event.Event, message cjson.Value
 	if err != nil {
 		return err
 	}
-	if previous, hadResult := e.SettleFound("check", previous, known); c.result != previous {
+	hadResult := known
+	switch isNews, isRepeat := d.stays.Check(e.AgentID, c.policyID, c.id, known && previous != c.result && c.result == "failed"); {
+	case isRepeat:
+		previous = c.result
+	case isNews && previous == c.result: // it had another result in between, at another node
+		previous, hadResult = "", false
+	}
+	if previous, hadResult := e.SettleFound("check", previous, hadResult); c.result != previous {
 		c.addFields(e)
 		if hadResult {
 			module.AddField(e, "sca.check.previous_result", previous)

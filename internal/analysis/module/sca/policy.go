@@ -47,6 +47,8 @@ func (d *Decoder) dumpEnd(ctx context.Context, agentID string, message cjson.Val
 		return err
 	}
 	reported, found, err := d.scanHash(ctx, agentID, policyID)
+	d.stays.DumpEnded(agentID, policyID, found)
+	d.stays.Compared(agentID, policyID, reported == stored)
 	if !found || reported == stored {
 		return err
 	}
@@ -65,8 +67,8 @@ func (d *Decoder) policies(ctx context.Context, agentID string, message cjson.Va
 		m.reject("policies", "an array")
 		return m.err
 	}
-	stored, found, err := d.find(ctx, agentID, "sca query_policies", "")
-	if !found {
+	stored, _, err := d.find(ctx, agentID, "sca query_policies", "")
+	if err != nil {
 		return err
 	}
 	listed := map[string]bool{}
@@ -86,6 +88,7 @@ func (d *Decoder) policies(ctx context.Context, agentID string, message cjson.Va
 			break
 		}
 	}
+	d.stays.Listed(agentID, listed)
 	return nil
 }
 

@@ -25,6 +25,7 @@ var identity = &event.Decoder{Name: "sca", Type: module.Type}
 type Decoder struct {
 	database module.Database
 	sender   module.Sender
+	stays    module.Policies
 	log      *slog.Logger
 	document cjson.Document
 	request  module.Request
@@ -32,8 +33,20 @@ type Decoder struct {
 
 // New returns a Decoder.
 func New(env module.Env) *Decoder {
-	return &Decoder{database: env.Database, sender: env.Sender, log: logging.Limited(env.Log)}
+	if env.Policies == nil {
+		env.Policies = alwaysCurrent{}
+	}
+	return &Decoder{database: env.Database, sender: env.Sender, stays: env.Policies, log: logging.Limited(env.Log)}
 }
+
+// alwaysCurrent implements module.Policies for a node that doesn't track the moves of agents.
+type alwaysCurrent struct{}
+
+func (alwaysCurrent) Check(string, string, int, bool) (isNews, isRepeat bool)    { return false, false }
+func (alwaysCurrent) Summary(string, string, bool, bool) (isNews, isRepeat bool) { return false, false }
+func (alwaysCurrent) DumpEnded(string, string, bool)                             {}
+func (alwaysCurrent) Compared(string, string, bool)                              {}
+func (alwaysCurrent) Listed(string, map[string]bool)                             {}
 
 // Decode implements module.Decoder. Every message goes on to the rules, except valid JSON
 // that has no "type". Only a new or changed result adds fields to the event.

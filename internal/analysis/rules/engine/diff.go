@@ -20,8 +20,9 @@ import (
 
 // Limits of the logs that check_diff compares.
 const (
-	maxLastLog  = 65535
-	maxLastLogs = 10000 // maximum number of stored logs, one for each host and rule
+	maxLastLog   = 65535
+	maxLastLogs  = 10000 // maximum number of stored logs, one for each host and rule
+	maxMovedLogs = 32    // of one host that moves to another node
 )
 
 var (
@@ -35,10 +36,11 @@ type lastLogs struct {
 	root   confine.Dir       // the installation directory; nil to keep the logs in memory
 	memory map[string]string // holds the logs if root is nil, keyed by the directory they would have on disk
 	count  int
+	before func(agentID string) // Options.BeforeDiff
 }
 
 func newLastLogs(o Options) (*lastLogs, error) {
-	l := &lastLogs{memory: make(map[string]string)}
+	l := &lastLogs{memory: make(map[string]string), before: o.BeforeDiff}
 	if o.Home == "" {
 		return l, nil
 	}
@@ -69,9 +71,12 @@ func (l *lastLogs) replace(e *event.Event, id int) (before string, found bool, e
 	if len(e.Log) > maxLastLog {
 		return "", false, errLongLog
 	}
+	if l.before != nil {
+		l.before(e.AgentID)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	name := layout.DiffDir + "/" + directory(e.Hostname) + "/" + strconv.Itoa(id)
+	name := logName(e.Hostname, id)
 	stored, isStored, err := l.read(name)
 	if err != nil {
 		return "", false, err
@@ -80,13 +85,73 @@ func (l *lastLogs) replace(e *event.Event, id int) (before string, found bool, e
 	if isStored && stored == e.Log {
 		return before, found, nil
 	}
-	if !isStored {
-		if l.count >= maxLastLogs {
-			return "", false, errManyLogs
-		}
-		l.count++
+	if err := l.reserve(isStored); err != nil {
+		return "", false, err
 	}
 	return before, found, l.write(name, e.Log)
+}
+
+func logName(host string, rule int) string {
+	return layout.DiffDir + "/" + directory(host) + "/" + strconv.Itoa(rule)
+}
+
+// reserve counts a log that isn't stored yet.
+func (l *lastLogs) reserve(isStored bool) error {
+	if isStored {
+		return nil
+	}
+	if l.count >= maxLastLogs {
+		return errManyLogs
+	}
+	l.count++
+	return nil
+}
+
+// LastLogs returns the logs with which check_diff compares a host's next ones, by rule. It needs
+// Options.Home.
+func (e *Engine) LastLogs(host string) (map[int][]byte, error) {
+	l := e.logs
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	entries, err := fs.ReadDir(l.root.FS(), layout.DiffDir+"/"+directory(host))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	logs := map[int][]byte{}
+	for _, entry := range entries {
+		id, err := strconv.Atoi(entry.Name())
+		if err != nil || len(logs) == maxMovedLogs {
+			continue
+		}
+		log, found, err := l.read(logName(host, id))
+		if err != nil {
+			return nil, err
+		}
+		if found {
+			logs[id] = []byte(log)
+		}
+	}
+	return logs, nil
+}
+
+// SetLastLogs stores the result of LastLogs on another node. It skips the logs that have no room.
+func (e *Engine) SetLastLogs(host string, logs map[int][]byte) error {
+	if len(logs) > maxMovedLogs {
+		return fmt.Errorf("a host has more than %d logs for check_diff", maxMovedLogs)
+	}
+	l := e.logs
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for id, log := range logs {
+		_, isStored, err := l.read(logName(host, id))
+		if err == nil && len(log) <= maxLastLog && l.reserve(isStored) == nil {
+			err = l.write(logName(host, id), string(log))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (l *lastLogs) read(name string) (string, bool, error) {

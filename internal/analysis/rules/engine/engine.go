@@ -23,6 +23,8 @@ type Options struct {
 	// Home is the directory below which the engine keeps queue/fts/fts-queue and
 	// queue/diff. Without it both stay in memory, and nothing touches the disk.
 	Home string
+	// BeforeDiff, if set, is called before check_diff reads an agent's last log. It may block.
+	BeforeDiff func(agentID string)
 
 	// MemoryBytes limits the memory that each worker uses to remember events for
 	// frequency rules. Rules with global_frequency, and the events of agent 000, use a

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -94,6 +95,8 @@ type job struct {
 	asker  string  // name of the node that sent the request; "" for a program on this node
 	via    Via     // set if that node is a restricted worker
 	record *Record // the request's entry in Status.Last
+
+	unreachable bool // see Call.Unreachable
 }
 
 // reply is the answer of one node. It holds the decoded form (outcome), the encoded
@@ -177,6 +180,7 @@ func (e *engine) route(ctx context.Context, r *Request) (plan, error) {
 func (e *engine) fanOut(ctx context.Context, j *job, p plan) []reply {
 	replies := make([]reply, len(p.shares))
 	j.record.Hops = make([]Hop, len(p.shares))
+	silent := make([][]string, len(p.shares))
 	var wg sync.WaitGroup
 	for i, s := range p.shares {
 		part := &job{Request: partOf(j.Request, s), asker: j.asker}
@@ -189,12 +193,25 @@ func (e *engine) fanOut(ctx context.Context, j *job, p plan) []reply {
 				replies[i].outcome = e.run(ctx, part)
 			} else if replies[i], err = e.askNode(ctx, part, hop, p.passThrough()); err != nil {
 				replies[i].outcome = e.nodeFailed(part.Request, hop, err, len(p.shares) > 1)
+				silent[i] = s.agents
 			}
 			hop.Took = time.Since(began)
 		})
 	}
 	wg.Wait()
+	if agents := slices.Concat(silent...); len(agents) > 0 && len(p.shares) > 1 {
+		return append(replies, e.nameUnreachable(ctx, j, agents)...)
+	}
 	return replies
+}
+
+// nameUnreachable returns a reply that names the agents of nodes without an answer, or none.
+func (e *engine) nameUnreachable(ctx context.Context, j *job, agents []string) []reply {
+	if f := e.registry.find(j.Function); f == nil || !f.NamesUnreachable {
+		return nil
+	}
+	part := &job{Request: partOf(j.Request, share{agents: agents}), asker: j.asker, unreachable: true}
+	return []reply{{outcome: e.run(context.WithoutCancel(ctx), part)}} // a silent node may have used up the time
 }
 
 // askNode sends hop.Node its part of a request and waits for the answer. It decodes the

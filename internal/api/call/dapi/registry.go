@@ -23,6 +23,7 @@ type Call struct {
 	Nodes        []string // names of the cluster's nodes, as listed in the request
 	Broadcasting bool     // the request is for all nodes
 	Via          Via      // the restricted worker that has sent a LocalMaster request, if any
+	Unreachable  bool     // the master stands in for a node that gave no answer; see Function.NamesUnreachable
 
 	written []string // see Wrote
 }
@@ -41,6 +42,9 @@ type Function struct {
 	Client       string      // a request is refused unless its "local_client_arg" field has this value
 	Params       []Param
 	Needs        []Permission
+	// NamesUnreachable makes the master run the function, with Call.Unreachable, for the agents of a
+	// node that gave no answer while others were asked. The function then lists them as failed items.
+	NamesUnreachable bool
 
 	run func(ctx context.Context, c *Call, args result.Object) (result.Result, error) // the implementation; set by [Typed]
 }

@@ -90,7 +90,7 @@ func (e *engine) runWithTimeout(ctx context.Context, j *job, f *Function, releas
 		}
 		c := &Call{
 			Node: e.cfg.Node, Master: e.master, Permissions: j.Permissions, User: j.User,
-			Nodes: j.Nodes, Broadcasting: j.Broadcasting, Via: j.via,
+			Nodes: j.Nodes, Broadcasting: j.Broadcasting, Via: j.via, Unreachable: j.unreachable,
 		}
 		o := e.callWriting(ctx, j, f, c)
 		if e.mustSettle(f, o) {

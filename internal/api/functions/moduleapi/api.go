@@ -11,8 +11,10 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"strings"
 	"time"
 
+	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
@@ -36,6 +38,7 @@ type Config struct {
 	Home     confine.Dir
 	Database wdb.Querier
 	Agents   Agents
+	Stays    Stays            // nil if the node doesn't track the moves of agents
 	Release  *release.Current // decides the wording of answers; may be nil
 	Now      func() time.Time // defaults to time.Now
 
@@ -60,17 +63,24 @@ func New(cfg Config) *API {
 // Functions returns the functions to register with the distributed API.
 func (a *API) Functions() []dapi.Function {
 	return []dapi.Function{
-		function(a, "syscheck", "files", "read", a.files),
-		function(a, "syscheck", "last_scan", "read", a.lastFileScan),
+		reader(a, "syscheck", "files", agenttable.Baselines, a.files),
+		reader(a, "syscheck", "last_scan", agenttable.Files, a.lastFileScan),
 		function(a, "syscheck", "clear", "clear", a.clearFiles),
-		function(a, "rootcheck", "get_rootcheck_agent", "read", a.findings),
-		function(a, "rootcheck", "get_last_scan", "read", a.lastRootcheck),
+		reader(a, "rootcheck", "get_rootcheck_agent", agenttable.Findings, a.findings),
+		reader(a, "rootcheck", "get_last_scan", agenttable.Findings, a.lastRootcheck),
 		function(a, "rootcheck", "clear", "clear", a.clearFindings),
-		function(a, "sca", "get_sca_list", "read", a.policies),
-		function(a, "sca", "get_sca_checks", "read", a.checks),
-		function(a, "syscollector", "get_item_agent", "read", a.inventory),
-		function(a, "ciscat", "get_ciscat_results", "read", a.ciscat),
+		reader(a, "sca", "get_sca_list", agenttable.Policies, a.policies),
+		reader(a, "sca", "get_sca_checks", agenttable.Policies, a.checks),
+		reader(a, "syscollector", "get_item_agent", agenttable.Inventory, a.inventory),
+		reader(a, "ciscat", "get_ciscat_results", agenttable.Benchmarks, a.ciscat),
 	}
+}
+
+// arguments are the arguments of any function.
+type arguments interface {
+	named() []string
+	// narrow returns those of the function's parts that the request reads.
+	narrow(agenttable.Parts) agenttable.Parts
 }
 
 // agentArgs holds the agent_list argument, which every function takes.
@@ -79,6 +89,8 @@ type agentArgs struct {
 }
 
 func (a agentArgs) named() []string { return a.Agents }
+
+func (agentArgs) narrow(parts agenttable.Parts) agenttable.Parts { return parts }
 
 // listArgs holds the arguments of a function that returns a list.
 type listArgs struct {
@@ -89,9 +101,7 @@ type listArgs struct {
 
 // function returns an API function that needs the permission "module:verb" on agents.
 // It calls run with the permitted agents, and reports the denied ones.
-func function[A interface{ named() []string }](a *API, module, name, verb string,
-	run func(context.Context, *agentapi.Selection, A) (*result.Affected, error),
-) dapi.Function {
+func function[A arguments](a *API, module, name, verb string, run runner[A]) dapi.Function {
 	action := module + ":" + verb
 	f := dapi.Function{
 		Module: "wazuh." + module, Name: name, Type: dapi.DistributedMaster,
@@ -101,6 +111,9 @@ func function[A interface{ named() []string }](a *API, module, name, verb string
 		s, err := a.cfg.Agents.Select(ctx, c, action, args.named())
 		if err != nil {
 			return nil, err
+		}
+		if c.Unreachable {
+			return unreachable(s), nil
 		}
 		r, err := run(ctx, s, args)
 		if err != nil {
@@ -150,6 +163,8 @@ type agentInfo struct {
 	Version string `json:"version"`
 	System  string `json:"os_name"`
 }
+
+func (i agentInfo) isWindows() bool { return strings.Contains(i.System, "Windows") }
 
 // info reads an agent's row in this node's agent database. It fails with error 1701 if
 // there is none.

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
@@ -112,6 +113,13 @@ type inventoryArgs struct {
 	Type string `json:"element_type"`
 }
 
+func (a inventoryArgs) narrow(parts agenttable.Parts) agenttable.Parts {
+	if v := inventoryViews[cmp.Or(a.Type, "os")]; v != nil {
+		return agenttable.PartOfTable(v.from)
+	}
+	return parts
+}
+
 // inventory implements syscollector.get_item_agent.
 func (a *API) inventory(ctx context.Context, s *agentapi.Selection, args inventoryArgs) (*result.Affected, error) {
 	kind := cmp.Or(args.Type, "os")
@@ -136,7 +144,7 @@ func (a *API) inventory(ctx context.Context, s *agentapi.Selection, args invento
 	windows := slices.DeleteFunc(slices.Clone(all), func(f *query.Field) bool { return slices.Contains(unixFields, f.Name) })
 	return r, a.addAgents(ctx, r, s, l, func(id agent.ID) ([]*query.Field, error) {
 		info, err := a.info(ctx, id)
-		if strings.Contains(info.System, "Windows") {
+		if info.isWindows() {
 			return windows, err
 		}
 		return all, err
@@ -178,6 +186,7 @@ func (a *API) addAgents(ctx context.Context, r *result.Affected, s *agentapi.Sel
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case errors.Is(err, errNoDatabase) && !s.Named: // skip an agent that has reported nothing, unless the user named it
+		case errors.Is(err, errNoDatabase) && a.isInDoubt(ctx, id, agenttable.PartOfTable(l.view.from)): // reader names it
 		case fault.Has(err, fault.UnknownAgent), errors.Is(err, errNoTable):
 			r.Fail(fault.From(err), fault.TextID(id.String()))
 		case err != nil:

@@ -1,0 +1,328 @@
+package stay
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/sqlitedb"
+)
+
+// This file asks agents for the parts that no node had, and decides when those are complete
+// (docs/internals/stays.md#asking-the-agent).
+
+const (
+	askPause     = 500 * time.Millisecond
+	agentsAtOnce = 100 // that are asked after each pause
+
+	// A round begins after a silence of the module. That is a second at first, and doubles each time.
+	// The rounds end, because each postpones the agent's own synchronisation of files.
+	maxRounds = 8
+	// stallTime is the silence after which a synchronisation that is under way is begun anew.
+	stallTime = 10 * time.Second
+	// maxPasses is how often the agent sends the differing rows of a part before the part counts as
+	// complete anyway. The checksums never match if the database refuses a row.
+	maxPasses = 3
+	// unusedTime is how long it takes until an agent that reports nothing of a part is taken not to
+	// collect it. No module has a longer interval by default.
+	unusedTime = 25 * time.Hour
+	// maxRangeBytes limits the size of a range that is kept.
+	maxRangeBytes = 16 << 10
+
+	globalCheck = "integrity_check_global"
+	singleRow   = agenttable.System | agenttable.Hardware
+)
+
+// module is a module of the agent that synchronises parts.
+type module struct {
+	parts agenttable.Parts
+	// leads has the parts that nearly every agent has. They are asked for last in each round, so a
+	// reply shows that the module runs and has got the other questions.
+	leads agenttable.Parts
+}
+
+var modules = [...]module{
+	{agenttable.Inventory, agenttable.System | agenttable.Packages},
+	{agenttable.Baselines, agenttable.Files},
+}
+
+// syncState is the state of the synchronisation with one module.
+type syncState struct {
+	rounds     int
+	activeAt   time.Time // the last round or message
+	hasReplied bool      // since the last round
+	parts      map[agenttable.Parts]*partState
+}
+
+type question uint8
+
+const (
+	askedChecksums question = iota + 1
+	askedRows
+)
+
+// partState holds what the agent has said about a part since it was last asked.
+type partState struct {
+	asked     question
+	ranges    []agenttable.Range
+	isCovered bool // ranges covers all keys
+	isChanged bool // since ranges was last compared
+	rows      int
+	firstKey  string
+	passes    int // earlier synchronisations in which rows came
+}
+
+func (s *syncState) part(p agenttable.Parts) *partState {
+	if s.parts == nil {
+		s.parts = map[agenttable.Parts]*partState{}
+	}
+	if s.parts[p] == nil {
+		s.parts[p] = new(partState)
+	}
+	return s.parts[p]
+}
+
+func (p *partState) restart(asked question) {
+	if p.isCovered && p.rows > 0 {
+		p.passes++
+	}
+	*p = partState{asked: asked, passes: p.passes}
+}
+
+// note records a message of the synchronisation. part is 0 if it isn't in doubt.
+func (s *syncState) note(part agenttable.Parts, action, args string) {
+	s.activeAt, s.hasReplied = time.Now(), true
+	if part == 0 {
+		return
+	}
+	p := s.part(part)
+	switch {
+	case action == "save2":
+		p.rows++
+		if p.rows == 1 && len(args) <= maxRangeBytes {
+			p.firstKey = agenttable.KeyOfRow(args)
+		}
+	case len(args) > maxRangeBytes:
+		p.asked = 0
+	case action == globalCheck:
+		p.restart(0)
+		p.ranges, p.isCovered = []agenttable.Range{agenttable.RangeOfCheck(args)}, true
+	default:
+		p.addHalf(agenttable.RangeOfCheck(args))
+	}
+	p.isChanged = true
+}
+
+func (p *partState) addHalf(r agenttable.Range) {
+	p.asked = 0 // the part has several rows
+	switch {
+	case len(p.ranges) == 0 && r.IsFirst():
+		p.ranges = append(p.ranges, r)
+	case len(p.ranges) == 1 && r.IsLast() && r.Begin == p.ranges[0].Tail:
+		p.ranges, p.isCovered = append(p.ranges, r), true
+	}
+}
+
+// askAgain repeats the questions, which may have been lost with a connection.
+func (r *recovery) askAgain() {
+	for i := range r.syncs {
+		r.syncs[i].rounds, r.syncs[i].hasReplied = 0, false
+	}
+	r.policies.isAsked = false
+}
+
+// verify confirms those of the parts whose rows now have the agent's checksums.
+func (k *Keeper) verify(ctx context.Context, r *recovery, parts agenttable.Parts) {
+	due := map[agenttable.Parts][]agenttable.Range{}
+	k.mu.Lock()
+	for i := range r.syncs {
+		for part, p := range r.syncs[i].parts {
+			if part&parts&r.record.Doubt != 0 && p.isCovered && p.isChanged {
+				due[part], p.isChanged = p.ranges, false
+			}
+		}
+	}
+	k.mu.Unlock()
+	if len(due) == 0 {
+		return
+	}
+	var matching agenttable.Parts
+	_ = k.read(ctx, r.id, func(c *sqlitedb.Conn, _ agenttable.Version) error { // after an error, the doubt stays
+		for part, ranges := range due {
+			if ok, err := part.Matches(c, ranges); ok && err == nil {
+				matching |= part
+			}
+		}
+		return nil
+	})
+	k.confirm(r, matching)
+}
+
+func (k *Keeper) confirm(r *recovery, parts agenttable.Parts) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.confirmLocked(r, parts)
+}
+
+// confirmEmpty confirms those of the parts that have no rows.
+func (k *Keeper) confirmEmpty(ctx context.Context, r *recovery, parts agenttable.Parts) {
+	if parts == 0 {
+		return
+	}
+	var filled agenttable.Parts
+	err := k.read(ctx, r.id, func(c *sqlitedb.Conn, v agenttable.Version) (err error) {
+		filled, err = parts.Filled(c, v)
+		return err
+	})
+	if err == nil {
+		k.confirm(r, parts&^filled)
+	}
+}
+
+func (k *Keeper) askAgents(ctx context.Context) {
+	for pause := askPause; lifecycle.Sleep(ctx, pause); {
+		k.mu.Lock()
+		list := slices.Collect(maps.Values(k.recoveries))
+		k.mu.Unlock()
+		began, asked := time.Now(), 0
+		for i := 0; i < len(list) && asked < agentsAtOnce; i++ {
+			if k.attend(ctx, list[i]) {
+				asked++
+			}
+		}
+		pause = min(max(askPause, 10*time.Since(began)), 10*askPause)
+	}
+}
+
+// attend takes the next steps of a recovery, and reports whether it has asked the agent.
+func (k *Keeper) attend(ctx context.Context, r *recovery) bool {
+	line := k.c.Agents.Line(r.id)
+	quiet, isOpen := k.review(r, line)
+	if !isOpen || k.c.Analysis.HasEventsOf(r.id) { // the replies may be among those events
+		return false
+	}
+	k.verify(ctx, r, quiet)
+	if !line.Connected {
+		return false
+	}
+	var next steps
+	k.mu.Lock()
+	for i, m := range modules {
+		r.syncs[i].plan(m, r.record.Doubt&quiet&m.parts, &next)
+	}
+	if time.Since(r.began) > unusedTime && !r.hasLapsed {
+		next.empty, r.hasLapsed, r.nextAt = r.record.Doubt, true, time.Time{}
+	}
+	k.mu.Unlock()
+	for part, key := range next.single {
+		if k.c.Databases.Post(ctx, r.id, part.KeepOnly(key)) == nil {
+			next.complete |= part
+		}
+	}
+	k.confirm(r, next.complete)
+	k.confirmEmpty(ctx, r, next.empty)
+	questions := slices.Concat(next.questions, k.policyQuestions(ctx, r))
+	for _, q := range questions {
+		k.c.Agents.Send(r.id, q)
+	}
+	return len(questions) > 0
+}
+
+// review ends a recovery that has no more work. Otherwise it returns the parts whose module is silent.
+func (k *Keeper) review(r *recovery, line Line) (quiet agenttable.Parts, isOpen bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.recoveries[r.id] != r || r.isHolding() || r.isFetching {
+		return 0, false
+	}
+	r.record.update(line)
+	isDone := r.record.Doubt == 0 && !r.awaitsDump()
+	if isDone || !line.Connected && (r.record.hasLeft() || time.Since(line.Heard) > unusedTime) {
+		k.endLocked(r.id)
+		return 0, false
+	}
+	for i, m := range modules {
+		if time.Since(r.syncs[i].activeAt) >= time.Second && time.Since(r.began) >= time.Second {
+			quiet |= m.parts
+		}
+	}
+	return quiet, true
+}
+
+// steps is the outcome of a round.
+type steps struct {
+	questions []string
+	complete  agenttable.Parts
+	empty     agenttable.Parts            // at the agent
+	single    map[agenttable.Parts]string // the key of each part of which the agent has one row
+}
+
+// patience returns the silence after which the next round is due.
+func (s *syncState) patience(doubt agenttable.Parts) time.Duration {
+	for part, p := range s.parts {
+		if part&doubt != 0 && p.isCovered {
+			return max(time.Second<<s.rounds, stallTime)
+		}
+	}
+	return time.Second << s.rounds
+}
+
+// plan adds a round for the parts in doubt, if one is due.
+func (s *syncState) plan(m module, doubt agenttable.Parts, next *steps) {
+	if doubt == 0 || time.Since(s.activeAt) < s.patience(doubt) {
+		return
+	}
+	var open agenttable.Parts
+	for part := range doubt.Each() {
+		if !s.hasReplied || !s.part(part).conclude(part, next) {
+			open |= part
+		}
+	}
+	if open == 0 || s.rounds == maxRounds {
+		return
+	}
+	if !s.hasReplied { // so its silence says nothing about its parts
+		open = 0
+		for _, p := range s.parts {
+			p.asked = 0
+		}
+	}
+	for _, parts := range [...]agenttable.Parts{open &^ m.leads, m.leads} {
+		for part := range parts.Each() {
+			next.questions = append(next.questions, s.part(part).ask(part, doubt&part != 0))
+		}
+	}
+	s.rounds, s.activeAt, s.hasReplied = s.rounds+1, time.Now(), false
+}
+
+// conclude reports whether the replies of a running module settle the part, and adds it to next if so.
+func (p *partState) conclude(part agenttable.Parts, next *steps) bool {
+	switch {
+	case p.passes >= maxPasses:
+		next.complete |= part
+	case p.asked == askedRows && p.rows == 0:
+		next.empty |= part
+	case p.asked == askedRows && p.rows == 1 && p.firstKey != "":
+		if next.single == nil {
+			next.single = map[agenttable.Parts]string{}
+		}
+		next.single[part] = p.firstKey
+	default:
+		return false
+	}
+	*p = partState{}
+	return true
+}
+
+// ask returns the next question. An agent that sends no checksums has at most one row.
+func (p *partState) ask(part agenttable.Parts, isInDoubt bool) string {
+	if part&singleRow != 0 || isInDoubt && p.asked == askedChecksums {
+		p.restart(askedRows)
+		return part.AskRows()
+	}
+	p.restart(askedChecksums)
+	return part.AskChecksums()
+}

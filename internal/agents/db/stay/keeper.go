@@ -1,0 +1,222 @@
+// Package stay keeps an agent's data right when the agent moves between nodes
+// (docs/internals/stays.md).
+//
+// An agent numbers its messages, whichever node they go to. A gap at the start of a connection
+// shows that this node may have missed reports, so all parts of the agent's data are in doubt. The
+// node then takes the data over from the node of the previous stay, and asks the agent for the parts
+// that are still in doubt. Answers name an agent until the doubt has ended.
+package stay
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/agents/db/inventory"
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	// holdTime is how long after an agent's arrival its reports may wait for the handover. It
+	// counts from the arrival, so the waits of many agents don't add up.
+	holdTime = 5 * time.Second
+	// memory stands for an agent's Memory. It is handed over like a part, but the agent can't be
+	// asked for it.
+	memory agenttable.Parts = 1 << 31
+)
+
+// Line is what the listener has heard of an agent since the node's start.
+type Line struct {
+	Last      uint64    // the number of the agent's last message
+	Heard     time.Time // when that came; zero if none has
+	Connected bool
+}
+
+// Agents reaches the agents of this node.
+type Agents interface {
+	Line(agent.ID) Line
+	// Send sends a command, if the agent is connected. It doesn't block.
+	Send(id agent.ID, command string)
+}
+
+// Memory holds the values outside an agent's database with which the analysis compares its events.
+type Memory struct {
+	Logs  map[int][]byte    `json:"logs,omitempty"`  // the last log for each rule with check_diff
+	Hosts map[string]string `json:"hosts,omitempty"` // the open ports of the hosts that the agent has scanned
+}
+
+// IsZero reports whether the Memory is empty.
+func (m Memory) IsZero() bool { return len(m.Logs) == 0 && len(m.Hosts) == 0 }
+
+// Analysis is the node's analysis.
+type Analysis interface {
+	// HasEventsOf reports whether events of the agent have yet to be analysed.
+	HasEventsOf(agent.ID) bool
+	Memory(agent.ID) (Memory, error)
+	SetMemory(agent.ID, Memory) error
+}
+
+// Roll holds the other nodes' replies to one question.
+type Roll struct {
+	Replies map[string]json.RawMessage // by node
+	Absent  bool                       // a node that could know hasn't replied
+	// Calm is how long all nodes have been connected, and able to reply.
+	Calm time.Duration
+}
+
+// Cluster passes requests to [Keeper.Answer] on other nodes.
+type Cluster interface {
+	AskAll(ctx context.Context, request []byte) Roll
+	Ask(ctx context.Context, node string, request []byte) ([]byte, error)
+}
+
+// Config configures a Keeper. Open calls only Earlier.
+type Config struct {
+	Home      confine.Dir
+	Databases *inventory.Store
+	Agents    Agents
+	Analysis  Analysis
+	Cluster   Cluster
+
+	Registered func(agent.ID) bool
+	// WasHere reports whether the cluster takes this node for the agent's last one.
+	WasHere func(context.Context, agent.ID) bool
+	// Earlier lists the agents of this node, for a home that has no record of stays yet.
+	Earlier func(found func(id agent.ID, heard time.Time)) error
+	// Confirmed is called when parts are no longer in doubt. It must be fast.
+	Confirmed func(agent.ID, agenttable.Parts)
+
+	Log *slog.Logger
+}
+
+// Keeper tracks the stays of agents at this node. It is safe for concurrent use.
+type Keeper struct {
+	c          Config
+	arrived    chan struct{} // wakes the task that looks for copies
+	queued     chan struct{} // wakes a task that fetches copies
+	recovering atomic.Int64  // len(recoveries), so that reports usually need no lock
+
+	saveFailures, fetchFailures logging.Recurring
+
+	// importing keeps an agent's reports out during an import. Lock it before mu.
+	importing [256]sync.Mutex
+
+	mu         sync.Mutex
+	records    map[agent.ID]*record
+	recoveries map[agent.ID]*recovery
+	fetches    []*recovery // waiting for a task that fetches
+	policies   []string    // the policies that agents have reported here; at most maxPolicies
+	isDirty    bool        // the file lacks a change
+	lastRoll   time.Time
+	wasAbsent  bool // in the last roll
+}
+
+// recovery is the work on an agent whose data is in doubt. Keeper.mu guards its fields.
+type recovery struct {
+	id     agent.ID
+	record *record
+	began  time.Time
+	search
+
+	syncs     [len(modules)]syncState
+	policies  policyState
+	scanning  bool // a scan for rootkits has begun during this stay
+	hasLapsed bool // unusedTime has passed
+}
+
+// follows reports whether no stay fits between the messages with the numbers last and first. A stay
+// takes at least two messages, a failed attempt to connect only one.
+func follows(first, last uint64) bool { return last > 0 && first > last && first-last <= 2 }
+
+// Arrive notes a new connection of an agent, before any of its events. first is the number of its first
+// message, and before is the agent's Line until then. isNew says that the agent has only just begun
+// to count. Arrive doesn't block.
+func (k *Keeper) Arrive(id agent.ID, first uint64, isNew bool, before Line) {
+	isBehind := k.c.Analysis.HasEventsOf(id)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	own, wasHere := k.recordLocked(id)
+	own.update(before)
+	own.LeftAt, k.isDirty = 0, true
+	if follows(first, own.Last) {
+		if own.Doubt != 0 {
+			k.recoveryLocked(id).askAgain()
+		}
+		return
+	}
+	earlier := *own
+	if r := k.recoveries[id]; r != nil && r.isUnchanged() { // the last stay was too short for a handover
+		earlier = r.earlier
+	}
+	k.endLocked(id)
+	r := k.recoveryLocked(id)
+	r.search = search{first: first, isNew: isNew && !wasHere, earlier: earlier, done: make(chan struct{}), nextAt: r.began}
+	if !isBehind { // otherwise the reports of the earlier stay would be applied to newer data
+		r.untouched = agenttable.AllParts | memory
+	}
+	own.doubt(agenttable.AllParts)
+	wakeup.Notify(k.arrived)
+}
+
+func (k *Keeper) importLock(id agent.ID) *sync.Mutex { return &k.importing[uint8(id)] }
+
+func (k *Keeper) recordLocked(id agent.ID) (r *record, existed bool) {
+	r, existed = k.records[id]
+	if !existed {
+		r = new(record)
+		k.records[id] = r
+	}
+	return r, existed
+}
+
+// recoveryLocked returns the agent's recovery, and begins one if there is none.
+func (k *Keeper) recoveryLocked(id agent.ID) *recovery {
+	if k.recoveries[id] == nil {
+		own, _ := k.recordLocked(id)
+		k.recoveries[id] = &recovery{id: id, record: own, began: time.Now()}
+		k.recovering.Add(1)
+	}
+	return k.recoveries[id]
+}
+
+func (k *Keeper) endLocked(id agent.ID) {
+	if r := k.recoveries[id]; r != nil {
+		r.release()
+		r.untouched = 0
+		delete(k.recoveries, id)
+		k.recovering.Add(-1)
+	}
+}
+
+// confirmLocked ends the doubt about parts, unless the agent has arrived again since r began.
+func (k *Keeper) confirmLocked(r *recovery, parts agenttable.Parts) {
+	parts &= r.record.Doubt
+	if parts == 0 || k.recoveries[r.id] != r {
+		return
+	}
+	r.record.Doubt &^= parts
+	r.record.setAsOf(parts, 0)
+	r.untouched &^= parts
+	k.isDirty = true
+	k.c.Confirmed(r.id, parts)
+}
+
+// Run takes data over from other nodes, asks agents, and saves the stays, until ctx ends.
+func (k *Keeper) Run(ctx context.Context) error {
+	var tasks sync.WaitGroup
+	tasks.Go(func() { k.findCopies(ctx) })
+	for range parallelFetches {
+		tasks.Go(func() { k.fetchCopies(ctx) })
+	}
+	tasks.Go(func() { k.askAgents(ctx) })
+	k.keepSaved(ctx)
+	tasks.Wait()
+	return nil
+}

@@ -1,0 +1,225 @@
+package stay
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/lab/fakeagent"
+	"testudo/internal/testkit/check"
+)
+
+func TestHandover_FollowsTheAgent(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.moveTo(w.a)
+		w.install("bash", "curl")
+		w.moveTo(w.b)
+		w.remove("curl")
+		w.expectCurrent()
+		w.a.expectDoubt(agenttable.Packages, true)
+		for i, route := range [][]*node{{w.a}, {w.b, w.c}, {w.a, w.c}, {w.c}, {w.a, w.b, w.a}, {w.b, w.a, w.b, w.c}} {
+			for _, n := range route { // faster than any handover
+				w.moveTo(n)
+			}
+			w.install(fmt.Sprint("tool", i))
+			w.expectCurrent()
+			w.at.expectDoubt(agenttable.AllParts, false)
+		}
+		w.number += 10 // lost with a connection, while all nodes are there
+		w.moveTo(w.b)
+		w.expectCurrent()
+		w.b.stop()
+		w.b.start()
+		w.moveTo(w.b)
+		w.expectCurrent()
+		w.pass(time.Minute)
+		if asked := w.questions(); len(asked) > 0 || w.b.recovering.Load() != 0 {
+			t.Errorf("the node still asks %q", asked)
+		}
+	})
+}
+
+func TestHandover_Late(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.moveTo(w.a)
+		w.install("bash")
+		left := time.Now()
+		w.a.stop()
+		w.moveTo(w.b)
+		w.send("rootcheck save 1 A finding")
+		w.b.expectDoubt(agenttable.Packages, true)
+		w.a.start()
+		w.locked(func() { w.a.isBehind = true })
+		w.pass(time.Minute)
+		w.b.expectDoubt(agenttable.Packages, true)
+		w.locked(func() { w.a.isBehind = false })
+		w.pass(time.Minute)
+		w.expectCurrent()
+		if w.send("rootcheck save 2 A finding") != "1" {
+			t.Error("the copy has replaced a later report")
+		}
+		if got := w.a.Standing(t.Context(), 1, agenttable.Packages); !got.InDoubt || got.AsOf.UnixMilli() != left.UnixMilli() {
+			t.Errorf("the earlier node says %+v", got)
+		}
+		w.b.expectDoubt(agenttable.Findings, true)
+		w.send("rootcheck save 3 Starting rootcheck scan.")
+		w.send("rootcheck save 3 Ending rootcheck scan.")
+		w.b.expectDoubt(agenttable.AllParts, false)
+	})
+}
+
+// No node knows any more that the agent was at b.
+func TestAsk_StayIsLost(t *testing.T) {
+	for _, count := range []int{1, 2, 200} {
+		inWorld(t, func(w *world) {
+			w.moveTo(w.a)
+			w.install("a-first", "z-last")
+			for i := range count {
+				w.install(fmt.Sprint("lib", i))
+			}
+			w.a.stop()
+			w.moveTo(w.b)
+			w.remove("a-first")
+			w.b.expectDoubt(agenttable.Packages, true)
+			w.answerFor(4 * time.Second)
+			w.expectCurrent()
+			w.remove("z-last")
+			w.b.stop()
+			w.b.rebuild()
+			w.b.expectDoubt(agenttable.Packages, true)
+			w.a.start()
+			w.moveTo(w.a)
+			w.a.expectDoubt(agenttable.Packages, true)
+			w.rows = 0
+			w.answerFor(30 * time.Second)
+			w.expectCurrent()
+			w.a.expectDoubt(agenttable.Inventory, false)
+			w.a.expectDoubt(agenttable.Files, true) // that module hasn't replied
+			if w.rows > 32 {
+				t.Errorf("two changes have cost %d rows", w.rows)
+			}
+		})
+	}
+}
+
+func TestStanding_AfterRestore(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.moveTo(w.a)
+		w.install("bash", "curl", "vim")
+		w.pass(5 * time.Second)
+		backup := t.TempDir()
+		check.Must(t, os.CopyFS(backup, os.DirFS(w.a.home)))
+		w.remove("curl")
+		w.a.stop()
+		w.a.home = backup
+		w.a.start()
+		w.a.expectDoubt(agenttable.Packages, true)
+		w.moveTo(w.b)
+		w.b.expectDoubt(agenttable.Packages, true)
+		w.answerFor(4 * time.Second)
+		w.expectCurrent()
+	})
+}
+
+func TestStanding_FirstSynchronisation(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.packages = names{"bash", "curl"}
+		w.moveTo(w.a)
+		c := fakeagent.FirstCheck(w.packages, 7)
+		reply := w.sendCheck(c)
+		w.a.expectDoubt(agenttable.Packages, true)
+		w.react(c, reply)
+		w.expectCurrent()
+	})
+}
+
+func TestStanding_AgentMayBeAtAbsentNode(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.moveTo(w.a)
+		w.install("bash")
+		w.locked(func() { w.a.line.Connected = false })
+		w.a.expectDoubt(agenttable.Packages, false)
+		w.b.stop()
+		w.pass(time.Second)
+		w.a.expectDoubt(agenttable.Packages, true)
+	})
+}
+
+func TestPolicies_InDoubt(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.moveTo(w.a)
+		w.send("sca insert_scan_info 1|2|3|base|1|1|0|2|50|hash")
+		w.b.stop()
+		w.number += 10
+		w.moveTo(w.a)
+		w.a.expectDoubt(agenttable.Policies, true)
+		var got []string
+		judge := func(isNews, isRepeat bool) {
+			got = append(got, map[[2]bool]string{{}: "stored", {true}: "news", {false, true}: "repeat"}[[2]bool{isNews, isRepeat}])
+		}
+		expectRequest := func() {
+			t.Helper()
+			if asked := w.questions(); !slices.Contains(asked, "sca-dump:base:1") {
+				t.Fatalf("the node asks %q", asked)
+			}
+		}
+		judge(w.a.Check("001", "base", 1, false)) // unasked
+		w.pass(dumpDelay + time.Second)
+		expectRequest()
+		judge(w.a.Check("001", "base", 2, false)) // a change that overtakes the dump
+		judge(w.a.Summary("001", "base", false, false))
+		expectRequest()
+		judge(w.a.Check("001", "base", 1, false))
+		judge(w.a.Check("001", "base", 2, false))
+		judge(w.a.Check("001", "base", 3, true))
+		w.a.DumpEnded("001", "base", true)
+		w.a.Compared("001", "base", true)
+		w.a.expectDoubt(agenttable.Policies, false)
+		w.pass(2 * time.Second)
+		judge(w.a.Summary("001", "base", false, true))
+		judge(w.a.Check("001", "base", 1, false))
+		if want := "[news repeat news repeat news stored repeat stored]"; fmt.Sprint(got) != want {
+			t.Errorf("got %v, want %s", got, want)
+		}
+		for i := range 2 * maxPolicies {
+			w.a.Summary("001", fmt.Sprint(i), false, false)
+		}
+		if len(w.a.policies) != maxPolicies || len(w.a.recoveryOf(1).policies.byID) != maxPolicies {
+			t.Error("the policies aren't bounded")
+		}
+	})
+}
+
+func TestAnswer_Refusals(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.moveTo(w.a)
+		w.install("bash")
+		if _, err := w.a.page(t.Context(), &pageRequest{Agent: 1, Last: w.number, Parts: agenttable.AllParts}); !errors.Is(err, errChanged) {
+			t.Errorf("the data of a connected agent: %v", err)
+		}
+		many, _ := json.Marshal(request{Arrivals: make([]arrival, maxArrivals+1)})
+		if _, err := w.a.Answer(t.Context(), many); err == nil {
+			t.Error("too many agents are accepted")
+		}
+	})
+}
+
+// endless is a node whose copy has no last page.
+type endless struct{ Cluster }
+
+func (endless) Ask(context.Context, string, []byte) ([]byte, error) {
+	return []byte(`{"next":{}}`), nil
+}
+
+func TestDownload_IsBounded(t *testing.T) {
+	k := &Keeper{c: Config{Cluster: endless{}}}
+	if _, err := k.download(t.Context(), offer{}, agenttable.AllParts); !errors.Is(err, errLargeCopy) {
+		t.Errorf("got %v", err)
+	}
+}

@@ -1,0 +1,176 @@
+package stay
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/wakeup"
+)
+
+// This file follows the reports that the analysis stores.
+
+// Database takes requests in the protocol of wazuh-db.
+type Database interface {
+	Query(ctx context.Context, request string) (answer string, err error)
+	Post(ctx context.Context, request string) error
+}
+
+// Watched is the database for the decoders of agents' reports. A request waits for the handover of
+// its agent's data, and may end the doubt about a part.
+type Watched struct {
+	Keeper   *Keeper
+	Database Database
+}
+
+// Query implements Database.
+func (w Watched) Query(ctx context.Context, request string) (string, error) {
+	id, command := splitRequest(request)
+	r := w.Keeper.admit(ctx, id, command)
+	answer, err := w.Database.Query(ctx, request)
+	if answer == "ok no_data" && id != agent.Manager {
+		r = w.Keeper.doubtEmpty(id, command)
+	}
+	if r != nil && strings.HasPrefix(answer, "ok") {
+		w.Keeper.note(r, command, answer)
+	}
+	return answer, err
+}
+
+// Post implements Database.
+func (w Watched) Post(ctx context.Context, request string) error {
+	if w.Keeper.recovering.Load() == 0 {
+		return w.Database.Post(ctx, request)
+	}
+	id, command := splitRequest(request)
+	r := w.Keeper.admit(ctx, id, command)
+	err := w.Database.Post(ctx, request)
+	if r != nil && err == nil {
+		w.Keeper.note(r, command, "")
+	}
+	return err
+}
+
+// splitRequest splits "agent ID COMMAND".
+func splitRequest(request string) (agent.ID, string) {
+	id, command, _ := strings.Cut(strings.TrimPrefix(request, "agent "), " ")
+	return parseID(id), command
+}
+
+// parseID returns the manager's id, which has no stays, for a malformed one.
+func parseID(text string) agent.ID {
+	id, err := agent.ParseID(text)
+	if err != nil {
+		return agent.Manager
+	}
+	return id
+}
+
+func (k *Keeper) recoveryOf(id agent.ID) *recovery {
+	if k.recovering.Load() == 0 {
+		return nil
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.recoveries[id]
+}
+
+// admit prepares for a command on the agent's data, and returns the agent's recovery, or nil.
+func (k *Keeper) admit(ctx context.Context, id agent.ID, command string) *recovery {
+	r := k.recoveryOf(id)
+	if r != nil {
+		k.touch(ctx, r, agenttable.PartsOf(command))
+	}
+	return r
+}
+
+// WaitHandover waits until the data of an agent that has just arrived is here, for five seconds at most.
+func (k *Keeper) WaitHandover(ctx context.Context, id agent.ID) {
+	if r := k.recoveryOf(id); r != nil {
+		k.touch(ctx, r, 0)
+	}
+}
+
+// WaitMemory is like WaitHandover, before the analysis changes the agent's Memory.
+func (k *Keeper) WaitMemory(agentID string) {
+	if r := k.recoveryOf(parseID(agentID)); r != nil {
+		k.touch(context.Background(), r, memory)
+	}
+}
+
+// touch waits for the handover, and then keeps later copies from replacing the parts.
+func (k *Keeper) touch(ctx context.Context, r *recovery, parts agenttable.Parts) {
+	if r.isHolding() {
+		k.mu.Lock()
+		r.isAwaited = true
+		mayChange := r.untouched != 0
+		k.mu.Unlock()
+		if mayChange {
+			wakeup.WaitUntil(ctx, r.done, time.After(holdTime-time.Since(r.began)))
+		}
+	}
+	k.importLock(r.id).Lock()
+	defer k.importLock(r.id).Unlock()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	r.untouched &^= parts
+}
+
+// doubtEmpty handles a check of rows that the node lacks. If it lacks the whole part, as with a new
+// agent or a deleted database, the part is in doubt until all rows have come.
+func (k *Keeper) doubtEmpty(id agent.ID, command string) *recovery {
+	part, action, _ := splitCommand(command)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if own := k.records[id]; own != nil && action == globalCheck && part != 0 {
+		own.Doubt, k.isDirty = own.Doubt|part, true
+		own.setAsOf(part, 0)
+		return k.recoveryLocked(id)
+	}
+	return k.recoveries[id]
+}
+
+// splitCommand splits "VERB ACTION ARGUMENTS". part is 0 unless the verb names a single part.
+func splitCommand(command string) (part agenttable.Parts, action, args string) {
+	verb, rest, _ := strings.Cut(command, " ")
+	action, args, _ = strings.Cut(rest, " ")
+	part = agenttable.PartsOf(command)
+	if part == 0 || part.Verb() != verb {
+		return 0, action, args
+	}
+	return part, action, args
+}
+
+// note learns from a command that the database has got. answer is "" for a posted command.
+func (k *Keeper) note(r *recovery, command, answer string) {
+	part, action, args := splitCommand(command)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	switch {
+	case action == "integrity_clear", action == globalCheck && answer == "ok ", endsScan(command, action):
+		k.confirmLocked(r, agenttable.PartsOf(command))
+	case part == agenttable.Findings && strings.HasSuffix(args, " Starting rootcheck scan."):
+		r.scanning = true
+	case part == agenttable.Findings && strings.HasSuffix(args, " Ending rootcheck scan.") && r.scanning:
+		k.confirmLocked(r, part)
+	case part&singleRow != 0 && action == "save2":
+		k.confirmLocked(r, part)
+	}
+	for i, m := range modules {
+		if m.parts&part != 0 {
+			r.syncs[i].note(part&r.record.Doubt, action, args)
+		}
+	}
+}
+
+// endsScan reports whether a command ends a scan that reports a whole part, as those of CIS-CAT and of
+// old agents do.
+func endsScan(command, action string) bool {
+	switch verb, _, _ := strings.Cut(command, " "); verb {
+	case "ciscat", "osinfo", "hardware":
+		return true
+	}
+	return action == "del" || action == "cleandb"
+}

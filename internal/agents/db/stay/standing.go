@@ -1,0 +1,65 @@
+package stay
+
+import (
+	"context"
+	"time"
+
+	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/installation/agent"
+)
+
+// silentTime is how long an agent that has lost its connection may be taken to be at a node that the
+// master can't reach. It then counts as disconnected, which readers can see.
+const silentTime = 15 * time.Minute
+
+// Standing says how far this node's copy of an agent's data can be trusted.
+type Standing struct {
+	InDoubt bool      // the data may be incomplete or outdated
+	AsOf    time.Time // when it was last known to be current; zero if that is unknown
+}
+
+// Standing returns the standing of some parts of an agent's data. Call it before reading them.
+func (k *Keeper) Standing(ctx context.Context, id agent.ID, parts agenttable.Parts) Standing {
+	if id == agent.Manager {
+		return Standing{}
+	}
+	if r := k.recoveryOf(id); r != nil {
+		k.verify(ctx, r, parts)
+	}
+	own, line, found := k.current(id)
+	switch {
+	case !found:
+		return Standing{InDoubt: !k.c.Databases.Exists(id) && k.c.WasHere(ctx, id)}
+	case own.Doubt&parts != 0:
+		return Standing{InDoubt: true, AsOf: timeOf(own.asOf(parts))}
+	case own.Last == 0: // the stay was before this release
+		return Standing{InDoubt: own.hasLeft()}
+	}
+	heard := timeOf(own.Heard)
+	mayHaveLeft := !line.Connected && time.Since(heard) < silentTime
+	return Standing{InDoubt: own.hasLeft() || mayHaveLeft && k.isNodeAbsent(ctx), AsOf: heard}
+}
+
+// Doubt returns the parts of an agent's data that are in doubt.
+func (k *Keeper) Doubt(id agent.ID) agenttable.Parts {
+	own, _, _ := k.current(id)
+	return own.Doubt
+}
+
+func timeOf(milliseconds int64) time.Time {
+	if milliseconds == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(milliseconds)
+}
+
+// isNodeAbsent reports whether a node can't say which agents it has. It asks at most once a second.
+func (k *Keeper) isNodeAbsent(ctx context.Context) bool {
+	k.mu.Lock()
+	isFresh, wasAbsent := time.Since(k.lastRoll) < time.Second, k.wasAbsent
+	k.mu.Unlock()
+	if isFresh {
+		return wasAbsent
+	}
+	return k.askAll(ctx, nil).Absent
+}

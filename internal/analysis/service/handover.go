@@ -1,0 +1,40 @@
+package service
+
+import (
+	"errors"
+	"slices"
+
+	"testudo/internal/analysis/rules/engine"
+	"testudo/internal/analysis/spool"
+)
+
+// This file serves the handover of an agent's data to another node (docs/internals/stays.md).
+
+// HasEventsOf reports whether events of an agent wait in the spool, or are being analysed.
+func (s *Service) HasEventsOf(agentID string) bool {
+	w := s.workers[engine.WorkerOf([]byte(agentID), len(s.workers))]
+	w.taking.Lock()
+	defer w.taking.Unlock()
+	origin := ":[" + agentID + "]"
+	return s.spool.HasEventsOf(agentID) || w.hasBatch.Load() && slices.ContainsFunc(w.batch.Events, func(e spool.Event) bool {
+		return len(e.Message) > len(origin) && e.Message[1:1+len(origin)] == origin
+	})
+}
+
+var errNotAnalysing = errors.New("the analysis isn't running")
+
+// LastLogs is [engine.Engine.LastLogs].
+func (s *Service) LastLogs(host string) (map[int][]byte, error) {
+	if !s.running.Load() {
+		return nil, errNotAnalysing
+	}
+	return s.engine.LastLogs(host)
+}
+
+// SetLastLogs is [engine.Engine.SetLastLogs].
+func (s *Service) SetLastLogs(host string, logs map[int][]byte) error {
+	if !s.running.Load() {
+		return errNotAnalysing
+	}
+	return s.engine.SetLastLogs(host, logs)
+}

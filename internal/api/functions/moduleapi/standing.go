@@ -1,0 +1,108 @@
+package moduleapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/agents/db/stay"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/result"
+	"testudo/internal/api/functions/agentapi"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/fault"
+)
+
+// This file adds to an answer how old its data is, and which agents it may lack
+// (docs/internals/module-functions.md#age-and-doubt).
+
+// Stays knows how current this node's data of an agent is. stay.Keeper implements it.
+type Stays interface {
+	WaitHandover(context.Context, agent.ID)
+	Standing(context.Context, agent.ID, agenttable.Parts) stay.Standing
+}
+
+// handoverWait limits how long one request waits for the data of agents that have just arrived.
+const handoverWait = 2 * time.Second
+
+const someInDoubt = "The returned information may be incomplete or outdated"
+
+// The reasons travel with the errors, because Wazuh and older nodes don't know their codes.
+const (
+	whyInDoubt     = "the agent's data isn't synchronised yet after a move or a loss"
+	whyUnreachable = "the node that has the agent's data doesn't answer"
+)
+
+// runner is the implementation of a function with the arguments A.
+type runner[A any] func(context.Context, *agentapi.Selection, A) (*result.Affected, error)
+
+// reader is like function, for a function that reads parts of agents' data.
+func reader[A arguments](a *API, module, name string, parts agenttable.Parts, run runner[A]) dapi.Function {
+	f := function(a, module, name, "read", func(ctx context.Context, s *agentapi.Selection, args A) (*result.Affected, error) {
+		inDoubt, asOf := a.standings(ctx, s, args.narrow(parts))
+		r, err := run(ctx, s, args)
+		if len(inDoubt) > 0 && len(s.IDs) == 1 && errors.Is(err, errNoDatabase) {
+			r, err = &result.Affected{NoneMsg: "No information was returned"}, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		if len(inDoubt) > 0 {
+			r.Fail(fault.New(fault.DataInDoubt, whyInDoubt), inDoubt...)
+			r.SomeMsg = cmp.Or(r.SomeMsg, someInDoubt)
+		}
+		if len(asOf) == 0 {
+			return r, nil
+		}
+		return r, r.Extra.Set("as_of", asOf)
+	})
+	f.NamesUnreachable = true
+	return f
+}
+
+// standings returns the selected agents whose data is in doubt, and when each agent's data was current.
+func (a *API) standings(ctx context.Context, s *agentapi.Selection, parts agenttable.Parts) (inDoubt []fault.ID, asOf map[string]string) {
+	if a.cfg.Stays == nil {
+		return nil, nil
+	}
+	waiting, cancel := context.WithTimeout(ctx, handoverWait)
+	defer cancel()
+	asOf = map[string]string{}
+	for _, id := range s.Enrolled(new(result.Affected)) {
+		a.cfg.Stays.WaitHandover(waiting, id)
+		standing := a.cfg.Stays.Standing(ctx, id, a.collected(ctx, id, parts))
+		if standing.InDoubt {
+			inDoubt = append(inDoubt, fault.TextID(id.String()))
+		}
+		if !standing.AsOf.IsZero() {
+			asOf[id.String()] = standing.AsOf.UTC().Format(time.RFC3339)
+		}
+	}
+	return inDoubt, asOf
+}
+
+func (a *API) isInDoubt(ctx context.Context, id agent.ID, parts agenttable.Parts) bool {
+	return a.cfg.Stays != nil && a.cfg.Stays.Standing(ctx, id, parts).InDoubt
+}
+
+// collected leaves out the registry for an agent that has none.
+func (a *API) collected(ctx context.Context, id agent.ID, parts agenttable.Parts) agenttable.Parts {
+	if parts != agenttable.Baselines {
+		return parts
+	}
+	if info, err := a.info(ctx, id); err != nil || info.System == "" || info.isWindows() {
+		return parts
+	}
+	return agenttable.Files
+}
+
+// unreachable returns the answer for agents whose node gave none.
+func unreachable(s *agentapi.Selection) *result.Affected {
+	r, err := new(result.Affected), fault.New(fault.DataUnreachable, whyUnreachable)
+	for _, id := range s.Enrolled(r) {
+		r.Fail(err, fault.TextID(id.String()))
+	}
+	return r
+}

@@ -1,0 +1,75 @@
+// Package handover lets any node ask the others for an agent's data, through the master
+// (docs/internals/stays.md#messages). It treats the requests and replies as opaque JSON.
+package handover
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"testudo/internal/cluster/transport/session"
+)
+
+const (
+	feature = "handover"
+	// command carries a question to the master, and its request on to a worker.
+	command = "t_handover"
+
+	maxRequest = 64 << 10
+	// maxRelayed is how many questions of one worker the master answers at a time, and maxOpen how
+	// many requests a worker does.
+	maxRelayed, maxOpen = 8, 64
+)
+
+// Answer returns this node's reply to a request.
+type Answer func(ctx context.Context, request []byte) ([]byte, error)
+
+// Question is a request for one node, or for all others if Node is empty.
+type Question struct {
+	Node    string          `json:"node,omitempty"`
+	Request json.RawMessage `json:"request"`
+}
+
+// limits returns how long the master waits for a node's reply, and how long that may be.
+func (q Question) limits() (timeout time.Duration, maxBytes int) {
+	if q.Node == "" {
+		return 2 * time.Second, 256 << 10
+	}
+	return 20 * time.Second, 4 << 20
+}
+
+// Roll holds the replies to a Question.
+type Roll struct {
+	Replies map[string]json.RawMessage `json:"replies"`          // by node
+	Absent  bool                       `json:"absent,omitempty"` // a node isn't connected, or has failed
+	// Calm is how long the same nodes have been connected, with none absent. It is 0 if one of
+	// them doesn't know the exchange.
+	Calm time.Duration `json:"calm"`
+}
+
+// handle answers the command in the background, up to limit times at once.
+func handle(mux *session.Mux, limit int, answer Answer) {
+	open := make(chan struct{}, limit)
+	mux.Offer(feature)
+	mux.HandleLate(command, func(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
+		if len(payload) > maxRequest {
+			respond(session.Reply{}, fmt.Errorf("a request of %d bytes is too long", len(payload)))
+			return
+		}
+		select {
+		case open <- struct{}{}:
+		default:
+			respond(session.Reply{}, errors.New("too many requests for agents' data are open"))
+			return
+		}
+		payload = slices.Clone(payload) // the session reuses its buffer
+		s.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
+			reply, err := answer(ctx, payload)
+			<-open
+			return session.OK(reply), err
+		})
+	})
+}

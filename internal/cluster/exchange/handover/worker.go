@@ -1,0 +1,51 @@
+package handover
+
+import (
+	"context"
+	"encoding/json"
+	"sync/atomic"
+
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/fault"
+)
+
+// Worker is a worker's end.
+type Worker struct {
+	Answer Answer
+
+	master atomic.Pointer[session.Session]
+}
+
+// Offer implements member.Exchange.
+func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	handle(mux, maxOpen, w.Answer)
+	return func(ctx context.Context) {
+		w.master.Store(s)
+		<-ctx.Done()
+		w.master.CompareAndSwap(s, nil)
+	}
+}
+
+// Ask sends a question to the master. The Roll is empty if the master doesn't know the exchange.
+func (w *Worker) Ask(ctx context.Context, q Question) (roll Roll, err error) {
+	s := w.master.Load()
+	if s == nil {
+		return roll, fault.New(fault.NotConnected, nil)
+	}
+	if !s.PeerHas(feature) {
+		return roll, nil
+	}
+	payload, err := json.Marshal(q)
+	if err != nil {
+		return roll, err
+	}
+	timeout, _ := q.limits()
+	ctx, cancel := context.WithTimeout(ctx, 2*timeout)
+	defer cancel()
+	reply, err := s.Request(ctx, command, payload)
+	if err != nil {
+		return roll, err
+	}
+	err = json.Unmarshal(reply, &roll)
+	return roll, err
+}

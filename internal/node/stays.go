@@ -1,0 +1,159 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/agents/db/stay"
+	"testudo/internal/agents/link/envelope"
+	"testudo/internal/agents/link/listener"
+	"testudo/internal/analysis/module/hostinfo"
+	analyser "testudo/internal/analysis/service"
+	"testudo/internal/cluster/exchange/handover"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/config"
+)
+
+// stays connects the keeper of agents' stays with the listener, the analysis and the current role.
+type stays struct {
+	keeper *stay.Keeper
+	store  *agentdb.Store
+	ask    atomic.Pointer[askNodes] // of the current role
+
+	// The builders of these services set them, before any task runs.
+	listener *listener.Listener
+	analyser *analyser.Service
+	hosts    *hostinfo.Decoder
+}
+
+type askNodes func(context.Context, handover.Question) (handover.Roll, error)
+
+// keepStays sets db.stays, unless one of Wazuh's daemons receives or analyses agents' reports.
+func (db *database) keepStays(ctx context.Context, b *base) (err error) {
+	if !b.plan.AcceptsAgents() || !b.plan.Embeds(config.AnalysisService) {
+		return nil
+	}
+	s, name := &stays{store: db.store}, b.cfg.Cluster.NodeName
+	s.keeper, err = stay.Open(stay.Config{
+		Home: b.home, Databases: db.inventory, Agents: s, Analysis: s, Cluster: s, Registered: db.store.Has, Log: b.taskLog("Database"),
+		WasHere: func(ctx context.Context, id agent.ID) (was bool) {
+			_ = db.nodeOf(ctx, []agent.ID{id}, func(_ agent.ID, node string) { was = node == name }) // fails only if ctx ends
+			return was || b.isWorker() && b.cfg.DistributedAPI                                       // the master asks a worker only for its agents
+		},
+		Earlier: func(found func(agent.ID, time.Time)) error {
+			return db.store.Each(ctx, func(a agentdb.Agent) {
+				if a.Node == name && a.ID != agent.Manager {
+					found(a.ID, time.Unix(a.LastKeepalive, 0))
+				}
+			})
+		},
+		Confirmed: func(id agent.ID, parts agenttable.Parts) {
+			if mirror := db.mirror.Load(); mirror != nil {
+				mirror.MarkConfirmed(id, parts)
+			}
+		},
+	})
+	if err != nil {
+		return err
+	}
+	db.stays = s
+	db.run("agents' stays", s.keeper.Run)
+	db.onClose(always(s.keeper.Close))
+	return nil
+}
+
+// masterEnd returns the master's end of the handover, or none if s is nil.
+func (s *stays) masterEnd(b *base, r *role) []member.Exchange {
+	if s == nil {
+		return nil
+	}
+	end := handover.NewMaster(b.cfg.Cluster.NodeName, s.keeper.Answer, func() bool { return len(r.master.absent()) > 0 })
+	r.group.Add("handover of agents' data", func(ctx context.Context) error {
+		s.ask.Store(new(askNodes(end.Ask)))
+		defer s.ask.Store(nil)
+		return end.Run(ctx)
+	})
+	return []member.Exchange{end}
+}
+
+// workerEnd returns a worker's end of the handover, or none if s is nil.
+func (s *stays) workerEnd() []member.Exchange {
+	if s == nil {
+		return nil
+	}
+	end := &handover.Worker{Answer: s.keeper.Answer}
+	s.ask.Store(new(askNodes(end.Ask)))
+	return []member.Exchange{end}
+}
+
+func (s *stays) put(ctx context.Context, q handover.Question) (handover.Roll, error) {
+	ask := s.ask.Load()
+	if ask == nil {
+		return handover.Roll{}, errRoleChanged()
+	}
+	return (*ask)(ctx, q)
+}
+
+// AskAll implements stay.Cluster.
+func (s *stays) AskAll(ctx context.Context, request []byte) stay.Roll {
+	roll, err := s.put(ctx, handover.Question{Request: request})
+	if err != nil {
+		return stay.Roll{Absent: true}
+	}
+	return stay.Roll(roll)
+}
+
+// Ask implements stay.Cluster.
+func (s *stays) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
+	roll, err := s.put(ctx, handover.Question{Node: node, Request: request})
+	return roll.Replies[node], err
+}
+
+// arrived implements listener.Config.Arrived.
+func (s *stays) arrived(text string, first envelope.Counter, before listener.Stay) {
+	if id, err := agent.ParseID(text); err == nil && id != agent.Manager {
+		s.keeper.Arrive(id, first.Number(), first.IsEarly(), stay.Line(before))
+	}
+}
+
+// Line implements stay.Agents.
+func (s *stays) Line(id agent.ID) stay.Line {
+	if s.listener == nil { // the node has failed to start
+		return stay.Line{}
+	}
+	return stay.Line(s.listener.Stay(id.String()))
+}
+
+// Send implements stay.Agents.
+func (s *stays) Send(id agent.ID, command string) {
+	_ = s.listener.Send(id.String(), []byte("#!-"+command)) // the data stays in doubt without a reply
+}
+
+// HasEventsOf implements stay.Analysis.
+func (s *stays) HasEventsOf(id agent.ID) bool { return s.analyser.HasEventsOf(id.String()) }
+
+// Memory implements stay.Analysis.
+func (s *stays) Memory(id agent.ID) (stay.Memory, error) {
+	name, _, _ := s.store.Registration(id)
+	logs, err := s.analyser.LastLogs(name)
+	return stay.Memory{Logs: logs, Hosts: s.hosts.ScannedBy(id.String())}, err
+}
+
+// SetMemory implements stay.Analysis.
+func (s *stays) SetMemory(id agent.ID, m stay.Memory) error {
+	name, _, _ := s.store.Registration(id)
+	return errors.Join(s.analyser.SetLastLogs(name, m.Logs), s.hosts.Adopt(id.String(), m.Hosts))
+}
+
+// doubt implements inventoryindex.Config.Doubt. s may be nil.
+func (s *stays) doubt(id agent.ID) agenttable.Parts {
+	if s == nil {
+		return 0
+	}
+	return s.keeper.Doubt(id)
+}
