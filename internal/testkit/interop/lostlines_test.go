@@ -28,9 +28,10 @@ import (
 	"testudo/internal/testkit/need"
 )
 
-var faultRounds = flag.Int("faults", 10, "how often TestLostLines repeats each fault")
-
-const linesPerSecond = 200
+var (
+	faultRounds = flag.Int("faults", 10, "how often TestLostLines repeats each fault")
+	lineRate    = flag.Int("lines", 200, "lines a second in the agent's log; on a busy machine, the agent can't send 200")
+)
 
 // A real agent follows a busy log while its node is drained, restarted or killed.
 func TestLostLines(t *testing.T) {
@@ -44,7 +45,7 @@ func TestLostLines(t *testing.T) {
 		}{
 			{"setup-drain", true, (*lineTrial).drain, 0},
 			{"setup-restart", true, (*lineTrial).restart, 0},
-			{"setup-kill", true, (*lineTrial).kill, linesPerSecond}, // the lines in the socket
+			{"setup-kill", true, (*lineTrial).kill, *lineRate}, // the lines in the socket
 			{"defaults-restart", false, (*lineTrial).restart, 0},
 		} {
 			t.Run(route+"-"+c.name, func(t *testing.T) {
@@ -201,7 +202,7 @@ func (x *lineTrial) startWriting() {
 	writing.Go(func() {
 		defer log.Close()
 		for began := time.Now(); lifecycle.Sleep(ctx, pollInterval); {
-			for x.written.Load() < int64(time.Since(began).Seconds()*linesPerSecond) {
+			for x.written.Load() < int64(time.Since(began).Seconds()*float64(*lineRate)) {
 				fmt.Fprintln(log, "numbered line", x.written.Add(1))
 			}
 		}
@@ -241,7 +242,7 @@ func (x *lineTrial) readAlerts() {
 // awaitLines waits until a new line has arrived and the agent has no backlog. It returns the agent's node.
 func (x *lineTrial) awaitLines() *node {
 	before := x.written.Load()
-	x.awaitAlerts(func() bool { return x.newest > max(before, x.written.Load()-3*linesPerSecond) })
+	x.awaitAlerts(func() bool { return x.newest > max(before, x.written.Load()-3*int64(*lineRate)) })
 	return x.newestAt
 }
 
@@ -251,7 +252,7 @@ func (x *lineTrial) awaitAlerts(areThere func() bool) {
 		return areThere()
 	})
 	if !haveArrived {
-		x.t.Fatalf("the newest alert is about line %d of %d", x.newest, x.written.Load())
+		x.t.Fatalf("the newest alert is about line %d of %d; on a busy machine, lower -lines", x.newest, x.written.Load())
 	}
 }
 
