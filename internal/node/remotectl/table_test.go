@@ -60,6 +60,7 @@ var requests = func() [][3]string {
 		{"t_balance", `{}`, everyReader}, {"t_balance", `{"node": "w", "drained": true}`, "operator cluster"}, {"t_balance", `{"node": "m"}`, "cluster"},
 		{"t_balance", `{"node": "w", "rebalance": true}`, "cluster"}, {"t_balance", `{"stop": true}`, "cluster"},
 		{"t_lossy", `{}`, readers},
+		{"t_gaps", `{}`, everyReader}, {"t_gaps", `{"accept": "w"}`}, {"t_gaps", `{"accept_all": true}`},
 		{"t_identity", `{"op": "list"}`, everyReader}, {"t_identity", `{"op": "invite"}`}, {"t_identity", `{"op": "revoke"}`},
 		{"t_identity", `{"op": "rotate"}`}, {"t_identity", `{"op": "migrate"}`},
 		{"t_history", `{"op": "list"}`, readers}, {"t_history", `{"op": "diff"}`, readers}, {"t_history", `{"op": "plan"}`}, {"t_history", `{"op": "rollback"}`},

@@ -84,3 +84,21 @@ func TestSearch_BacklogOfVisibleAgents(t *testing.T) {
 	wantGaps(t, w.find(admin, "node:master", 1, ""))
 	wantGaps(t, w.find(user(t, `{"rbac_mode":"white","agent:read":{"agent:id:001":"allow"}}`), "", 1, ""))
 }
+
+func TestOpenSearch_FillsLosses(t *testing.T) {
+	w := newIndexedWorld(t, "a")
+	now := hoursAgo(0)
+	ago := func(hours time.Duration) time.Time { return now.Add(-hours * time.Hour) }
+	line := func(name string, hours time.Duration) string { return lineAt(ago(hours), testAlert{name: name}) }
+	w.nodes[0].write(daysAgo(0), line("restored", 9)+line("new", 1))
+	w.send("prod", "a", line("restored", 9)+line("lost", 8)+line("new", 1))
+	w.send("prod", "former", line("delivered", 5))
+	w.losses = []Loss{
+		{Node: "a", From: ago(9).Add(time.Millisecond), Newest: ago(8), Until: ago(7), Cause: Vanished},
+		{Node: "former", From: ago(5), Newest: ago(4), Until: ago(3), Cause: Left},
+	}
+	found := w.ask(admin, Query{Since: "24h", Rows: 10})
+	wantNames(t, found, "new delivered lost restored")
+	wantGaps(t, found, "former: It has left")
+	wantNames(t, w.ask(user(t, `{"rbac_mode":"white","agent:read":{"agent:id:001":"allow"}}`), Query{Rows: 10}), "")
+}
