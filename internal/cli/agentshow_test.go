@@ -22,7 +22,7 @@ func TestAgentsShowAndRestart(t *testing.T) {
 	worker := f.Nodes[1]
 	t.Setenv(command.PasswordVariable, apitest.AdminPassword)
 	name := apitest.Items[struct{ Name string }](worker.Admin().Get("/agents?agents_list=001"))[0].Name
-	keepalive := regexp.MustCompile(`last.keep.*`)
+	keepalive := regexp.MustCompile(`(last.keep|as.of).*`)
 	for line, want := range map[string]string{
 		"show " + name:      `(?s)^ agent 001 +` + name + `\n.* state +active\n.* groups +default, group1\n.* packages +2\n ports +none reported\n.* base +1 +3 +2 +75%\n$`,
 		"show 1 --json":     `(?s)"groups": \[\s+"default",.*"packages": 2,\s+"ports": 0,.*"policy_id": "base",.*"fail": 1,`,

@@ -35,7 +35,7 @@ func TestData_EachKindFitsItsOperation(t *testing.T) {
 		return ctl.Outcome{IsList: true}, nil
 	})
 	for kind := range dataKinds {
-		if _, _, err := admin.Data(t.Context(), "001", DataQuery{Kind: kind}); err != nil {
+		if _, err := admin.Data(t.Context(), "001", DataQuery{Kind: kind}); err != nil {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}
