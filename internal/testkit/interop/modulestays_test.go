@@ -80,6 +80,10 @@ func TestModules_AnswersFollowTheAgent(t *testing.T) {
 		t.Errorf("the moves have raised %d alerts about policies", after-before)
 	}
 
+	b.start() // its return changes nothing
+	l.waitEqual()
+	l.waitAnswers(a, resultsBefore)
+
 	// A node that has lost the database gets all tables back.
 	a.end(syscall.SIGKILL)
 	a.remove("queue/db/001.db")
