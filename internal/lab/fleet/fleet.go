@@ -41,6 +41,11 @@ type Options struct {
 	// identity and follows the master's settings. Otherwise they share a key. New then runs
 	// the master briefly, before it calls Prepare.
 	Join bool
+	// BeforeJoin, if not nil, is called before that run, so that the others join with its changes.
+	BeforeJoin func(master *Node) error
+	// Publish, if not nil, returns the address at which the others reach a node's ElectionPort,
+	// as behind NAT. It is called once for each node, and needs Join.
+	Publish func(n *Node) string
 	// Dir is an existing directory in which the nodes are installed; empty for a new
 	// temporary one.
 	Dir string
@@ -157,6 +162,9 @@ func (f *Fleet) plan() ([]*Node, error) {
 		}
 		if i > o.Workers {
 			n.Name, n.Role = roleWitness, roleWitness
+		}
+		if o.Publish != nil {
+			n.published = o.Publish(n)
 		}
 		n.Home, nodes[i] = filepath.Join(f.dir, n.Name), n
 	}

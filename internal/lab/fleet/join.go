@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -29,6 +30,11 @@ func (n *Node) Run(ctx context.Context, input string, args ...string) (string, e
 // them join.
 func (f *Fleet) joinAll(ctx context.Context, others []*Node) (err error) {
 	master := f.Master()
+	if f.options.BeforeJoin != nil {
+		if err := f.options.BeforeJoin(master); err != nil {
+			return err
+		}
+	}
 	if err := master.Start(); err != nil {
 		return err
 	}
@@ -37,18 +43,7 @@ func (f *Fleet) joinAll(ctx context.Context, others []*Node) (err error) {
 	}
 	defer func() { err = errors.Join(err, master.Stop(ctx)) }()
 	for _, n := range others {
-		invite := []string{"ctl", "invite"}
-		switch {
-		case n.Role == roleWitness:
-			invite = append(invite, "--witness")
-		case n.Eligible:
-			invite = append(invite, "--master-eligible")
-		}
-		token, err := master.Run(ctx, "", invite...)
-		if err == nil {
-			_, err = n.Run(ctx, token, n.joinArguments()...)
-		}
-		if err != nil {
+		if err := n.Join(ctx, master); err != nil {
 			return err
 		}
 		f.add(n)
@@ -56,10 +51,36 @@ func (f *Fleet) joinAll(ctx context.Context, others []*Node) (err error) {
 	return nil
 }
 
-func (n *Node) joinArguments() []string {
-	args := []string{ //nolint:prealloc // runs once for each node
-		"join", "--token-file", "-", "--name", n.Name, "--listen", "127.0.0.1", "--port", strconv.Itoa(n.ElectionPort), "--metrics", n.Metrics,
+// Join lets the stopped node join with an invitation of master. It creates the node's home, or
+// gives an existing home a new identity.
+func (n *Node) Join(ctx context.Context, master *Node) error {
+	invite := []string{"ctl", "invite"}
+	switch {
+	case n.Role == roleWitness:
+		invite = append(invite, "--witness")
+	case n.Eligible:
+		invite = append(invite, "--master-eligible")
 	}
+	if master.published != "" {
+		invite = append(invite, "--address", master.published)
+	}
+	token, err := master.Run(ctx, "", invite...)
+	if err != nil {
+		return err
+	}
+	_, err = n.Run(ctx, token, n.joinArguments()...)
+	return err
+}
+
+func (n *Node) joinArguments() []string {
+	args := []string{"join", "--token-file", "-"}
+	if n.published != "" && (n.Eligible || n.Role == roleWitness) {
+		args = append(args, "--address", n.published)
+	}
+	if _, err := os.Stat(n.Home); err == nil {
+		return append(args, "--again")
+	}
+	args = append(args, "--name", n.Name, "--listen", "127.0.0.1", "--port", strconv.Itoa(n.ElectionPort), "--metrics", n.Metrics)
 	if n.Role == roleWitness {
 		return args
 	}

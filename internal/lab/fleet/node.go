@@ -46,7 +46,8 @@ type Node struct {
 	Eligible     bool // the node is master-eligible (see Options.Masters)
 	ElectionPort int  // the port for elections, if the node is or later becomes master-eligible
 
-	fleet *Fleet
+	fleet     *Fleet
+	published string // the result of Options.Publish
 
 	mu      sync.Mutex
 	program string   // the executable for the next Start

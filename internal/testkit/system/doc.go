@@ -17,6 +17,7 @@
 //	health_        the verdict on the cluster, and the alerts about it
 //	page_          the page without a browser
 //	soak_          everything at once, for a long time
+//	truth_         random faults, after which a model judges the cluster's answers
 //
 // A test gets its nodes in one of two ways. startCluster runs each node as a process, a copy
 // of the test binary, which the test can kill and send commands to. apitest.Start runs the

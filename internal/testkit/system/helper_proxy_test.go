@@ -22,14 +22,17 @@ type proxy struct {
 
 	mu     sync.Mutex
 	target string
-	closed bool // refuse new connections
+	closed bool                // refuse new connections
+	blocks func(net.Conn) bool // if not nil, it selects connections to refuse
 	conns  map[net.Conn]bool
 	held   chan struct{} // if not nil, forwarding blocks until this is closed
 }
 
-func newProxy(t *testing.T) *proxy {
+func newProxy(t *testing.T) *proxy { return newProxyAt(t, "127.0.0.1:0") }
+
+func newProxyAt(t *testing.T, address string) *proxy {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // returns immediately
+	l, err := net.Listen("tcp", address) //nolint:noctx // returns immediately
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,9 +52,7 @@ func newProxy(t *testing.T) *proxy {
 // route configures a worker to connect to its master through the proxy. Call it before
 // the worker starts.
 func (p *proxy) route(n *fleet.Node) error {
-	p.mu.Lock()
-	p.target = fmt.Sprintf("127.0.0.1:%d", n.Port)
-	p.mu.Unlock()
+	p.leadTo(fmt.Sprintf("127.0.0.1:%d", n.Port))
 	path := filepath.Join(n.Home, "etc/ossec.conf")
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -63,6 +64,25 @@ func (p *proxy) route(n *fleet.Node) error {
 		return fmt.Errorf("%s does not name the master's port", path)
 	}
 	return os.WriteFile(path, []byte(changed), 0o640)
+}
+
+// leadTo sets the target of new connections.
+func (p *proxy) leadTo(target string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.target = target
+}
+
+// block closes the connections that blocks selects, and refuses new ones of that kind.
+func (p *proxy) block(blocks func(net.Conn) bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.blocks = blocks
+	for c := range p.conns {
+		if blocks != nil && blocks(c) {
+			c.Close()
+		}
+	}
 }
 
 func (p *proxy) serve() {
@@ -89,18 +109,26 @@ func (p *proxy) serve() {
 	}
 }
 
-func (p *proxy) add(conns ...net.Conn) bool {
+func (p *proxy) add(client, server net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, c := range conns {
-		p.conns[c] = true
+	if p.closed || p.blocks != nil && p.blocks(client) {
+		return false
 	}
-	return !p.closed
+	p.conns[client], p.conns[server] = true, true
+	return true
+}
+
+func (p *proxy) remove(c net.Conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.conns, c)
+	c.Close()
 }
 
 // forward copies bytes in one direction until either connection ends.
 func (p *proxy) forward(to, from net.Conn) {
-	defer from.Close()
+	defer p.remove(from)
 	defer to.Close()
 	buffer := make([]byte, 32<<10)
 	for {
