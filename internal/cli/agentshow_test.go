@@ -1,12 +1,16 @@
 package cli
 
 import (
+	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"testudo/internal/cli/command"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/sqlfile"
 )
 
@@ -35,13 +39,19 @@ func TestAgentsShowAndRestart(t *testing.T) {
 		"restart no --json": `(?s)"sent": false,\s+"error": "agent no: .*"failed": 1.*1 of 1 restart failed`,
 	} {
 		words := append([]string{"agents"}, strings.Fields(line)...)
-		local := output(t, append(words, "--home", worker.Home)...)
-		remote := output(t, append(words, "--url", worker.URL, "--ca", worker.Path("api/configuration/ssl/server.crt"))...)
-		for _, got := range []string{local, remote} {
-			if !regexp.MustCompile(want).MatchString(got) {
-				t.Errorf("%s: got\n%s\nwant %s", line, got, want)
-			}
+		// An agent isn't active while it follows an earlier line's restart.
+		await := func(flags ...string) (got string) {
+			check.Within(t, time.Minute, func() string {
+				got = output(t, slices.Concat(words, flags)...)
+				if !regexp.MustCompile(want).MatchString(got) {
+					return fmt.Sprintf("%s: got\n%s\nwant %s", line, got, want)
+				}
+				return ""
+			})
+			return got
 		}
+		local := await("--home", worker.Home)
+		remote := await("--url", worker.URL, "--ca", worker.Path("api/configuration/ssl/server.crt"))
 		if !strings.Contains(local, "testudo:") && keepalive.ReplaceAllString(local, "") != keepalive.ReplaceAllString(remote, "") {
 			t.Errorf("%s: locally\n%s\nthrough the API\n%s", line, local, remote)
 		}
