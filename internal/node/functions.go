@@ -45,6 +45,7 @@ type apiFunctions struct {
 // them.
 type nodeState interface {
 	isStarting(daemon string) bool
+	isCatchingUp() bool
 	receivedEvents() uint64
 	analyser() *analyser.Service
 	vitals() survey.Vitals
@@ -55,7 +56,7 @@ type nodeState interface {
 func newFunctions(b *base, files *files, db *database, tokens *auth.Service, state nodeState, calls dapi.Caller, handlers operator.Handlers) *apiFunctions {
 	s, cfg := &apiFunctions{manager: managerFunctions(b, state, calls)}, b.cfg
 	analyses := b.plan.Embeds(config.AnalysisService)
-	agents, changes := agentFunctions(b, db)
+	agents, changes := agentFunctions(b, db, state)
 	ruleset := rulesetapi.New(rulesetapi.Config{Home: b.home, ExternalAnalysis: !analyses, Loads: uploadCheck(cfg)})
 	modules := moduleapi.Config{Home: b.home, Database: db.queries, Agents: changes, Release: b.releases.presented}
 	if db.stays != nil {
@@ -90,9 +91,10 @@ func newFunctions(b *base, files *files, db *database, tokens *auth.Service, sta
 
 // agentFunctions returns the API functions for agents and groups: first those that
 // read, then those that make changes.
-func agentFunctions(b *base, db *database) (*agentapi.API, *agentapi.Changes) {
+func agentFunctions(b *base, db *database, state nodeState) (*agentapi.API, *agentapi.Changes) {
 	read, change := db.read, db.change
 	read.Home, read.Release = b.home, b.releases.presented
+	read.IsCatchingUp = state.isCatchingUp
 	change.Home, change.Dir, change.Log, change.Reader = b.home, b.cfg.Home, b.log, agentapi.New(read)
 	change.Keys = b.keys
 	return change.Reader, agentapi.NewChanges(change)

@@ -75,6 +75,9 @@ func (n *Node) isStarting(daemon string) bool {
 		daemon == home.APIDaemon && !n.http.serving()
 }
 
+// isCatchingUp reports whether the node is a starting worker that may lack agents or their groups.
+func (n *Node) isCatchingUp() bool { return !n.gate.HasGroups() && n.roles.latest().worker != nil }
+
 // restarter returns the function that asks for a restart of the node, or nil if it can't restart.
 func (n *Node) restarter() func() { return n.execd.restart }
 

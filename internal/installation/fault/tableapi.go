@@ -139,6 +139,7 @@ var apiCodes = map[Code]definition{
 		"The node fetches it from the agent's previous node, or from the agent once that is connected. To get all of it at once, restart the agent.",
 	},
 	DataUnreachable: {ClassBadRequest, "The answer lacks the agent", "Start that node, or wait until the agent has connected to another one."},
+	CatchingUp:      {ClassBadRequest, "A node is still starting", "Repeat the request when the node is ready; 'testudo status' shows that."},
 
 	NoScanner: {ClassBadRequest, "This node has no vulnerability scanner", "Testudo does not scan for vulnerabilities. Give the inventory from /syscollector to a scanner of your choice."},
 }

@@ -68,6 +68,9 @@ type Config struct {
 	Now      func() time.Time // defaults to time.Now
 
 	Release *release.Current // the version that the node presents
+
+	// IsCatchingUp, if not nil, reports whether the node may still lack agents or their groups.
+	IsCatchingUp func() bool
 }
 
 // API implements the read-only functions for agents and groups.

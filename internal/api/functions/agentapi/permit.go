@@ -112,6 +112,9 @@ func (a *API) splitByExistence(ctx context.Context, p *permit, allowed []string)
 func (a *API) members(ctx context.Context, group string) (ids []string, err error) {
 	s := query.Statement{SQL: "SELECT id FROM agent WHERE id > 0 ORDER BY 1", Columns: 1}
 	if group != "*" {
+		if err := a.checkCaughtUp(); err != nil {
+			return nil, err
+		}
 		s.SQL = "SELECT id_agent FROM belongs JOIN `group` ON `group`.id = id_group WHERE `group`.name = ? ORDER BY 1"
 		s.Args = []any{group}
 	}
@@ -120,6 +123,15 @@ func (a *API) members(ctx context.Context, group string) (ids []string, err erro
 		return nil
 	})
 	return ids, dbError(err)
+}
+
+// checkCaughtUp fails on a starting worker, whose answer would silently lack agents, or ignore a
+// policy that denies their group.
+func (a *API) checkCaughtUp() error {
+	if a.cfg.IsCatchingUp != nil && a.cfg.IsCatchingUp() {
+		return fault.New(fault.CatchingUp, "it hasn't got all agents and their groups yet")
+	}
+	return nil
 }
 
 // addFailures records the unknown and the denied agents in r as failed items. The

@@ -60,6 +60,10 @@ func (x *Changes) resolveScope(ctx context.Context, c *dapi.Call, action, kind s
 	}
 	switch kind {
 	case agentID:
+		isForAll := !asked.given || c.Broadcasting
+		if err := x.cfg.Reader.checkCaughtUp(); err != nil && isForAll {
+			return nil, err
+		}
 		ask.All = x.allAgents
 		ask.Members = func(group string) ([]string, error) {
 			if x.cfg.Reader.cfg.Database == nil {

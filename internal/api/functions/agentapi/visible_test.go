@@ -5,8 +5,10 @@ import (
 	"testing"
 
 	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/fault"
 	"testudo/internal/testkit/check"
 )
 
@@ -39,6 +41,22 @@ func TestVisible(t *testing.T) {
 			t.Errorf("%s {%s} in the group %q: got %s, want %s", c.mode, c.entries, c.group, got, c.want)
 		}
 	}
+}
+
+func TestStartingWorker_RefusesWhatItCannotKnow(t *testing.T) {
+	changes := newFixture(t, "m3", allInDatabase).changes
+	changes.cfg.Reader.cfg.IsCatchingUp = func() bool { return true }
+	limited, err := rbac.Parse([]byte(`{"rbac_mode": "black", "agent:read": {"agent:group:web": "deny"}}`))
+	check.Must(t, err)
+	if _, err := changes.cfg.Reader.Visible(t.Context(), limited, ""); !fault.Has(err, fault.CatchingUp) {
+		t.Errorf("a policy with a group: got %v", err)
+	}
+	call := &dapi.Call{Permissions: limited}
+	if _, err := changes.Select(t.Context(), call, "sca:read", nil); !fault.Has(err, fault.CatchingUp) {
+		t.Errorf("all agents: got %v", err)
+	}
+	_, err = changes.Select(t.Context(), call, "sca:read", []string{"001"})
+	check.Must(t, err)
 }
 
 func TestVisible_DeniedAnyGroupCoversAgentWithoutGroup(t *testing.T) {
