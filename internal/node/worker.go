@@ -214,19 +214,17 @@ func (s *roleRunner) workerAgents(w *workerRole) []member.Exchange {
 		groups.AwaitRescue = w.keySync.AwaitRescue
 	}
 	w.memberships = agentgroups.NewWorker(groups, s.db.groupSink)
-	exchanges := []member.Exchange{
-		agentinfo.NewWorker(agentinfo.WorkerConfig{
-			Node: s.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: pushInterval, Ask: w.daemons.Ask,
-		}, s.db.infoSource),
-		w.memberships,
-	}
+	reports := agentinfo.NewWorker(agentinfo.WorkerConfig{
+		Node: s.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: pushInterval, Ask: w.daemons.Ask,
+	}, s.db.infoSource)
 	if s.db.store == nil {
-		return exchanges
+		return []member.Exchange{reports, w.memberships}
 	}
-	return append(exchanges, agentcopy.Worker{
+	copies := agentcopy.Worker{
 		Store: s.db.store, AlertAge: s.cfg.Agents.DisconnectionTime + s.cfg.Agents.DisconnectionAlertTime,
 		Declines: !s.plan.Embeds(config.ListenerService), // Wazuh's daemons take a worker's active agents for its own
-	})
+	}
+	return []member.Exchange{reports, w.memberships, copies}
 }
 
 // workerCluster builds the part that connects to the master and runs the exchanges.
