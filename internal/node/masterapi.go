@@ -189,11 +189,10 @@ func (s *roleRunner) masterKey(ctx context.Context, r *role, lease ledger.Lease)
 	return err
 }
 
-// registered returns the nodes that any elected master has admitted, and none has forgotten. It
-// returns nil on a fixed master, which has met all its workers itself.
+// registered returns the nodes that earlier masters have admitted, and none has forgotten.
 func (m *masterRole) registered(lease ledger.Lease) []string {
 	if lease == nil {
-		return nil
+		return m.holdings.Inherited()
 	}
 	return slices.Concat(m.authority.Joined(), m.sharedKey.Users())
 }

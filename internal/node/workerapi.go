@@ -43,7 +43,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	restarts := &rollout.Worker{Node: s.restarts, FollowState: func() (bool, string) { return w.settings.FollowState() }}
 	w.balance = &balance.Worker{Name: s.cfg.Cluster.NodeName, Node: s.agentPort}
 	w.drops = s.workerDrops()
-	w.holdings = &holdings.Worker{Shelf: s.functions.shelf}
+	w.holdings = &holdings.Worker{Shelf: s.functions.shelf, Home: s.home}
 	r.commands = localsock.Commands{
 		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Operator: w.handlers(s.nameMaster(w, nodes)),
 		DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },

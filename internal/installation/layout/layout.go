@@ -73,6 +73,7 @@ const (
 	GeneratedCommands = "queue/alerts/testudo-ar.conf"      // the lines of ar.conf that the node wrote, and so may replace
 	UpgradesDir       = "queue/tasks/testudo-upgrades"      // agents' packages; exists only while there are jobs
 	SentReports       = "queue/db/testudo-reports.json"     // the last day that each recipient of each report has got
+	ClusterOutline    = "queue/db/testudo-outline.json"     // on a worker: the other nodes, and the gaps in their alerts
 	LastRestore       = "queue/db/testudo-restore.json"     // when the home was restored on a new disk, and from which backup
 	RetentionNotices  = "queue/db/testudo-retention.json"   // announced times of deletion, which a restart must not move
 	LogPositions      = "queue/db/testudo-localfile.json"   // how far this machine's log files have been read

@@ -70,6 +70,7 @@ var rows = []Row{
 	{TableFile("identity"), Archived, ToNode},
 	{TableFile("shared-key"), Archived, ToNode},
 	{TableFile("holdings") + "*", Archived, ToNode},
+	{ClusterOutline, Archived, ToNode},
 	{LastRestore, LeftOut, ToNode},
 	{TableFile("alarms"), LeftOut, ToNode}, // they describe the running cluster, not the archived one
 	{TableFile("own-alarms"), LeftOut, ToNode},

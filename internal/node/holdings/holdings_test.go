@@ -20,6 +20,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
@@ -54,13 +55,19 @@ func (w *world) at(hour int) { time.Sleep(time.Until(w.start.Add(time.Duration(h
 
 func (w *world) retention() int { return w.keepDays }
 
-func (w *world) elect() {
+func (w *world) newHome() confine.Dir {
 	home, err := confine.Open(w.TempDir())
 	check.Must(w, err)
 	check.Must(w, home.MkdirAll(layout.DatabaseDir, 0o750))
 	w.Cleanup(func() { home.Close() })
+	return home
+}
+
+func (w *world) elect() { w.open("m", w.newHome(), w.ledger.Elect()) }
+
+func (w *world) open(name string, home confine.Dir, lease ledger.Lease) {
 	w.Master = OpenMaster(w.Context(), MasterConfig{
-		Shelf: NewShelf(home.Name(), "m", w.retention), Home: home, Lease: w.ledger.Elect(), Health: status.NewBoard(), Log: slog.New(slog.DiscardHandler),
+		Shelf: NewShelf(home.Name(), name, w.retention), Home: home, Lease: lease, Health: status.NewBoard(), Log: slog.New(slog.DiscardHandler),
 		Members: func() []member.Member { return nil }, Absent: func() []member.Departure { return w.roster },
 	})
 }
@@ -283,12 +290,34 @@ func TestWorker_ReportsBeforeItStops(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.want()
 		w.raise(1)
-		worker := &Worker{Shelf: w.worker}
+		worker := &Worker{Shelf: w.worker, Home: w.newHome()}
 		_, _, stop := pairtest.Connect(w.T, "w", false, pairtest.Of(w.Offer), pairtest.Of(worker.Offer))
 		synctest.Wait()
 		worker.Flush(w.Context())
 		stop()
 		w.forget()
 		w.want("w left 1-1")
+	})
+}
+
+func TestWorker_PromotedByHandKnowsNodesAndGaps(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.raise(1)
+		w.want()
+		w.forget()
+		w.roster = []member.Departure{{Name: "absent"}, {Name: "heir"}}
+		home := w.newHome()
+		heir := &Worker{Shelf: NewShelf(home.Name(), "heir", w.retention), Home: home}
+		_, _, stop := pairtest.Connect(w.T, "heir", false, pairtest.Of(w.Offer), pairtest.Of(heir.Offer))
+		synctest.Wait()
+		w.round(w.Context(), time.Second)
+		stop()
+		for _, workers := range []string{"[absent heir]", "[]"} { // after a restart, the roster has them
+			w.open("heir", home, nil)
+			losses := w.Losses(w.Context())
+			if fmt.Sprint(w.Inherited()) != workers || len(losses) != 2 || losses[0].Node != "m" || !losses[1].From.Equal(time.Now()) {
+				w.Errorf("the workers are %q, and the losses %+v", w.Inherited(), losses)
+			}
+		}
 	})
 }

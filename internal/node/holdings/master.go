@@ -56,6 +56,8 @@ type Master struct {
 	searches chan struct{} // has an element for each round that a search waits for
 	due      chan struct{} // starts the next round early
 
+	inherited []string // see Inherited
+
 	saving sync.Mutex // guards saved; lock it before mu
 	saved  records
 
@@ -76,6 +78,9 @@ func OpenMaster(ctx context.Context, cfg MasterConfig) *Master {
 		searches: make(chan struct{}, maxRounds/2), due: make(chan struct{}, 1),
 	}
 	m.publish(saved)
+	if err := m.inherit(ctx); err != nil {
+		cfg.Log.Warn("Can't take over the previous master's list of nodes; absent nodes and lost alerts may go unmentioned.", "error", err)
+	}
 	return m
 }
 
@@ -171,8 +176,13 @@ func (m *Master) round(ctx context.Context, limit time.Duration) {
 		}
 	}
 	m.followRoster(askers)
+	o := m.snapshot().outline(m.cfg.Shelf.node)
+	digest := o.digest()
 	var asking sync.WaitGroup
 	for node, ask := range askers {
+		if node != o.Master {
+			ask = withOutline(ask, o, digest)
+		}
 		asking.Go(func() {
 			if err := m.check(ctx, node, ask); err != nil { // a search names such a node itself
 				m.cfg.Log.Debug("A node hasn't reported its files of alerts.", "node", node, "error", err)

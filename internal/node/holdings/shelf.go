@@ -45,6 +45,8 @@ func (f file) isEndKnown() bool { return f.Last.End > 0 }
 type question struct {
 	Known  string `json:"known,omitempty"`  // the digest of the older files that the master knows
 	Verify []file `json:"verify,omitempty"` // earlier states of files that the node has reported
+
+	Outline *outline `json:"outline,omitempty"` // if set, a worker only stores it
 }
 
 // report answers a question. If that has files to verify, only Kept is set.
@@ -61,6 +63,7 @@ type report struct {
 	// records that is left.
 	Kept []int64 `json:"kept,omitempty"`
 
+	Outline string `json:"outline,omitempty"` // the digest of the outline that a worker has stored
 	Failure string `json:"failure,omitempty"` // why a worker can't answer
 }
 

@@ -4,15 +4,21 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/platform/confine"
 )
 
 // Worker is a worker's end of the exchange.
 type Worker struct {
 	Shelf  *Shelf
+	Home   confine.Dir
 	master atomic.Pointer[session.Session]
+
+	mu      sync.Mutex
+	outline string // the digest of the stored outline
 }
 
 // Offer implements member.Exchange.
@@ -23,7 +29,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		if err != nil {
 			return report{}, err
 		}
-		return w.Shelf.answer(ctx, q)
+		return w.answer(ctx, q)
 	})
 	return func(context.Context) { w.master.Store(s) }
 }

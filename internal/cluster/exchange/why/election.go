@@ -90,7 +90,7 @@ func DescribeElection(s *replica.Status) *Election {
 		return e
 	case s.State == replica.StateJoining:
 		e.Summary = s.Name + " hasn't joined the master-eligible nodes yet."
-		e.Remedy = "Check that a majority of the nodes under masters in etc/testudo.yaml runs, each with its own name and address and the same etc/masters.key."
+		e.Remedy = "Check that a majority of the master-eligible nodes runs, each with its own name and address. Nodes under masters in etc/testudo.yaml also need the same etc/masters.key."
 		return e
 	case s.IsLeftOut():
 		e.Summary = s.Name + " takes no part in the election at present, although the others have a master."
