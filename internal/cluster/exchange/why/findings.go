@@ -102,7 +102,7 @@ var (
 	// minute (docs/troubleshooting.md#find-a-lost-node).
 	peerUnreadable = status.Declaration{Name: "peer-undecryptable", Severity: status.Warning, Title: "A peer can't join the cluster"}
 	// NoMaster means that this node can't reach a master, or none is elected.
-	NoMaster = status.Declaration{Name: "no-master", Severity: status.Critical, Title: "The master is down or can't be reached"}
+	NoMaster = status.Declaration{Name: "no-master", Severity: status.Critical, Title: "The master is down or can't be reached", CoveredBy: []string{"node-revoked"}}
 	// MasterMute means that the master can't write alerts, so the alerts about the cluster wait. One
 	// worker raises it, and only as an alert: the other reports show the cause.
 	MasterMute = status.Declaration{Name: "master-raises-no-alerts", Severity: status.Critical, Title: "The master can't raise alerts"}
