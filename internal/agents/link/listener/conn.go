@@ -20,6 +20,7 @@ import (
 
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/agents/link/eventqueue"
+	"testudo/internal/platform/monotime"
 	"testudo/internal/platform/rawsock"
 )
 
@@ -75,6 +76,7 @@ type conn struct {
 	replaced     atomic.Bool                // the agent has a newer connection; remaining events are still delivered
 	sealed       atomic.Bool                // the agent is leaving, and gets no more messages; see sendLast
 	paused       atomic.Bool                // the next listener takes over; see pause
+	lastBurst    monotime.Time              // when events last came in quick succession
 	pendingEntry *list.Element              // element of pendingConns.list, guarded by its mutex
 	out          outbox
 	done         chan struct{} // closed once all received messages are handled

@@ -54,6 +54,7 @@ func (c *conn) coalesce(size int) {
 		return
 	}
 	if size < readSize/4 && time.Since(c.lastEvents) < coalesceDelay {
+		c.lastBurst.Store(c.lastEvents)
 		time.Sleep(coalesceDelay)
 	}
 	c.hasEvents, c.lastEvents = false, time.Now()

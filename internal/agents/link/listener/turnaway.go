@@ -21,6 +21,10 @@ const (
 	// dismissBatch agents are asked to leave every dismissInterval: 2,000 a second.
 	dismissBatch    = 200
 	dismissInterval = 100 * time.Millisecond
+	// An agent drops the event that it is sending as it closes its connection. It reads its logs
+	// every two seconds, so the listener waits up to burstPatience for a silence of burstGap.
+	burstGap      = 100 * time.Millisecond
+	burstPatience = 2 * time.Second
 	// dismissPatience is how long a dismissed agent gets to close its connection, before the
 	// listener closes its own half. Agents older than Wazuh 4.3 leave only then.
 	dismissPatience = 3 * time.Second
@@ -68,6 +72,19 @@ type departure struct {
 
 	refuse bool  // see Shed
 	rank   int64 // Shed takes the highest first
+
+	putOff time.Time // when it first waited for the end of a burst
+}
+
+// awaitsPause reports whether the agent is in a burst of events, whose end is worth waiting for.
+func (d *departure) awaitsPause(now time.Time) bool {
+	if d.conn == nil || now.Sub(d.conn.lastBurst.Load()) > burstGap {
+		return false
+	}
+	if d.putOff.IsZero() {
+		d.putOff = now
+	}
+	return now.Sub(d.putOff) < burstPatience
 }
 
 // agentID returns "" for a connection that hasn't authenticated.
@@ -147,11 +164,16 @@ func (l *Listener) dismissNext(n int) bool {
 	if len(waiting) == 0 {
 		return false
 	}
-	n = min(n, len(waiting))
-	for _, d := range waiting[:n] {
-		l.dismiss(d)
+	dismissed := 0 // they move to the front
+	for i := 0; i < len(waiting) && dismissed < n; i++ {
+		if !waiting[i].awaitsPause(time.Now()) {
+			l.dismiss(waiting[i])
+			waiting[i], waiting[dismissed] = waiting[dismissed], waiting[i]
+			dismissed++
+		}
 	}
-	if waiting = waiting[n:]; len(waiting) == 0 {
+	waiting = waiting[dismissed:]
+	if len(waiting) == 0 {
 		waiting = nil // frees the array
 	}
 	a.setLeaving(waiting) // Shed hasn't changed the list, because it wasn't empty

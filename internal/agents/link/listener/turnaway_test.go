@@ -47,6 +47,27 @@ func TestTurnAway_ReadsWhatWasSent(t *testing.T) {
 	}
 }
 
+func TestTurnAway_WaitsBrieflyForAPause(t *testing.T) {
+	t.Parallel()
+	n := start(t, threeKeys, nil)
+	c := n.dial("tcp", threeKeys)
+	c.startUp()
+	conn := n.l.connections()[0]
+	check.Eventually(t, "that a burst is noticed", func() bool {
+		c.send("1:a:busy")
+		next(t, n.events)
+		return !conn.lastBurst.Load().IsZero()
+	})
+	c.startUp() // the reply shows that the burst is over
+	conn.lastBurst.Store(time.Now().Add(time.Hour))
+	began := time.Now()
+	n.l.TurnAway("it is drained")
+	c.expect("#!-force_reconnect")
+	if waited := time.Since(began); waited < burstPatience {
+		t.Errorf("an agent without a pause was sent away after %v", waited)
+	}
+}
+
 func TestTurnAway_OldAgentSeesTheEnd(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, nil)
