@@ -255,7 +255,11 @@ func TestEnrolment_History(t *testing.T) {
 	kills, cuts := e.injectFaults(harmful, time.Second, e.f.Workers())
 	others.Wait()
 	enrolling.Wait()
-	last := e.enrolLast()
+	// A worker that has missed the removal of most agents would hold it back for minutes.
+	for i := range min(e.h.Count().Done, 100) {
+		e.enrolLast(fmt.Sprint("late-", i))
+	}
+	last := e.enrolLast("last")
 	e.checkDetectsLoss(e.verdict(), last)
 	c := e.h.Count()
 	t.Logf("lines of removed agents stay: %t; %d kills of the master, %d of workers, %d cuts: %d registrations answered, %d refused, %d without answer, %d removals",

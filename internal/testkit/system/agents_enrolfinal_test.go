@@ -94,10 +94,10 @@ func (e *enrolTest) verdict() []keyhistory.Final {
 
 // enrolLast enrols an agent after all faults and removals, so nothing can excuse the loss
 // of its key.
-func (e *enrolTest) enrolLast() keyhistory.Entry {
+func (e *enrolTest) enrolLast(name string) keyhistory.Entry {
 	e.t.Helper()
 	master := e.f.Master()
-	r := e.h.Enrol(within(e.t, time.Minute), enrolAddress(master), keyhistory.Registration{Agent: "last", Node: master.Name, Name: "last"})
+	r := e.h.Enrol(within(e.t, time.Minute), enrolAddress(master), keyhistory.Registration{Agent: name, Node: master.Name, Name: name})
 	if r.Outcome != keyhistory.Done {
 		e.t.Fatalf("no enrolment after the faults: %s; the master's log ends:\n%s", r.Text, tail(master, 20))
 	}
