@@ -343,7 +343,8 @@ func (w *truth) askPackages(m *machine) string {
 			return w.judgeError(m, "the packages of all agents", err)
 		}
 		return w.judgeHosts(func(h *truthHost) string {
-			if names, isNamed := packagesOf(h, answer); !maySee(h) {
+			if !maySee(h) {
+				names, isNamed := packagesOf(h, answer)
 				return w.judgeHidden(isNamed || len(names) > 0)
 			}
 			return w.judgePackages(h, answer)
