@@ -52,6 +52,9 @@ func isVolatile(name string) bool {
 		in("queue/") && !strings.HasSuffix(name, ".db") || strings.HasSuffix(name, "-wal") || strings.HasSuffix(name, "-shm")
 }
 
+// stateTables are the tables that keep-alives and their copies change.
+var stateTables = []string{"t_keepalive", "t_silence", "labels"}
+
 // agentColumns are the columns of the agent table that keep-alives don't change.
 var agentColumns = []string{"id", "name", "register_ip", "internal_key", "group"}
 
@@ -66,7 +69,7 @@ func dumpTables(t *testing.T, path string) map[string]string {
 	conn.SetBusyTimeout(time.Minute)
 	columns := map[string]string{}
 	tables, err := sqlitedb.Tables(conn)
-	for _, table := range slices.DeleteFunc(tables, func(name string) bool { return name == "t_keepalive" }) {
+	for _, table := range slices.DeleteFunc(tables, func(name string) bool { return slices.Contains(stateTables, name) }) {
 		err = errors.Join(err, sqlitedb.SelectOnce(conn, "SELECT * FROM ["+table+"]", func(row *sqlitedb.Stmt) error {
 			for i := range row.ColumnCount() {
 				if name := row.ColumnName(i); table != "agent" || slices.Contains(agentColumns, name) {

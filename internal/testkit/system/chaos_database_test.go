@@ -126,11 +126,7 @@ func (r *reporter) next() (id int, command string, after dbRow) {
 
 // report writes until the connection is lost, and calls count for each acknowledged
 // write.
-func (r *reporter) report(ctx context.Context, home string, count func()) error {
-	conn, err := dialDatabase(ctx, home)
-	if err != nil {
-		return err
-	}
+func (r *reporter) report(ctx context.Context, conn *wdb.Conn, count func()) error {
 	defer conn.Close()
 	for {
 		id, command, after := r.next()
@@ -299,8 +295,10 @@ func burst(t *testing.T, n *fleet.Node, clients []*reporter, answers int64) (ans
 	enough := make(chan struct{})
 	g, ctx := errgroup.WithContext(within(t, time.Minute))
 	for _, r := range clients {
+		conn, err := dialDatabase(ctx, n.Home) // here, so that the kill comes after it
+		check.Must(t, err)
 		g.Go(func() error {
-			return r.report(ctx, n.Home, func() {
+			return r.report(ctx, conn, func() {
 				if count.Add(1) == answers {
 					close(enough)
 				}

@@ -383,6 +383,13 @@ func (k *kubelet) lowerMasters(values kubeObject) {
 	k.start("testudo-0")
 	check.Within(k.t, podPatience, func() string {
 		out, _ := k.pods["testudo-0"].exec("testudo", "status")
+		return problemUnless(strings.Contains(out, "No node has the alerts"), "the lost volumes have left no gap: %s", out)
+	})
+	check.Within(k.t, podPatience, func() string {
+		out, err := k.pods["testudo-0"].exec("testudo", "alerts", "gaps", "accept", "--all")
+		if err == nil {
+			out, _ = k.pods["testudo-0"].exec("testudo", "status")
+		}
 		return problemUnless(strings.Contains(out, "(master)") && strings.Contains(out, "Everything is well"), "%s", out)
 	})
 }

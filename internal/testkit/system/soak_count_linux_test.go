@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"testudo/api/client"
@@ -30,6 +31,12 @@ func (s *soak) checkAgents() {
 			return err == nil && c.Wrong == 0
 		})
 		db.Close()
+		s.await("no data of agent "+r.id.String()+" is in doubt", func() bool {
+			return !slices.ContainsFunc([]string{"GET /syscheck/%s", "GET /syscollector/%s/packages"}, func(request string) bool {
+				answer, err := s.call(s.t.Context(), r.node, fmt.Sprintf(request, r.id))
+				return err != nil || !strings.Contains(string(answer), `"total_failed_items": 0`)
+			})
+		})
 		packages += r.tables[3].Len()
 	}
 	if s.search != nil {

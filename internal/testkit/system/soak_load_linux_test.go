@@ -217,9 +217,8 @@ func (s *soak) visit(src *eventSource) {
 	})
 }
 
-var (
-	succeeded = regexp.MustCompile(`"error": ?0\b`)
-)
+// succeeded also accepts the notice of error 2090: a node checks its agents' data after a kill.
+var succeeded = regexp.MustCompile(`"error": ?0\b|"code": ?2090\b`)
 
 // operate does an operator's work at any node: it moves an agent to another group, searches,
 // and looks at the page.
