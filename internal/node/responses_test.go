@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/analysis/respond/execd"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fakeagent"
@@ -86,8 +87,9 @@ func (s site) responder(name string, at, master *Node) (*fakeagent.Agent, <-chan
 	s.must(err)
 	s.background(func(ctx context.Context) { a.Run(ctx) })
 	check.Eventually(s.T, "the master shows the agent at its node", func() bool {
-		row := rowOf(s.T, master, key.ID)
-		return strings.Contains(row, `"node_name":"`+at.cfg.Cluster.NodeName) && strings.Contains(row, `"active"`)
+		var route string // requests follow the copy in memory, which changes just after the row
+		s.must(master.db.store.EachNode(s.Context(), []agent.ID{key.ID}, func(_ agent.ID, node string) { route = node }))
+		return route == at.cfg.Cluster.NodeName && strings.Contains(rowOf(s.T, master, key.ID), `"active"`)
 	})
 	return a, commands
 }
