@@ -59,12 +59,14 @@ func TestOpenSearch_InventoryFollowsTheAgent(t *testing.T) {
 	key, err := enrol(t, m, enrolment.Request{Name: "web"})
 	s.must(err)
 
-	leave := s.sendInventory(key, w, `d:syscollector:{"type":"dbsync_hotfixes","operation":"INSERTED","data":{"checksum":"c","hotfix":"KB1"}}`)
-	await(`001_KB1{"wazuh":{"cluster":{"node":"w"}}}`)
+	change := func(operation, hotfix string) string {
+		return fmt.Sprintf(`d:syscollector:{"type":"dbsync_hotfixes","operation":%q,"data":{"checksum":"c","hotfix":%q}}`, operation, hotfix)
+	}
+	leave := s.sendInventory(key, w, change("INSERTED", "KB1"), change("INSERTED", "KB2"))
+	await(`001_KB1{"wazuh":{"cluster":{"node":"w"}}} 001_KB2{"wazuh":{"cluster":{"node":"w"}}}`)
 	leave()
-	s.sendInventory(key, m, `5:syscollector:{"component":"syscollector_hotfixes","type":"state",`+
-		`"data":{"attributes":{"checksum":"c","hotfix":"KB2"},"index":"KB2","timestamp":""}}`)
-	await(`001_KB2{"wazuh":{"cluster":{"node":"m"}}}`)
+	s.sendInventory(key, m, change("DELETED", "KB1"), change("INSERTED", "KB3"))
+	await(`001_KB2{"wazuh":{"cluster":{"node":"m"}}} 001_KB3{"wazuh":{"cluster":{"node":"m"}}}`)
 	if answer := callAuthSocket(t, m.cfg, `{"function":"remove","arguments":{"id":"001"}}`); !strings.Contains(answer, `"error":0`) {
 		t.Fatal(answer)
 	}
