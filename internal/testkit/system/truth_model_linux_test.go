@@ -148,7 +148,7 @@ func (w *truth) addShop() {
 	}
 }
 
-// explainFailure says how to repeat a failed sequence. With -artifacts, it keeps the nodes' logs.
+// explainFailure says how to repeat a failed sequence, and saves the nodes' logs.
 func (w *truth) explainFailure(shape string) {
 	if !w.t.Failed() {
 		return
