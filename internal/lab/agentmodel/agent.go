@@ -146,18 +146,21 @@ func (a *Agent) step(ctx context.Context) {
 		}
 	}
 	for _, reply := range replies {
-		a.handle(ctx, reply)
+		a.handle(ctx, id, reply)
 	}
 }
 
 // handle reacts to a reply of the form "COMPONENT dbsync RESULT JSON". Like the real agent, it
 // accepts a lower id than its own, and then ignores the replies to its own checks.
-func (a *Agent) handle(ctx context.Context, reply string) {
+func (a *Agent) handle(ctx context.Context, id int, reply string) {
 	component, rest, _ := strings.Cut(reply, " dbsync ")
 	result, data, _ := strings.Cut(rest, " ")
 	at := slices.IndexFunc(a.tables, func(t *Table) bool { return t.Component() == component })
 	var c fakeagent.Check
 	if at < 0 || json.Unmarshal([]byte(data), &c) != nil || c.ID > a.accepted[a.tables[at]] {
+		return
+	}
+	if c.ID >= epoch && c.ID < id { // a real agent's synchronisations are too far apart for late replies
 		return
 	}
 	t := a.tables[at]

@@ -123,17 +123,17 @@ func (a *syncingAgent) interrupt(rows int, fault func(*syncingAgent)) {
 	a.proxy.cut(true)
 	a.proxy.hold(false)
 	fault(a)
+	if a.compare().Wrong == 0 {
+		a.t.Fatal("the fault has lost no row")
+	}
 	a.proxy.cut(false)
 	a.resume <- struct{}{}
 	a.awaitConnection(connections + 1)
 }
 
-// repair checks that the tables differ, and that one synchronisation makes them agree.
+// repair checks that one synchronisation makes the tables agree.
 func (a *syncingAgent) repair() {
 	a.t.Helper()
-	if a.compare().Wrong == 0 {
-		a.t.Fatal("the fault has lost no row")
-	}
 	a.Synchronise()
 	check.Within(a.t, time.Minute, func() string {
 		if c := a.compare(); c.Wrong > 0 {
