@@ -160,6 +160,14 @@ func listenerHint(err error) string {
 // node has no such port.
 func (s *agentListener) ready() bool { return s.listener == nil || s.listener.Serving() }
 
+// setStalled sends the agents away at once while the node has no room for their events.
+func (s *agentListener) setStalled(is bool) {
+	if s.listener != nil {
+		s.listener.SetUrgent(is)
+	}
+	s.turnAwayIf(is, cannotWrite)
+}
+
 // turnAwayIf sends the agents to other nodes for a reason, or withdraws that reason.
 func (s *agentListener) turnAwayIf(holds bool, reason string) {
 	switch {

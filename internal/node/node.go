@@ -207,7 +207,7 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 		return err
 	}
 	n.add(newInventoryIndex(b, n.db, roles))
-	n.analysis, err = newAnalysis(b, n.files, n.db, n.sightings, roles, func(is bool) { n.listen.turnAwayIf(is, cannotWrite) }) // Late: n.listen is built later
+	n.analysis, err = newAnalysis(b, n.files, n.db, n.sightings, roles, func(is bool) { n.listen.setStalled(is) }) // Late: n.listen is built later
 	n.add(n.analysis)
 	if err != nil {
 		return err

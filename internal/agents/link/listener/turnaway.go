@@ -55,6 +55,7 @@ type admission struct {
 
 	authenticated atomic.Int64 // TCP connections of agents
 	sealed        atomic.Int64 // connections whose agents were asked to leave
+	isUrgent      atomic.Bool  // see SetUrgent
 
 	mu      sync.Mutex
 	reasons []string
@@ -114,6 +115,9 @@ func (l *Listener) TurnAway(reason string) {
 	}
 }
 
+// SetUrgent sets whether agents are sent away without waiting for a pause in their events.
+func (l *Listener) SetUrgent(is bool) { l.admission.isUrgent.Store(is) }
+
 // TakeBack withdraws a reason of TurnAway, if it holds. The port opens again once none is left.
 func (l *Listener) TakeBack(reason string) {
 	a := &l.admission
@@ -166,7 +170,7 @@ func (l *Listener) dismissNext(n int) bool {
 	}
 	dismissed := 0 // they move to the front
 	for i := 0; i < len(waiting) && dismissed < n; i++ {
-		if !waiting[i].awaitsPause(time.Now()) {
+		if a.isUrgent.Load() || !waiting[i].awaitsPause(time.Now()) {
 			l.dismiss(waiting[i])
 			waiting[i], waiting[dismissed] = waiting[dismissed], waiting[i]
 			dismissed++
