@@ -28,7 +28,7 @@ const (
 	linesASecond = 200
 )
 
-// truthHost is a host with an agent, and what is true of them. Like a real agent, it sleeps between
+// truthHost is a simulated agent and its state in the model. Like a real agent, it sleeps between
 // attempts, drops the lines that its queue can't hold meanwhile, and doesn't synchronise its
 // inventory when it reconnects.
 type truthHost struct {
@@ -63,7 +63,7 @@ type hostStay struct {
 	at       *machine
 	isOver   bool
 	isListed bool // the list of agents has shown the agent at this node
-	isBreak  bool // the node was killed, so it may have lost what was in the socket
+	isKilled bool // the node was killed, so the lines in its socket may be lost
 }
 
 // logLine is a message that must raise one alert.
@@ -214,7 +214,7 @@ func (h *truthHost) machineAt(address string) *machine {
 func (h *truthHost) Connected(server fakeagent.Server, _ time.Duration) {
 	h.w.record(func() {
 		m := h.machineAt(server.Address)
-		h.stay = &hostStay{at: m, isBreak: m.isKilled}
+		h.stay = &hostStay{at: m, isKilled: m.isKilled}
 		h.writeLine()
 	})
 }

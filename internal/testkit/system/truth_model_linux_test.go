@@ -47,7 +47,7 @@ type truth struct {
 	mu sync.Mutex // guards the hosts' records, and a machine's isKilled, isCutOff, rule and refusals
 }
 
-// machine is a node, and what is true of it.
+// machine is a node and its state in the model.
 type machine struct {
 	*fleet.Node
 	address      *proxy // leads to the node's cluster port, as a DNS name does; nil unless proxied

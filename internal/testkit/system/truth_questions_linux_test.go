@@ -291,7 +291,7 @@ func (w *truth) judgeLine(asked *machine, line *logLine, alerts []client.Alert, 
 			return w.lie(fmt.Sprintf("it has met version %d of the rule, not %d", version, line.rule))
 		}
 		return ""
-	case line.stay.isBreak && !line.isFound:
+	case line.stay.isKilled && !line.isFound:
 		return ""
 	case line.isFound && answer.isComplete && !w.isHealed:
 		return w.lie("a search no longer finds it, and calls itself complete: " + answer.remarks)

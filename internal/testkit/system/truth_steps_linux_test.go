@@ -101,7 +101,7 @@ func (w *truth) kill(m *machine) {
 	w.record(func() {
 		m.isDown, m.isKilled = true, true
 		for _, h := range w.hosts {
-			h.stay.isBreak = h.stay.isBreak || h.stay.at == m
+			h.stay.isKilled = h.stay.isKilled || h.stay.at == m
 		}
 	})
 	check.Must(w.t, m.Kill())
