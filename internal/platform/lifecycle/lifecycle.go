@@ -75,7 +75,7 @@ func (g *Group) Run(ctx context.Context) error {
 	early := make(chan *task, len(tasks))
 	var started []*task
 	for _, t := range tasks {
-		if ctx.Err() != nil || len(early) > 0 {
+		if ctx.Err() != nil {
 			break
 		}
 		t.start(ctx, early)

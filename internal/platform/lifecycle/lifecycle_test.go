@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -141,6 +142,21 @@ func TestGroup_AllOptionalTasksEnded(t *testing.T) {
 	}
 	if err := New(nil).Run(t.Context()); err != nil {
 		t.Errorf("empty group: %v", err)
+	}
+}
+
+func TestGroup_StartsTheTasksAfterOneThatHasEnded(t *testing.T) {
+	const count = 5000 // so that the first ends before the last starts
+	var ran atomic.Int32
+	g := New(nil)
+	for range count {
+		g.Add("short", func(context.Context) error {
+			ran.Add(1)
+			return nil
+		}, OptionalEnd)
+	}
+	if err := g.Run(t.Context()); err != nil || ran.Load() != count {
+		t.Errorf("%d of %d tasks have run: %v", ran.Load(), count, err)
 	}
 }
 
