@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -29,6 +30,8 @@ func lossyAnswers(lines int) func(target, text string) string {
 	}
 	return func(target, text string) string { return answers[target+" "+text] }
 }
+
+var dropAlert = regexp.MustCompile(`"agent":\{"id":"001","name":"web".*agent-dropped-lines.*"location":"testudo-health"`)
 
 // An agent drops lines at the master, and then more at a worker. Each line is announced once, and
 // both nodes warn about the agent's settings.
@@ -57,7 +60,7 @@ func TestDrops_OfAnAgentThatMoves(t *testing.T) {
 		want := fmt.Sprintf(`"agent_id":"001","agent_name":"web","lines":"%d"`, []int{900, 42}[i])
 		check.Eventually(t, "an alert has "+want, func() bool {
 			alerts, _ := os.ReadFile(filepath.Join(homes[0].Home, "logs/alerts/alerts.json"))
-			return strings.Contains(string(alerts), want) && strings.Count(string(alerts), "agent-dropped-lines") == i+1
+			return strings.Contains(string(alerts), want) && len(dropAlert.FindAll(alerts, -1)) == i+1
 		})
 	}
 	for _, c := range homes {

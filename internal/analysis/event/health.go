@@ -82,6 +82,10 @@ func (e *Event) decodeHealth() bool {
 	if !ok {
 		return false
 	}
+	if h.AgentID != "" { // the alert belongs to that agent, so the users of its groups see it
+		e.AgentID, e.Hostname, e.machine = h.AgentID, h.AgentName, ""
+		e.Location = "(" + h.AgentName + ") any->" + HealthSource
+	}
 	e.Decoder = HealthDecoder
 	e.Full = h.text()
 	e.Log = e.Full

@@ -104,7 +104,7 @@ func (c *converter) fromArchive(r *record) (m message, ok bool) {
 	switch {
 	case stateful[place] && !strings.HasPrefix(m.text, "ossec: ") && !strings.HasPrefix(m.text, "wazuh: "):
 		return m, r.skip(ofModule)
-	case m.location == event.HealthSource:
+	case place == event.HealthSource:
 		return m, r.skip(ofHealth)
 	case place == winevent.Location:
 		m.kind = windowsKind
