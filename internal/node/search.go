@@ -43,6 +43,9 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 	})
 	s.onClose(s.alerts.Close)
 	s.shelf = holdings.NewShelf(b.cfg.Home, b.cfg.Cluster.NodeName, func() int { return b.current().Testudo.Retention.AlertDays })
+	if analyses {
+		s.shelf.Spool = func() (time.Duration, time.Time) { return analysis().Backlog(), analysis().Spool().DamagedAt() }
+	}
 	host, _ := os.Hostname() // without it the analysis doesn't start, so no alert has it
 	s.indexed = alertapi.NewIndexer(alertapi.IndexerConfig{
 		Settings: func() *config.Indexer { return &b.current().Indexer }, Store: s.alerts, Cluster: b.cfg.Cluster.Name, Host: host,

@@ -37,7 +37,7 @@ func (s *Service) watch(ctx context.Context) error {
 	for lifecycle.Sleep(ctx, examineTime) {
 		waited, byLimit := s.behind.Total(), s.limit.waited()
 		if !s.isPaused() {
-			score = s.examine(score, max(waited-last, time.Duration(s.backlogAge.Load())), byLimit-limited)
+			score = s.examine(score, max(waited-last, s.Backlog()), byLimit-limited)
 		}
 		last, limited = waited, byLimit
 	}

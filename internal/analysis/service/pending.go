@@ -29,3 +29,6 @@ func (s *Service) Pending(since, until time.Time, visible func(agent.ID) bool) (
 	isUnwritten = s.IsStalled() && (until.IsZero() || until.Unix() > s.unwrittenSince.Load())
 	return isBehind, isUnwritten
 }
+
+// Backlog returns how long the oldest event has been waiting in the spool, in whole seconds.
+func (s *Service) Backlog() time.Duration { return time.Duration(s.backlogAge.Load()) }

@@ -46,7 +46,7 @@ func (s *Service) Statistics() Statistics {
 	st := Statistics{
 		Running: s.Running(), Received: total.received, Bytes: total.bytes, Malformed: total.refused, Analysed: total.processed,
 		Undecoded: make(map[string]uint64, len(moduleNames)), Behind: s.behind.Total(), Limited: s.limit.waited(), GaveUp: s.gaveUp.Load(),
-		Spool: s.spool.Statistics(), Backlog: time.Duration(s.backlogAge.Load()),
+		Spool: s.spool.Statistics(), Backlog: s.Backlog(),
 	}
 	for from, name := range moduleNames {
 		for _, w := range s.workers {

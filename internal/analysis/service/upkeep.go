@@ -91,7 +91,7 @@ func (s *Service) Worked() time.Duration { return time.Duration(s.worked.Load())
 
 func (s *Service) setStalled(isStalled bool) {
 	if !s.IsStalled() {
-		s.unwrittenSince.Store(time.Now().Add(-stallMargin - time.Duration(s.backlogAge.Load())).Unix())
+		s.unwrittenSince.Store(time.Now().Add(-stallMargin - s.Backlog()).Unix())
 	}
 	if s.isStalled.Swap(isStalled) != isStalled && s.c.Stalled != nil {
 		s.c.Stalled(isStalled)

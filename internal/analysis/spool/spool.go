@@ -73,7 +73,8 @@ type Spool struct {
 	answers   map[uint64][]note // by the event's sequence number; only Open changes it
 	room      wakeup.Broadcast
 	damaged   uint64 // bytes that were skipped because of damage
-	missing   int    // segments whose files were gone at Open
+	damagedAt time.Time
+	missing   int // segments whose files were gone at Open
 
 	waker        waker
 	spareSenders []*sender
@@ -168,9 +169,17 @@ func (s *Spool) Statistics() Statistics {
 	return st
 }
 
+// DamagedAt returns when the spool last found a damaged or missing part, or the zero time.
+func (s *Spool) DamagedAt() time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.damagedAt
+}
+
 // noteDamage counts and logs a damaged part of a file. The caller holds s.mu.
 func (s *Spool) noteDamage(name string, bytes int, cause string) {
 	s.damaged += uint64(max(bytes, 1))
+	s.damagedAt = time.Now()
 	s.damages.Fail(s.o.Log, slog.LevelError, "A part of the spool is damaged; the events in that part are lost, and all others are analysed.",
 		slog.String("file", filepath.Join(s.dir, name)), slog.Int("bytes", bytes), slog.String("cause", cause))
 	s.reportDamage()
@@ -183,7 +192,7 @@ func (s *Spool) reportDamage() {
 				"Check the disk, and that no program deletes files in " + s.dir + "."
 		}
 		return fmt.Sprintf("%d bytes of the spool were damaged; the events in them are lost.", s.damaged),
-			"After a power failure, nothing needs to be done. Otherwise check the disk; logs/cluster.log names the files."
+			"Unless the power has failed, check the disk; logs/cluster.log names the files."
 	})
 }
 

@@ -43,9 +43,10 @@ func (c *gapsAcceptCmd) Run(e *command.Env) error {
 }
 
 var causeTexts = map[alertapi.Cause]string{
-	alertapi.Left:     "the node has left",
-	alertapi.Vanished: "files are gone",
-	alertapi.Restored: "after its backup",
+	alertapi.Left:       "the node has left",
+	alertapi.Vanished:   "files are gone",
+	alertapi.Restored:   "after its backup",
+	alertapi.Unanalysed: "a damaged spool",
 }
 
 func showGaps(e *command.Env, flags *command.ClusterFlags, q holdings.Request) error {

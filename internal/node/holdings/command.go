@@ -96,8 +96,8 @@ var alertsLost = status.Declaration{
 
 // publish raises or clears alertsLost.
 func (m *Master) publish(all records) {
-	if text := all.describeOpen(alertapi.Vanished, alertapi.Restored); text != "" {
-		m.cfg.Health.Raise(alertsLost, text, "Put their files back, or run 'testudo alerts gaps accept --all'.")
+	if text := all.describeOpen(alertapi.Vanished, alertapi.Restored, alertapi.Unanalysed); text != "" {
+		m.cfg.Health.Raise(alertsLost, text, "Put lost files of alerts back, or run 'testudo alerts gaps accept --all'.")
 	} else {
 		m.cfg.Health.Clear(alertsLost)
 	}

@@ -127,6 +127,27 @@ func (w *world) want(want ...string) {
 	}
 }
 
+func TestMaster_ADamagedSpoolLeavesAGap(t *testing.T) {
+	inWorld(t, func(w *world) {
+		report := func(backlog time.Duration, damagedAt time.Time) {
+			w.worker.Spool = func() (time.Duration, time.Time) { return backlog, damagedAt }
+		}
+		w.raise(1, 5)
+		report(2*time.Hour, time.Time{})
+		w.want()
+		w.at(7)
+		w.startAs("w")
+		report(0, time.Now())
+		w.want("w unanalysed 3-7")
+		check.Must(w, w.accept(Request{AcceptAll: true}))
+		w.raise(9)
+		w.want("w unanalysed 3-7 accepted")
+		w.at(10)
+		report(0, time.Now())
+		w.want("w unanalysed 3-7 accepted", "w unanalysed 9-10")
+	})
+}
+
 func TestMaster_GrowthCompressionAndRetentionLoseNothing(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.keepDays = 1

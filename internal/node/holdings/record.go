@@ -27,6 +27,8 @@ type facts struct {
 	Stopped  int64 `json:"stopped,omitempty"` // set if the node has announced a stop since Seen
 	KeepDays int   `json:"keep_days,omitempty"`
 	HasLeft  bool  `json:"has_left,omitempty"`
+
+	Spool spoolState `json:"spool,omitzero"`
 }
 
 // loss is a file, or the end of one, that no node has any more.
@@ -84,7 +86,7 @@ func (r *record) updated(n *findings) *record {
 			l.From = min(max(l.From, kept+1), l.Until)
 		}
 	}
-	next.facts = facts{Started: n.Started, KeepDays: n.KeepDays}
+	next.facts = facts{Started: n.Started, KeepDays: n.KeepDays, Spool: n.Spool}
 	next.Seen = n.Now
 	next.Files = slices.Clone(n.Files)
 	for i, f := range next.Files {
@@ -99,6 +101,9 @@ func (r *record) updated(n *findings) *record {
 			l.From = min(max(l.From, kept+1), l.Until)
 			next.Losses = append(next.Losses, l)
 		}
+	}
+	if l, exists := r.spoolLoss(n.Spool); exists {
+		next.Losses = append(next.Losses, l)
 	}
 	if n.Restore.isNewsTo(r) {
 		next.Losses = append(next.Losses, loss{From: n.Restore.Kept + 1, Until: n.Restore.Restored.UnixMilli(), Cause: alertapi.Restored})
@@ -156,7 +161,7 @@ func (r *record) left(now int64) *record {
 // returned returns the record of a node that belongs to the cluster again. If the node had left
 // without ever reporting its files, isBack decides whether it has brought them along.
 func (r *record) returned(isBack func(loss) bool) *record {
-	next := r.without(func(l loss) bool { return l.From == 0 && isBack(l) }).clone()
+	next := r.without(func(l loss) bool { return l.From == 0 && l.Cause != alertapi.Unanalysed && isBack(l) }).clone()
 	next.HasLeft = false
 	next.Stopped = 0
 	return next

@@ -59,6 +59,8 @@ type report struct {
 	Files    []file   `json:"files"`              // the oldest first
 	IsKnown  bool     `json:"is_known,omitempty"` // Files leaves out the older files
 
+	Spool spoolState `json:"spool,omitzero"`
+
 	// Kept has an element for each of question.Verify: allKept, or the time of the last of its
 	// records that is left.
 	Kept []int64 `json:"kept,omitempty"`
@@ -93,6 +95,8 @@ func horizon(keepDays int) int {
 
 // Shelf describes the files of alerts of this node. It is safe for concurrent use.
 type Shelf struct {
+	Spool SpoolProbe // set it before the first use; nil if the analysis is external
+
 	node     string
 	dir      alertindex.Dir
 	keepDays func() int
@@ -147,6 +151,7 @@ func (s *Shelf) answer(ctx context.Context, q question) (r report, err error) {
 	r.KeepDays = s.keepDays()
 	r.Horizon = horizon(r.KeepDays)
 	r.Restore = s.restore
+	r.Spool = s.Spool.state()
 	return r, nil
 }
 

@@ -25,8 +25,8 @@ func (f *fallback) findLost(ctx context.Context) error {
 		aggs["lost"+strconv.Itoa(i)] = object{"filter": periods[i], "aggs": holdingAggs}
 	}
 	found, err := f.in.aggregate(ctx, new(problems), anyOf(periods...), aggs) // a failed shard leaves its period a gap
-	for i := range f.Lost {
-		if held := holdingOf(found.at("lost" + strconv.Itoa(i))); !held.first.IsZero() {
+	for i, l := range f.Lost {
+		if held := holdingOf(found.at("lost" + strconv.Itoa(i))); !held.first.IsZero() && l.Cause != Unanalysed {
 			f.delivered[i] = held
 		}
 	}

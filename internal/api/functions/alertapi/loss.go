@@ -12,9 +12,10 @@ type Cause string
 
 // The causes of a Loss.
 const (
-	Left     Cause = "left"     // the node was forgotten or renamed
-	Vanished Cause = "vanished" // the node lacks a file that it had, or the end of one
-	Restored Cause = "restored" // nobody knows what the node has raised after its backup
+	Left       Cause = "left"       // the node was forgotten or renamed
+	Vanished   Cause = "vanished"   // the node lacks a file that it had, or the end of one
+	Restored   Cause = "restored"   // nobody knows what the node has raised after its backup
+	Unanalysed Cause = "unanalysed" // events were lost in the node's spool, before they could raise alerts
 )
 
 // Loss is a period whose alerts a node had, and no node has now. It says nothing about agents.
@@ -42,6 +43,8 @@ func (l Loss) reason() string {
 		return "It has left the cluster with its alerts " + l.Period() + "."
 	case Restored:
 		return "It was restored from a backup, which lacks any alerts " + l.Period() + "."
+	case Unanalysed:
+		return "Its spool was damaged, so events " + l.Period() + " may never have been analysed."
 	default:
 		return "Its alerts " + l.Period() + " are no longer in its files."
 	}
@@ -63,9 +66,12 @@ func lossesIn(all []Loss, text string, since, until time.Time) []Loss {
 // describeLosses returns a gap for each open loss, and a note for each accepted one.
 func describeLosses(losses []Loss) (gaps []Gap, notes []string) {
 	for _, l := range losses {
-		if l.Accepted {
+		switch {
+		case l.Accepted && l.Cause == Unanalysed:
+			notes = append(notes, l.Node+" may lack alerts "+l.Period()+". An operator has accepted this gap.")
+		case l.Accepted:
 			notes = append(notes, "The alerts of "+l.Node+" "+l.Period()+" are gone. An operator has accepted this gap.")
-		} else {
+		default:
 			gaps = append(gaps, Gap{Node: l.Node, Partial: true, Reason: l.reason() + " An operator can accept this with 'testudo alerts gaps accept NODE'."})
 		}
 	}
@@ -82,7 +88,7 @@ func (r *round) merge() (*Result, wanted) {
 	return found, more
 }
 
-// isLost reports whether one of the losses is of a node's alerts between since and until.
+// isLost reports whether one of the losses is of a node's stored alerts between since and until.
 func isLost(losses []Loss, node string, since, until time.Time) bool {
-	return slices.ContainsFunc(losses, func(l Loss) bool { return l.Node == node && l.overlaps(since, until) })
+	return slices.ContainsFunc(losses, func(l Loss) bool { return l.Node == node && l.Cause != Unanalysed && l.overlaps(since, until) })
 }

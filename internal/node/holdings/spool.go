@@ -1,0 +1,40 @@
+package holdings
+
+import (
+	"cmp"
+	"time"
+
+	"testudo/internal/api/functions/alertapi"
+)
+
+// backlogMargin is by how much a reported backlog can be too short.
+const backlogMargin = 3 * time.Second
+
+// SpoolProbe returns the age of the oldest event in a node's spool, and when the spool last found
+// a damaged or missing part. That time is zero if it has found none since the node's start.
+type SpoolProbe func() (backlog time.Duration, damagedAt time.Time)
+
+// spoolState lets the master tell which period's events a damaged spool can have lost.
+type spoolState struct {
+	WaitingSince int64 `json:"waiting_since,omitempty"` // 0 if the analysis keeps up
+	DamagedAt    int64 `json:"damaged_at,omitempty"`
+}
+
+func (probe SpoolProbe) state() (s spoolState) {
+	if probe == nil {
+		return s
+	}
+	backlog, damagedAt := probe()
+	if backlog > 0 { // rounded, so that the record rarely changes
+		s.WaitingSince = time.Now().Add(-backlog - backlogMargin).Truncate(time.Minute).UnixMilli()
+	}
+	s.DamagedAt = max(damagedAt.UnixMilli(), 0)
+	return s
+}
+
+// spoolLoss returns the loss that a node's spool has had since the record was made.
+func (r *record) spoolLoss(now spoolState) (_ loss, exists bool) {
+	from := cmp.Or(r.Spool.WaitingSince, max(r.Seen-backlogMargin.Milliseconds(), 0))
+	exists = now.DamagedAt != 0 && now.DamagedAt != r.Spool.DamagedAt
+	return loss{From: min(from, now.DamagedAt), Until: now.DamagedAt, Cause: alertapi.Unanalysed}, exists
+}
