@@ -34,7 +34,7 @@ func newStartGate(ctx context.Context, b *base, files *files, db *database, role
 	return s
 }
 
-// progress returns what the role has of the cluster's state.
+// progress returns which parts of the cluster's state the role has.
 func (r *role) progress(db *database) readiness.Progress {
 	w := r.worker
 	if w == nil {

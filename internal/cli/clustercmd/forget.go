@@ -34,7 +34,7 @@ func (c *ctlForgetCmd) Run(e *command.Env) error {
 	return e.Print(forgotten(result) + goneWith(result))
 }
 
-// forgotten says what the master has done.
+// forgotten describes the outcome of the command.
 func forgotten(r why.ForgetResult) string {
 	name := screen.Printable(r.Node)
 	switch {

@@ -278,7 +278,7 @@ func (m *Master) check(ctx context.Context, node string, ask asker) error {
 	return nil
 }
 
-// examine asks a node for its files, and then whether those that have changed have only grown.
+// examine asks a node for its files, and then whether the changed files have only grown.
 func (all records) examine(ctx context.Context, known *record, ask asker) (*findings, error) {
 	older, _ := split(known.Files)
 	r, err := ask(ctx, question{Known: digest(older)})

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/statefile"
 )
 
-// outline is what a worker keeps of the master's records, in case an operator makes it the fixed
+// outline is a worker's summary of the master's records, in case an operator makes it the fixed
 // master. It has no keys of files, so a worker can't use it to close a gap.
 type outline struct {
 	Version int               `json:"version"`

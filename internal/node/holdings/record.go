@@ -12,7 +12,7 @@ import (
 // maxPeriods bounds the separate periods that are shown for one node.
 const maxPeriods = 16
 
-// record is what the master knows of the alerts of one node. The master replaces a record
+// record lists the files of alerts and the losses of one node. The master replaces a record
 // instead of changing it.
 type record struct {
 	facts
@@ -51,7 +51,7 @@ func (r *record) equals(other *record) bool {
 	return other != nil && r.facts == other.facts && slices.Equal(r.Files, other.Files) && slices.Equal(r.Losses, other.Losses)
 }
 
-// findings holds a node's report, and what it shows about the files that the master knew.
+// findings holds a node's report, and the present state of the files that the master knew.
 type findings struct {
 	report
 	byKey map[uint64]file
@@ -112,7 +112,7 @@ func (r *record) updated(n *findings) *record {
 	return next
 }
 
-// earlierState returns what r knows of a file, or else f.
+// earlierState returns r's entry for a file, or else f.
 func (r *record) earlierState(f file) file {
 	if i := slices.IndexFunc(r.Files, func(known file) bool { return known.Key == f.Key }); i >= 0 {
 		return r.Files[i]

@@ -61,7 +61,7 @@ type saved struct {
 
 var stateFile = statefile.File[saved]{Name: layout.Readiness, Mode: 0o640, Version: 1}
 
-// Progress says what the node's current role has received.
+// Progress lists the parts of the cluster's state that the node's current role has.
 type Progress struct {
 	HasMaster bool // the node is the master, or is connected to it
 	HasFiles  bool // the cluster's keys, rules and settings are in the home

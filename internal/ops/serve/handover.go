@@ -55,7 +55,7 @@ func (r *runner) prepareStop(process context.Context, built *node.Node) {
 	}
 }
 
-// findSuccessor returns what the stopping node may leave behind. If the process must exit, it also
+// findSuccessor returns which sockets the stopping node may keep open. If the process must exit, it also
 // sets r.deliver.
 func (r *runner) findSuccessor(process context.Context, cfg *config.Config) handover.Scope {
 	ctx, holder := context.WithoutCancel(process), filepath.Join(cfg.Home, layout.HandoverSocket)

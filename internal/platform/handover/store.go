@@ -20,7 +20,7 @@ import (
 	"testudo/internal/platform/rawsock"
 )
 
-// Scope says what a stopping server leaves to its successor.
+// Scope says which sockets a stopping server leaves to its successor.
 type Scope int
 
 // The scopes. Each includes the previous one.
@@ -162,7 +162,7 @@ func (s *Store) Keep(scope Scope) {
 	clear(s.open)
 }
 
-// Scope returns what a stopping server leaves to its successor.
+// Scope returns which sockets a stopping server leaves to its successor.
 func (s *Store) Scope() Scope {
 	if s == nil {
 		return Nothing

@@ -138,7 +138,7 @@ func (t *tx) setConnection(id agent.ID, c agentreport.Connection) error {
 	return err
 }
 
-// forgetState makes an agent one that has never connected.
+// forgetState resets an agent to never_connected.
 func (t *tx) forgetState(ours *record) error {
 	row := infoRow{hasLabels: true}
 	row.columns[colName] = value{kind: text, text: ours.name}

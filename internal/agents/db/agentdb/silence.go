@@ -127,7 +127,7 @@ func (s *Store) DueAlerts(timeout, delay time.Duration, limit int) (due []Silenc
 	return due
 }
 
-// MarkAlerted records that the silences have raised their alerts. It skips those that have ended.
+// MarkAlerted records that the silences have raised their alerts. It skips silences that have ended.
 func (s *Store) MarkAlerted(ctx context.Context, silences []Silence) error {
 	return s.write(ctx, false, func(t *tx) error {
 		for _, silence := range silences {

@@ -17,7 +17,7 @@ import (
 // maxGreeting bounds conn.greeting. A keep-alive is longer only with very many labels.
 const maxGreeting = 4 << 10
 
-// connState is what the next listener needs to go on reading a connection.
+// connState lets the next listener go on reading a connection.
 type connState struct {
 	Remote   netip.AddrPort `json:"remote"`
 	Greeting []byte         `json:"greeting,omitempty"`

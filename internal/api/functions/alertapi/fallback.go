@@ -19,7 +19,7 @@ type fallback struct {
 	before map[string]time.Time // the nodes whose alerts the indexer supplies, and up to when; zero if unlimited
 	former time.Time            // the limit for nodes that have left the cluster
 
-	delivered map[int]holding // what the indexer has of the losses, by their index in request.Lost
+	delivered map[int]holding // the indexer's alerts of each loss, by its index in request.Lost
 
 	notes []string
 	gaps  []Gap // of nodes that have no part

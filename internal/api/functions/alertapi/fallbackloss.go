@@ -12,7 +12,7 @@ func (in *indices) ofLoss(l Loss) object {
 	return allOf(oneOf(nodeName, []string{l.Node}, in.Store.cfg.Node), between(l.From, l.Until.Add(time.Millisecond)))
 }
 
-// findLost finds out what the indexer has of each lost period.
+// findLost looks up the indexer's first and last alert in each lost period.
 func (f *fallback) findLost(ctx context.Context) error {
 	f.delivered = map[int]holding{}
 	if len(f.Lost) == 0 {

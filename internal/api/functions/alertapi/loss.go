@@ -14,7 +14,7 @@ type Cause string
 const (
 	Left       Cause = "left"       // the node was forgotten or renamed
 	Vanished   Cause = "vanished"   // the node lacks a file that it had, or the end of one
-	Restored   Cause = "restored"   // nobody knows what the node has raised after its backup
+	Restored   Cause = "restored"   // the node may have raised alerts after its backup
 	Unanalysed Cause = "unanalysed" // events were lost in the node's spool, before they could raise alerts
 )
 

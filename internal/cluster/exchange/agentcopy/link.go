@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// compareInterval is how often a block is compared without a reason. That finds what a worker
+	// compareInterval is how often a block is compared without a reason. That finds states that a worker
 	// has lost, as by a restore of its database.
 	compareInterval = 10 * time.Minute
 	// maxRetryPause is the longest wait for a block that a worker couldn't store yet.
@@ -40,7 +40,7 @@ type link struct {
 	lead     int64                  // how many seconds the worker's clock is ahead
 }
 
-// progress says what a worker has of one block.
+// progress tracks a worker's copy of one block.
 type progress struct {
 	version   uint32    // the worker has been offered all changes up to this one
 	compareAt time.Time // when the sums are next compared
