@@ -13,7 +13,7 @@ import (
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/analysis/module/hostinfo"
 	analyser "testudo/internal/analysis/service"
-	"testudo/internal/cluster/exchange/handover"
+	"testudo/internal/cluster/exchange/agentdata"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
@@ -31,7 +31,7 @@ type stays struct {
 	hosts    *hostinfo.Decoder
 }
 
-type askNodes func(context.Context, handover.Question) (handover.Roll, error)
+type askNodes func(context.Context, agentdata.Question) (agentdata.Roll, error)
 
 // keepStays sets db.stays, unless one of Wazuh's daemons receives or analyses agents' reports.
 func (db *database) keepStays(ctx context.Context, b *base) (err error) {
@@ -72,7 +72,7 @@ func (s *stays) masterEnd(b *base, r *role) []member.Exchange {
 	if s == nil {
 		return nil
 	}
-	end := handover.NewMaster(b.cfg.Cluster.NodeName, s.keeper.Answer, func() bool { return len(r.master.absent()) > 0 })
+	end := agentdata.NewMaster(b.cfg.Cluster.NodeName, s.keeper.Answer, func() bool { return len(r.master.absent()) > 0 })
 	r.group.Add("handover of agents' data", func(ctx context.Context) error {
 		s.ask.Store(new(askNodes(end.Ask)))
 		defer s.ask.Store(nil)
@@ -86,22 +86,22 @@ func (s *stays) workerEnd() []member.Exchange {
 	if s == nil {
 		return nil
 	}
-	end := &handover.Worker{Answer: s.keeper.Answer}
+	end := &agentdata.Worker{Answer: s.keeper.Answer}
 	s.ask.Store(new(askNodes(end.Ask)))
 	return []member.Exchange{end}
 }
 
-func (s *stays) put(ctx context.Context, q handover.Question) (handover.Roll, error) {
+func (s *stays) put(ctx context.Context, q agentdata.Question) (agentdata.Roll, error) {
 	ask := s.ask.Load()
 	if ask == nil {
-		return handover.Roll{}, errRoleChanged()
+		return agentdata.Roll{}, errRoleChanged()
 	}
 	return (*ask)(ctx, q)
 }
 
 // AskAll implements stay.Cluster.
 func (s *stays) AskAll(ctx context.Context, request []byte) stay.Roll {
-	roll, err := s.put(ctx, handover.Question{Request: request})
+	roll, err := s.put(ctx, agentdata.Question{Request: request})
 	if err != nil {
 		return stay.Roll{Absent: true}
 	}
@@ -110,7 +110,7 @@ func (s *stays) AskAll(ctx context.Context, request []byte) stay.Roll {
 
 // Ask implements stay.Cluster.
 func (s *stays) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
-	roll, err := s.put(ctx, handover.Question{Node: node, Request: request})
+	roll, err := s.put(ctx, agentdata.Question{Node: node, Request: request})
 	return roll.Replies[node], err
 }
 

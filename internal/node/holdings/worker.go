@@ -3,7 +3,6 @@ package holdings
 import (
 	"context"
 	"encoding/json"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -46,26 +45,20 @@ func (w *Worker) Flush(ctx context.Context) {
 // handle answers up to limit requests at a time, in the background. A failure goes into the
 // reply, because the session would log an error in each round.
 func handle(mux *session.Mux, command string, limit int, answer func(context.Context, []byte) (report, error)) {
-	encode := func(r report) session.Reply {
-		text, _ := json.Marshal(r) // its times come from JSON
-		return session.OK(text)
-	}
-	open := make(chan struct{}, limit)
-	mux.HandleLate(command, func(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
-		select {
-		case open <- struct{}{}:
-		default:
-			respond(encode(report{Failure: "earlier requests are still open"}), nil)
-			return
+	handler := session.InBackground(limit, maxMessage, func(ctx context.Context, payload []byte) ([]byte, error) {
+		r, err := answer(ctx, payload)
+		if err != nil {
+			return nil, err
 		}
-		payload = slices.Clone(payload[:min(len(payload), maxMessage+1)]) // the session reuses its buffer
-		s.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
-			r, err := answer(ctx, payload)
-			<-open
+		return json.Marshal(r)
+	})
+	mux.HandleLate(command, func(ctx context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
+		handler(ctx, s, payload, func(reply session.Reply, err error) {
 			if err != nil {
-				r = report{Failure: err.Error()}
+				text, _ := json.Marshal(report{Failure: err.Error()}) // can't fail
+				reply = session.OK(text)
 			}
-			return encode(r), nil
+			respond(reply, nil)
 		})
 	})
 }

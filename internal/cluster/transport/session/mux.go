@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 )
@@ -51,6 +52,30 @@ type LateHandler func(ctx context.Context, s *Session, payload []byte, respond f
 func (s *Session) GoRespond(respond func(Reply, error), task func(context.Context) (Reply, error)) {
 	if !s.Go(func(ctx context.Context) { respond(task(ctx)) }) {
 		respond(Reply{}, ErrClosed)
+	}
+}
+
+// InBackground returns a handler that runs answer as a task of the session, for up to limit requests
+// at a time. It refuses further requests, and any that is longer than maxBytes.
+func InBackground(limit, maxBytes int, answer func(ctx context.Context, payload []byte) ([]byte, error)) LateHandler {
+	open := make(chan struct{}, limit)
+	return func(_ context.Context, s *Session, payload []byte, respond func(Reply, error)) {
+		if len(payload) > maxBytes {
+			respond(Reply{}, fmt.Errorf("a request of %d bytes is too long", len(payload)))
+			return
+		}
+		select {
+		case open <- struct{}{}:
+		default:
+			respond(Reply{}, errors.New("earlier requests are still open"))
+			return
+		}
+		payload = slices.Clone(payload) // the session reuses its buffer
+		s.GoRespond(respond, func(ctx context.Context) (Reply, error) {
+			reply, err := answer(ctx, payload)
+			<-open
+			return OK(reply), err
+		})
 	}
 }
 

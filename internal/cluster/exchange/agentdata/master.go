@@ -1,4 +1,4 @@
-package handover
+package agentdata
 
 import (
 	"context"
@@ -31,7 +31,8 @@ func NewMaster(name string, answer Answer, isAbsent func() bool) *Master {
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	handle(mux, maxRelayed, func(ctx context.Context, payload []byte) ([]byte, error) {
+	mux.Offer(feature)
+	mux.HandleLate(command, session.InBackground(maxRelayed, maxRequest, func(ctx context.Context, payload []byte) ([]byte, error) {
 		var q Question
 		if err := json.Unmarshal(payload, &q); err != nil {
 			return nil, fmt.Errorf("read the question: %w", err)
@@ -41,7 +42,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 			return nil, err
 		}
 		return json.Marshal(roll)
-	})
+	}))
 	return func(ctx context.Context) {
 		m.mu.Lock()
 		m.workers[s.Name()], m.disturbed = s, time.Now()

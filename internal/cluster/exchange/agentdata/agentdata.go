@@ -1,22 +1,17 @@
-// Package handover lets any node ask the others for an agent's data, through the master
+// Package agentdata lets any node ask the others for an agent's data, through the master
 // (docs/internals/stays.md#messages). It treats the requests and replies as opaque JSON.
-package handover
+package agentdata
 
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"slices"
 	"time"
-
-	"testudo/internal/cluster/transport/session"
 )
 
 const (
-	feature = "handover"
+	feature = "agentdata"
 	// command carries a question to the master, and its request on to a worker.
-	command = "t_handover"
+	command = "t_data"
 
 	maxRequest = 64 << 10
 	// maxRelayed is how many questions of one worker the master answers at a time, and maxOpen how
@@ -48,28 +43,4 @@ type Roll struct {
 	// Calm is how long the same nodes have been connected, with none absent. It is 0 if one of
 	// them doesn't know the exchange.
 	Calm time.Duration `json:"calm"`
-}
-
-// handle answers the command in the background, up to limit times at once.
-func handle(mux *session.Mux, limit int, answer Answer) {
-	open := make(chan struct{}, limit)
-	mux.Offer(feature)
-	mux.HandleLate(command, func(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
-		if len(payload) > maxRequest {
-			respond(session.Reply{}, fmt.Errorf("a request of %d bytes is too long", len(payload)))
-			return
-		}
-		select {
-		case open <- struct{}{}:
-		default:
-			respond(session.Reply{}, errors.New("too many requests for agents' data are open"))
-			return
-		}
-		payload = slices.Clone(payload) // the session reuses its buffer
-		s.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
-			reply, err := answer(ctx, payload)
-			<-open
-			return session.OK(reply), err
-		})
-	})
 }

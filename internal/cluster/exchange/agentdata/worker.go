@@ -1,4 +1,4 @@
-package handover
+package agentdata
 
 import (
 	"context"
@@ -18,7 +18,8 @@ type Worker struct {
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	handle(mux, maxOpen, w.Answer)
+	mux.Offer(feature)
+	mux.HandleLate(command, session.InBackground(maxOpen, maxRequest, w.Answer))
 	return func(ctx context.Context) {
 		w.master.Store(s)
 		<-ctx.Done()
