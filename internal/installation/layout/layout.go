@@ -45,7 +45,7 @@ const (
 const (
 	RunDir          = "var/run" // pid files and locks
 	DatabaseDir     = "queue/db"
-	AgentStays      = DatabaseDir + "/testudo-stays.json"
+	AgentStays      = DatabaseDir + "/testudo-stays.jsonl"
 	GlobalDB        = "queue/db/global.db"
 	ClusterDB       = "queue/db/cluster.db"            // the state of each synchronised file on each node
 	NotifyPositions = "queue/db/testudo-notifications" // how far each destination has read the alerts

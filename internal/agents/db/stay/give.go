@@ -104,7 +104,7 @@ func (k *Keeper) offer(a arrival) (o offer, found bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if stored := k.records[id]; stored != nil && stored.LeftAt != own.Heard {
-		stored.LeftAt, k.isDirty = own.Heard, true
+		stored.LeftAt, k.changed[id] = own.Heard, true
 	}
 	return o, true
 }

@@ -105,15 +105,17 @@ type Keeper struct {
 
 	saveFailures, fetchFailures logging.Recurring
 
+	journal journal
+
 	// importing keeps an agent's reports out during an import. Lock it before mu.
 	importing [256]sync.Mutex
 
 	mu         sync.Mutex
 	records    map[agent.ID]*record
 	recoveries map[agent.ID]*recovery
-	fetches    []*recovery // waiting for a task that fetches
-	policies   []string    // the policies that agents have reported here; at most maxPolicies
-	isDirty    bool        // the file lacks a change
+	fetches    []*recovery       // waiting for a task that fetches
+	policies   []string          // the policies that agents have reported here; at most maxPolicies
+	changed    map[agent.ID]bool // the records that have changed since the last save
 	lastRoll   time.Time
 	wasAbsent  bool // in the last roll
 }
@@ -144,7 +146,7 @@ func (k *Keeper) Arrive(id agent.ID, first uint64, isNew bool, before Line) {
 	defer k.mu.Unlock()
 	own, wasHere := k.recordLocked(id)
 	own.update(before)
-	own.LeftAt, k.isDirty = 0, true
+	own.LeftAt, k.changed[id] = 0, true
 	if follows(first, own.Last) {
 		if own.Doubt != 0 {
 			k.recoveryLocked(id).askAgain()
@@ -204,7 +206,7 @@ func (k *Keeper) confirmLocked(r *recovery, parts agenttable.Parts) {
 	r.record.Doubt &^= parts
 	r.record.setAsOf(parts, 0)
 	r.untouched &^= parts
-	k.isDirty = true
+	k.changed[r.id] = true
 	k.c.Confirmed(r.id, parts)
 }
 

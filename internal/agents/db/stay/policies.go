@@ -182,7 +182,7 @@ func (k *Keeper) notePolicy(id string) {
 	defer k.mu.Unlock()
 	if isAskable(id) && !slices.Contains(k.policies, id) {
 		k.policies = append(k.policies, strings.Clone(id))
-		k.policies, k.isDirty = k.policies[max(0, len(k.policies)-maxPolicies):], true
+		k.policies = k.policies[max(0, len(k.policies)-maxPolicies):]
 	}
 }
 

@@ -1,26 +1,8 @@
 package stay
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"io/fs"
-	"log/slog"
-	"maps"
-	"slices"
-	"time"
-
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/layout"
-	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/logging"
-	"testudo/internal/platform/statefile"
-)
-
-const (
-	saveChanges = 2 * time.Second // the pause between two saves; it also exceeds the time to commit a report
-	saveAnyway  = 5 * time.Minute
 )
 
 // record describes this node's copy of an agent's data. Times are Unix milliseconds; 0 is unknown.
@@ -83,88 +65,15 @@ func (r *record) doubt(parts agenttable.Parts) {
 
 func (r *record) hasLeft() bool { return r.LeftAt != 0 && r.LeftAt == r.Heard }
 
-type saved struct {
-	Version  int            `json:"version"`
-	Agents   map[int]record `json:"agents"`
-	Policies []string       `json:"policies,omitempty"`
-}
-
-var file = statefile.File[saved]{Name: layout.AgentStays, Mode: 0o640, Version: 1}
-
-// Open loads the stays. Without a readable file, each agent's data is in doubt from its next
-// connection. The caller must call Close after the listener has stopped.
-func Open(c Config) (*Keeper, error) {
-	c.Log = logging.OrDiscard(c.Log)
-	k := &Keeper{
-		c: c, arrived: make(chan struct{}, 1), queued: make(chan struct{}, 1),
-		records: map[agent.ID]*record{}, recoveries: map[agent.ID]*recovery{},
-	}
-	s, err := file.Load(c.Home)
-	for id, r := range s.Agents {
-		k.records[agent.ID(id)] = &r
-	}
-	k.policies = s.Policies
-	if err == nil {
-		return k, nil
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
-		c.Log.Warn("Can't read the record of agents' stays; the node checks each agent's data when it connects.", slog.Any("error", err))
-	}
-	k.isDirty = true // a rebuilt node must not later take the master's list of its agents for stays
-	err = c.Earlier(func(id agent.ID, heard time.Time) { k.records[id] = &record{Heard: heard.UnixMilli()} })
-	if err != nil {
-		return nil, fmt.Errorf("list the agents of this node: %w", err)
-	}
-	return k, nil
-}
-
-// Close saves the stays as they have ended.
-func (k *Keeper) Close() { k.save(true) }
-
-func (k *Keeper) keepSaved(ctx context.Context) {
-	last, pause := time.Now(), saveChanges
-	for lifecycle.Sleep(ctx, pause) {
-		k.mu.Lock()
-		isDue := k.isDirty || time.Since(last) > saveAnyway
-		k.mu.Unlock()
-		if isDue {
-			last = time.Now()
-			k.save(false)
-			pause = max(saveChanges, 50*time.Since(last))
-		}
-	}
-}
-
-// save writes the file, and forgets removed agents. A file that isn't final is read only after a crash
-// or from a backup. Reports may be lost then, so it has the stays that are under way in doubt.
-func (k *Keeper) save(isFinal bool) {
-	k.mu.Lock()
-	ids := slices.Collect(maps.Keys(k.records))
-	s := saved{Version: file.Version, Agents: make(map[int]record, len(ids)), Policies: slices.Clone(k.policies)}
-	k.isDirty = false
-	k.mu.Unlock()
-	for _, id := range ids {
-		if !k.c.Registered(id) {
-			k.Forget(id)
-			continue
-		}
-		r, line, _ := k.current(id)
-		if !isFinal && (line.Connected || time.Since(line.Heard) < saveChanges) {
-			r.doubt(agenttable.AllParts)
-		}
-		s.Agents[int(id)] = r
-	}
-	if err := file.Save(k.c.Home, s); err != nil {
-		k.saveFailures.Fail(k.c.Log, slog.LevelWarn, "Can't save the record of agents' stays; after a restart, the node checks each agent's data again.", slog.Any("error", err))
-	}
-}
-
 // Forget drops all that is known of a removed agent.
 func (k *Keeper) Forget(id agent.ID) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.endLocked(id)
-	delete(k.records, id)
+	if k.records[id] != nil {
+		delete(k.records, id)
+		k.changed[id] = true
+	}
 }
 
 // current returns a copy of the agent's record, with the listener's latest values.

@@ -125,7 +125,7 @@ func (k *Keeper) doubtEmpty(id agent.ID, command string) *recovery {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if own := k.records[id]; own != nil && action == globalCheck && part != 0 {
-		own.Doubt, k.isDirty = own.Doubt|part, true
+		own.Doubt, k.changed[id] = own.Doubt|part, true
 		own.setAsOf(part, 0)
 		return k.recoveryLocked(id)
 	}
