@@ -32,8 +32,11 @@ const (
 	// maxRangeBytes limits the size of a range that is kept.
 	maxRangeBytes = 16 << 10
 
-	globalCheck = "integrity_check_global"
-	singleRow   = agenttable.System | agenttable.Hardware
+	globalCheck  = "integrity_check_global"
+	synchronised = agenttable.Inventory | agenttable.Baselines
+	singleRow    = agenttable.System | agenttable.Hardware
+	// scanOnly has the parts that the agent can't be asked for.
+	scanOnly = agenttable.Findings | agenttable.Benchmarks
 )
 
 // module is a module of the agent that synchronises parts.
@@ -55,6 +58,11 @@ type syncState struct {
 	activeAt   time.Time // the last round or message
 	hasReplied bool      // since the last round
 	parts      map[agenttable.Parts]*partState
+}
+
+// syncOf returns the state of the module that has a synchronised part.
+func (r *recovery) syncOf(part agenttable.Parts) *syncState {
+	return &r.syncs[slices.IndexFunc(modules[:], func(m module) bool { return m.parts&part != 0 })]
 }
 
 type question uint8
@@ -213,16 +221,18 @@ func (k *Keeper) attend(ctx context.Context, r *recovery) bool {
 	for i, m := range modules {
 		r.syncs[i].plan(m, r.record.Doubt&quiet&m.parts, &next)
 	}
+	r.record.Unmatched |= next.unmatched
 	if time.Since(r.began) > unusedTime && !r.hasLapsed {
 		next.empty, r.hasLapsed, r.nextAt = r.record.Doubt, true, time.Time{}
 	}
 	k.mu.Unlock()
+	complete := next.unmatched
 	for part, key := range next.single {
 		if k.c.Databases.Post(ctx, r.id, part.KeepOnly(key)) == nil {
-			next.complete |= part
+			complete |= part
 		}
 	}
-	k.confirm(r, next.complete)
+	k.confirm(r, complete)
 	k.confirmEmpty(ctx, r, next.empty)
 	questions := slices.Concat(next.questions, k.policyQuestions(ctx, r))
 	for _, q := range questions {
@@ -255,7 +265,7 @@ func (k *Keeper) review(r *recovery, line Line) (quiet agenttable.Parts, isOpen 
 // steps is the outcome of a round.
 type steps struct {
 	questions []string
-	complete  agenttable.Parts
+	unmatched agenttable.Parts            // complete, although the checksums differ
 	empty     agenttable.Parts            // at the agent
 	single    map[agenttable.Parts]string // the key of each part of which the agent has one row
 }
@@ -302,7 +312,7 @@ func (s *syncState) plan(m module, doubt agenttable.Parts, next *steps) {
 func (p *partState) conclude(part agenttable.Parts, next *steps) bool {
 	switch {
 	case p.passes >= maxPasses:
-		next.complete |= part
+		next.unmatched |= part
 	case p.asked == askedRows && p.rows == 0:
 		next.empty |= part
 	case p.asked == askedRows && p.rows == 1 && p.firstKey != "":

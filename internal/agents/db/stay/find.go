@@ -145,20 +145,16 @@ func (k *Keeper) chooseLocked(r *recovery, offers []offer, roll Roll) {
 		return
 	}
 	if r.isNew && len(offers) == 0 {
-		k.confirmLocked(r, agenttable.AllParts)
+		k.confirmLocked(r, ^r.differing)
 	} else if roll.Absent {
 		r.retry()
 	}
 	offers = append(offers, offer{Record: r.earlier})
 	r.sortOffers(offers)
-	for i := range offers {
-		// After a gap, a copy is still current if the cluster has been calm since: any later stay
-		// would have been offered.
-		c := &offers[i].Record
-		isCurrent := i == 0 && (follows(r.first, c.Last) || time.Since(timeOf(c.Heard)) < roll.Calm)
-		if !isCurrent {
-			c.doubt(agenttable.AllParts)
-		}
+	newest := &offers[0].Record
+	newest.doubt(newest.missedBefore(r.first, roll.Calm))
+	for i := 1; i < len(offers); i++ {
+		offers[i].Record.doubt(agenttable.AllParts)
 	}
 	own := slices.IndexFunc(offers, func(o offer) bool { return o.node == "" })
 	k.confirmLocked(r, ^offers[own].Record.Doubt)
@@ -170,6 +166,21 @@ func (k *Keeper) chooseLocked(r *recovery, offers []offer, roll Roll) {
 	r.isFetching = true
 	k.fetches = append(k.fetches, r)
 	wakeup.Notify(k.queued)
+}
+
+// missedBefore returns the parts of the newest copy that may lack reports from before the message first.
+// Any gap may be a lost report. The doubt about scanOnly parts would last for hours, so it arises only if
+// a whole stay may be missing.
+func (r *record) missedBefore(first uint64, calm time.Duration) agenttable.Parts {
+	switch {
+	case follows(first, r.Last):
+		return 0
+	case follows(first-1, r.Last), // a stay takes at least two messages
+		time.Since(timeOf(r.Heard)) < calm,      // a node would have offered any later stay
+		r.Last == 0 && r.Heard != 0 && calm > 0: // the same, for a stay from before the upgrade
+		return agenttable.AllParts &^ scanOnly
+	}
+	return agenttable.AllParts
 }
 
 // sortOffers puts the newest copy first. The agent's numbers decide, unless it has begun to count anew.

@@ -129,13 +129,13 @@ type recovery struct {
 
 	syncs     [len(modules)]syncState
 	policies  policyState
-	scanning  bool // a scan for rootkits has begun during this stay
-	hasLapsed bool // unusedTime has passed
+	differing agenttable.Parts // the parts that have failed an integrity check
+	scanning  bool             // a scan for rootkits has begun during this stay
+	hasLapsed bool             // unusedTime has passed
 }
 
-// follows reports whether no stay fits between the messages with the numbers last and first. A stay
-// takes at least two messages, a failed attempt to connect only one.
-func follows(first, last uint64) bool { return last > 0 && first > last && first-last <= 2 }
+// follows reports whether no message is missing between the numbers last and first.
+func follows(first, last uint64) bool { return last > 0 && first == last+1 }
 
 // Arrive notes a new connection of an agent, before any of its events. first is the number of its first
 // message, and before is the agent's Line until then. isNew says that the agent has only just begun

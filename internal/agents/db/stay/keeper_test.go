@@ -31,7 +31,6 @@ func TestHandover_FollowsTheAgent(t *testing.T) {
 			w.expectCurrent()
 			w.at.expectDoubt(agenttable.AllParts, false)
 		}
-		w.number += 10 // lost with a connection, while all nodes are there
 		w.moveTo(w.b)
 		w.expectCurrent()
 		w.b.stop()
@@ -106,6 +105,62 @@ func TestAsk_StayIsLost(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestStanding_ReportIsLostWithConnection(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.moveTo(w.a)
+		w.install("bash", "curl", "git", "less", "vim")
+		for _, step := range []struct {
+			lost uint64
+			to   *node
+		}{{1, w.a}, {1, w.b}, {10, w.c}} {
+			w.packages = w.packages[1:]
+			w.number += step.lost
+			w.moveTo(step.to)
+			w.at.expectDoubt(agenttable.Packages, true)
+			w.at.expectDoubt(scanOnly, false)
+			w.answerFor(4 * time.Second)
+			w.expectCurrent()
+		}
+	})
+}
+
+func TestStanding_SynchronisationBreaksOff(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.moveTo(w.a)
+		w.install("bash", "vim")
+		w.packages = names{"bash", "curl", "vim"}
+		w.sendCheck(fakeagent.FirstCheck(w.packages, 7)) // the agent ignores the reply
+		w.a.expectDoubt(agenttable.Packages, true)
+		w.answerFor(stallTime + 2*time.Second)
+		w.expectCurrent()
+	})
+}
+
+func TestStanding_ChecksumsNeverMatch(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.moveTo(w.a)
+		w.install("bash", "vim")
+		w.packages = names{"bash", "vim", "vim"} // the database keeps one row for a key
+		w.sendCheck(fakeagent.FirstCheck(w.packages, 7))
+		w.answerFor(time.Minute)
+		w.sendCheck(fakeagent.FirstCheck(w.packages, 8))
+		w.a.expectDoubt(agenttable.Packages, false)
+	})
+}
+
+func TestStanding_AfterUpgrade(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.a.stop()
+		w.a.heardEarlier, w.number = time.Now().AddDate(-1, 0, 0), 5000
+		w.a.rebuild()
+		w.a.expectDoubt(agenttable.AllParts, false)
+		w.pass(time.Second)
+		w.moveTo(w.a)
+		w.a.expectDoubt(agenttable.Packages, true)
+		w.a.expectDoubt(scanOnly, false)
+	})
 }
 
 func TestStanding_AfterRestore(t *testing.T) {

@@ -14,6 +14,8 @@ type record struct {
 
 	Doubt agenttable.Parts `json:"doubt,omitempty"`
 	Ages  []age            `json:"ages,omitempty"` // of the parts in doubt; copies of the record share it
+	// Unmatched has the parts whose checksums still differed after maxPasses synchronisations.
+	Unmatched agenttable.Parts `json:"unmatched,omitempty"`
 	// DumpUntil is how long results of policies may come only because a node has asked for them.
 	DumpUntil int64 `json:"dump_until,omitempty"`
 }

@@ -30,8 +30,8 @@ func (w Watched) Query(ctx context.Context, request string) (string, error) {
 	id, command := splitRequest(request)
 	r := w.Keeper.admit(ctx, id, command)
 	answer, err := w.Database.Query(ctx, request)
-	if answer == "ok no_data" && id != agent.Manager {
-		r = w.Keeper.doubtEmpty(id, command)
+	if _, rest, _ := strings.Cut(command, " "); strings.HasPrefix(rest, "integrity_check_") {
+		r = w.Keeper.noteCheck(id, command, answer)
 	}
 	if r != nil && strings.HasPrefix(answer, "ok") {
 		w.Keeper.note(r, command, answer)
@@ -118,18 +118,38 @@ func (k *Keeper) touch(ctx context.Context, r *recovery, parts agenttable.Parts)
 	r.untouched &^= parts
 }
 
-// doubtEmpty handles a check of rows that the node lacks. If it lacks the whole part, as with a new
-// agent or a deleted database, the part is in doubt until all rows have come.
-func (k *Keeper) doubtEmpty(id agent.ID, command string) *recovery {
+// noteCheck puts a part in doubt if it has failed an integrity check, and returns the agent's recovery,
+// or nil. The recovery restarts the synchronisation if that breaks off.
+func (k *Keeper) noteCheck(id agent.ID, command, answer string) *recovery {
 	part, action, _ := splitCommand(command)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if own := k.records[id]; own != nil && action == globalCheck && part != 0 {
-		own.Doubt, k.changed[id] = own.Doubt|part, true
-		own.setAsOf(part, 0)
-		return k.recoveryLocked(id)
+	own := k.records[id]
+	if own == nil || part&synchronised == 0 {
+		return k.recoveries[id]
 	}
-	return k.recoveries[id]
+	isMissing, isDifferent := answer == "ok no_data", answer == "ok checksum_fail"
+	if action == globalCheck && !isDifferent {
+		own.Unmatched &^= part
+	}
+	if !isMissing && !isDifferent || own.Unmatched&part != 0 {
+		return k.recoveries[id]
+	}
+	r := k.recoveryLocked(id)
+	r.differing |= part
+	if own.Doubt&part == 0 {
+		own.Doubt |= part
+		k.changed[id] = true
+		delete(r.syncOf(part).parts, part)
+		r.syncOf(part).rounds = 0
+	}
+	if action == globalCheck {
+		r.syncOf(part).rounds = 0
+		if isMissing {
+			own.setAsOf(part, 0)
+		}
+	}
+	return r
 }
 
 // splitCommand splits "VERB ACTION ARGUMENTS". part is 0 unless the verb names a single part.
@@ -158,10 +178,8 @@ func (k *Keeper) note(r *recovery, command, answer string) {
 	case part&singleRow != 0 && action == "save2":
 		k.confirmLocked(r, part)
 	}
-	for i, m := range modules {
-		if m.parts&part != 0 {
-			r.syncs[i].note(part&r.record.Doubt, action, args)
-		}
+	if part&synchronised != 0 {
+		r.syncOf(part).note(part&r.record.Doubt, action, args)
 	}
 }
 

@@ -45,6 +45,7 @@ type node struct {
 	name, home     string
 	line           Line
 	isBehind, isUp bool
+	heardEarlier   time.Time // by a release that kept no stays
 	stop           func()
 }
 
@@ -84,7 +85,7 @@ func (n *node) start() {
 	k, err := Open(Config{
 		Home: home, Databases: store, Agents: n, Analysis: n, Cluster: n,
 		Registered: func(agent.ID) bool { return true }, WasHere: func(context.Context, agent.ID) bool { return true },
-		Earlier: func(func(agent.ID, time.Time)) error { return nil }, Confirmed: func(agent.ID, agenttable.Parts) {},
+		Earlier: n.earlier, Confirmed: func(agent.ID, agenttable.Parts) {},
 	})
 	check.Must(t, err)
 	n.w.locked(func() { n.Keeper, n.line, n.isUp, n.w.disturbed = k, Line{}, true, time.Now() })
@@ -99,6 +100,13 @@ func (n *node) start() {
 		check.Must(t, store.Close(), home.Close())
 	})
 	t.Cleanup(n.stop)
+}
+
+func (n *node) earlier(found func(agent.ID, time.Time)) error {
+	if !n.heardEarlier.IsZero() {
+		found(1, n.heardEarlier)
+	}
+	return nil
 }
 
 func (n *node) Line(agent.ID) (l Line) {
