@@ -51,7 +51,11 @@ func (k *Keeper) nextFetch() (*recovery, []offer) {
 func (k *Keeper) fetchAll(ctx context.Context, r *recovery, offers []offer) {
 	var err error
 	for i := 0; i < len(offers) && err == nil; i++ {
+		began := time.Now()
 		err = k.fetch(ctx, r, offers[i])
+		if err != nil && time.Since(began) > holdTime {
+			k.postponeFetches(offers[i].node)
+		}
 	}
 	if err != nil && ctx.Err() == nil {
 		k.fetchFailures.Fail(k.c.Log, slog.LevelInfo, "Can't take over an agent's data from its previous node; asking the agent for it.",
@@ -59,7 +63,27 @@ func (k *Keeper) fetchAll(ctx context.Context, r *recovery, offers []offer) {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if err != nil && time.Since(r.began) < fetchRetryTime {
+	k.endFetchLocked(r, err != nil)
+}
+
+// postponeFetches takes the copies of an unresponsive node off the queue, so that they don't time out
+// one after the other.
+func (k *Keeper) postponeFetches(node string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	var others []*recovery
+	for _, r := range k.fetches {
+		if slices.ContainsFunc(r.offers, func(o offer) bool { return o.node == node }) {
+			k.endFetchLocked(r, true)
+		} else {
+			others = append(others, r)
+		}
+	}
+	k.fetches = others
+}
+
+func (k *Keeper) endFetchLocked(r *recovery, hasFailed bool) {
+	if hasFailed && time.Since(r.began) < fetchRetryTime {
 		r.nextAt = time.Now().Add(max(time.Second, time.Since(r.began)))
 	}
 	r.isFetching, r.offers = false, nil

@@ -24,9 +24,10 @@ import (
 )
 
 const (
-	// holdTime is how long after an agent's arrival its reports may wait for the handover. It
-	// counts from the arrival, so the waits of many agents don't add up.
-	holdTime = 5 * time.Second
+	// holdTime is how long after an agent's arrival its reports may wait for the handover. It is
+	// also the limit for the waits of all agents in one holdPeriod, because they stall the analysis.
+	holdTime   = 5 * time.Second
+	holdPeriod = 20 * time.Second
 	// memory stands for an agent's Memory. It is handed over like a part, but the agent can't be
 	// asked for it.
 	memory agenttable.Parts = 1 << 31
@@ -106,6 +107,7 @@ type Keeper struct {
 	saveFailures, fetchFailures logging.Recurring
 
 	journal journal
+	holds   holdBudget
 
 	// importing keeps an agent's reports out during an import. Lock it before mu.
 	importing [256]sync.Mutex

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/installation/agent"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/testkit/check"
 )
@@ -70,6 +71,42 @@ func TestHandover_Late(t *testing.T) {
 		w.send("rootcheck save 3 Starting rootcheck scan.")
 		w.send("rootcheck save 3 Ending rootcheck scan.")
 		w.b.expectDoubt(agenttable.AllParts, false)
+	})
+}
+
+func TestHandover_FrozenNodeDelaysReportsOnce(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.locked(func() { w.a.isFrozen = true })
+		began := time.Now()
+		for id := agent.ID(1); id <= 2000; id++ {
+			w.b.Arrive(id, 100, false, Line{})
+			w.b.WaitMemory(id.String())
+		}
+		if took := time.Since(began); took != holdTime {
+			t.Errorf("the analysis has waited for %v", took)
+		}
+	})
+}
+
+func TestHandover_NodeFreezesAfterItsOffers(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.locked(func() { w.a.freezeAt = "page" })
+		for id := agent.ID(1); id <= 100; id++ {
+			w.a.Arrive(id, 11, false, Line{Last: 10, Heard: time.Now()})
+		}
+		w.b.Arrive(101, 1, true, Line{}) // the next arrivals fall into one findPause
+		w.pass(time.Millisecond)
+		for id := agent.ID(1); id <= 100; id++ {
+			w.b.Arrive(id, 20, false, Line{})
+		}
+		for _, want := range []int{100 - parallelFetches, 0} {
+			w.pass(15 * time.Second)
+			w.b.mu.Lock()
+			if got := len(w.b.fetches); got != want {
+				t.Errorf("%d copies are queued, want %d", got, want)
+			}
+			w.b.mu.Unlock()
+		}
 	})
 }
 

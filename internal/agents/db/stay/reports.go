@@ -3,6 +3,7 @@ package stay
 import (
 	"context"
 	"strings"
+	"sync"
 	"time"
 
 	"testudo/internal/agents/db/agenttable"
@@ -89,7 +90,7 @@ func (k *Keeper) admit(ctx context.Context, id agent.ID, command string) *recove
 // WaitHandover waits until the data of an agent that has just arrived is here, for five seconds at most.
 func (k *Keeper) WaitHandover(ctx context.Context, id agent.ID) {
 	if r := k.recoveryOf(id); r != nil {
-		k.touch(ctx, r, 0)
+		k.await(ctx, r, holdTime)
 	}
 }
 
@@ -100,16 +101,47 @@ func (k *Keeper) WaitMemory(agentID string) {
 	}
 }
 
+// await waits for the handover, for limit at most.
+func (k *Keeper) await(ctx context.Context, r *recovery, limit time.Duration) {
+	k.mu.Lock()
+	r.isAwaited = true
+	mayChange := r.isHolding() && r.untouched != 0
+	k.mu.Unlock()
+	limit = min(limit, holdTime-time.Since(r.began))
+	if mayChange && limit > 0 {
+		wakeup.WaitUntil(ctx, r.done, time.After(limit))
+	}
+}
+
+// holdBudget is the time that the analysis may still wait for handovers in the current holdPeriod.
+type holdBudget struct {
+	mu      sync.Mutex
+	renewed time.Time
+	rest    time.Duration
+}
+
+func (b *holdBudget) left() time.Duration {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if time.Since(b.renewed) >= holdPeriod {
+		b.renewed, b.rest = time.Now(), holdTime
+	}
+	return b.rest
+}
+
+// lowerTo records the time that one worker has left, so parallel waits of several workers count once.
+func (b *holdBudget) lowerTo(rest time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.rest = min(b.rest, rest)
+}
+
 // touch waits for the handover, and then keeps later copies from replacing the parts.
 func (k *Keeper) touch(ctx context.Context, r *recovery, parts agenttable.Parts) {
 	if r.isHolding() {
-		k.mu.Lock()
-		r.isAwaited = true
-		mayChange := r.untouched != 0
-		k.mu.Unlock()
-		if mayChange {
-			wakeup.WaitUntil(ctx, r.done, time.After(holdTime-time.Since(r.began)))
-		}
+		began, left := time.Now(), k.holds.left()
+		k.await(ctx, r, left)
+		k.holds.lowerTo(left - time.Since(began))
 	}
 	k.importLock(r.id).Lock()
 	defer k.importLock(r.id).Unlock()

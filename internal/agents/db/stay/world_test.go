@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
 )
@@ -46,6 +47,8 @@ type node struct {
 	line           Line
 	isBehind, isUp bool
 	heardEarlier   time.Time // by a release that kept no stays
+	freezeAt       string    // the node freezes at the first request with this text; guarded by world.mu
+	isFrozen       bool
 	stop           func()
 }
 
@@ -128,11 +131,19 @@ func (*node) SetMemory(agent.ID, Memory) error { return nil }
 
 func (n *node) Ask(ctx context.Context, name string, request []byte) ([]byte, error) {
 	var k *Keeper
+	var isFrozen bool
 	n.w.locked(func() {
 		if other := n.w.nodes()[name[0]-'a']; other.isUp {
-			k = other.Keeper
+			if other.freezeAt != "" && strings.Contains(string(request), other.freezeAt) {
+				other.isFrozen = true
+			}
+			k, isFrozen = other.Keeper, other.isFrozen
 		}
 	})
+	if isFrozen {
+		lifecycle.Sleep(ctx, 20*time.Second)
+		return nil, context.DeadlineExceeded
+	}
 	if k == nil {
 		return nil, errors.New("down")
 	}
@@ -140,6 +151,8 @@ func (n *node) Ask(ctx context.Context, name string, request []byte) ([]byte, er
 }
 
 func (n *node) AskAll(ctx context.Context, request []byte) Roll {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
 	roll := Roll{Replies: map[string]json.RawMessage{}}
 	n.w.locked(func() { roll.Calm = time.Since(n.w.disturbed) })
 	for _, other := range slices.DeleteFunc(n.w.nodes(), func(other *node) bool { return other == n }) {
