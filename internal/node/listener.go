@@ -72,14 +72,14 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 	if s.listener, err = listener.New(port); err != nil {
 		return err
 	}
-	if db.stays != nil {
-		db.stays.listener = s.listener
-	}
 	s.onClose(always(s.listener.Close))
 	requests := request.New(request.Config{
 		MaxOpen: options.Requests, WaitTime: options.RequestTime, ResponseTime: options.ResponseTime,
 		RepeatTime: options.RepeatTime(), Attempts: options.Attempts, Counts: &s.counts, Log: b.taskLog("Agents"), Metrics: b.metrics,
 	})
+	if db.stays != nil {
+		db.stays.listener, db.stays.requests = s.listener, requests
+	}
 	pushing := push.Config{Home: b.home, Counts: &s.counts, Log: b.taskLog("Agents")}
 	if db.watcher != nil {
 		pushing.Changes = db.watcher.Follow()

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/agents/db/stay"
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/agents/link/listener"
+	"testudo/internal/agents/link/request"
 	"testudo/internal/analysis/module/hostinfo"
 	analyser "testudo/internal/analysis/service"
 	"testudo/internal/cluster/exchange/agentdata"
@@ -27,6 +28,7 @@ type stays struct {
 
 	// The builders of these services set them, before any task runs.
 	listener *listener.Listener
+	requests *request.Client
 	analyser *analyser.Service
 	hosts    *hostinfo.Decoder
 }
@@ -100,8 +102,8 @@ func (s *stays) put(ctx context.Context, q agentdata.Question) (agentdata.Roll, 
 }
 
 // AskAll implements stay.Cluster.
-func (s *stays) AskAll(ctx context.Context, request []byte) stay.Roll {
-	roll, err := s.put(ctx, agentdata.Question{Request: request})
+func (s *stays) AskAll(ctx context.Context, payload []byte) stay.Roll {
+	roll, err := s.put(ctx, agentdata.Question{Request: payload})
 	if err != nil {
 		return stay.Roll{Absent: true}
 	}
@@ -109,8 +111,8 @@ func (s *stays) AskAll(ctx context.Context, request []byte) stay.Roll {
 }
 
 // Ask implements stay.Cluster.
-func (s *stays) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
-	roll, err := s.put(ctx, agentdata.Question{Node: node, Request: request})
+func (s *stays) Ask(ctx context.Context, node string, payload []byte) ([]byte, error) {
+	roll, err := s.put(ctx, agentdata.Question{Node: node, Request: payload})
 	return roll.Replies[node], err
 }
 
@@ -132,6 +134,11 @@ func (s *stays) Line(id agent.ID) stay.Line {
 // Send implements stay.Agents.
 func (s *stays) Send(id agent.ID, command string) {
 	_ = s.listener.Send(id.String(), []byte("#!-"+command)) // the data stays in doubt without a reply
+}
+
+// Request implements stay.Agents.
+func (s *stays) Request(ctx context.Context, id agent.ID, text string) ([]byte, error) {
+	return s.requests.AskQuietly(ctx, id.String(), []byte(text))
 }
 
 // HasEventsOf implements stay.Analysis.

@@ -71,12 +71,26 @@ func NewAgent(c fakeagent.Config, tables []*Table) (*Agent, error) {
 	a.counts.room = make(chan struct{}, 1)
 	a.counts.Watcher = cmp.Or[fakeagent.Watcher](c.Watcher, fakeagent.NopWatcher{})
 	c.Watcher, c.Command = &a.counts, a.receive
+	if c.Answer == nil {
+		c.Answer = describeModules
+	}
 	var err error
 	if a.Line, err = fakeagent.New(c); err != nil {
 		return nil, err
 	}
 	a.Offer = a.Line.Offer
 	return a, nil
+}
+
+// describeModules answers the requests for the configuration of the modules that have tables.
+func describeModules(_, request string) string {
+	switch request {
+	case "getconfig wmodules":
+		return `ok {"wmodules":[{"syscollector":{"disabled":"no"}}]}`
+	case "getconfig syscheck":
+		return `ok {"syscheck":{"disabled":"no"}}`
+	}
+	return ""
 }
 
 // Counts returns the current counters.

@@ -21,7 +21,7 @@ var noFailedItems = regexp.MustCompile(`"total_failed_items": ?0`)
 func (l *lossTest) waitAnswers(at *node, results string) {
 	l.t.Helper()
 	began := time.Now()
-	calls := []string{"syscheck.files", "sca.get_sca_list"}
+	calls := []string{"syscheck.files", "sca.get_sca_list", "ciscat.get_ciscat_results"} // the agent doesn't run CIS-CAT
 	for kind := range strings.FieldsSeq("os hardware packages hotfixes processes ports netiface netaddr netproto") {
 		calls = append(calls, `syscollector.get_item_agent "element_type": "`+kind+`"`)
 	}

@@ -140,6 +140,7 @@ func (r *recovery) askAgain() {
 		r.syncs[i].rounds, r.syncs[i].hasReplied = 0, false
 	}
 	r.policies.isAsked = false
+	r.survey = newSurvey()
 }
 
 // verify confirms those of the parts whose rows now have the agent's checksums.
@@ -221,6 +222,7 @@ func (k *Keeper) attend(ctx context.Context, r *recovery) bool {
 	for i, m := range modules {
 		r.syncs[i].plan(m, r.record.Doubt&quiet&m.parts, &next)
 	}
+	k.queueSurveyLocked(r)
 	r.record.Unmatched |= next.unmatched
 	if time.Since(r.began) > unusedTime && !r.hasLapsed {
 		next.empty, r.hasLapsed, r.nextAt = r.record.Doubt, true, time.Time{}

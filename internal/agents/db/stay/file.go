@@ -51,7 +51,7 @@ type journal struct {
 func Open(c Config) (*Keeper, error) {
 	c.Log = logging.OrDiscard(c.Log)
 	k := &Keeper{
-		c: c, arrived: make(chan struct{}, 1), queued: make(chan struct{}, 1),
+		c: c, arrived: make(chan struct{}, 1), queued: make(chan struct{}, 1), surveys: make(chan *recovery, 10*agentsAtOnce),
 		records: map[agent.ID]*record{}, recoveries: map[agent.ID]*recovery{},
 		changed: map[agent.ID]bool{}, journal: journal{ongoing: map[agent.ID]bool{}},
 	}

@@ -45,6 +45,8 @@ type Agents interface {
 	Line(agent.ID) Line
 	// Send sends a command, if the agent is connected. It doesn't block.
 	Send(id agent.ID, command string)
+	// Request sends a request such as "syscheck getconfig rootcheck", and returns the agent's reply.
+	Request(ctx context.Context, id agent.ID, request string) ([]byte, error)
 }
 
 // Memory holds the values outside an agent's database with which the analysis compares its events.
@@ -100,9 +102,10 @@ type Config struct {
 // Keeper tracks the stays of agents at this node. It is safe for concurrent use.
 type Keeper struct {
 	c          Config
-	arrived    chan struct{} // wakes the task that looks for copies
-	queued     chan struct{} // wakes a task that fetches copies
-	recovering atomic.Int64  // len(recoveries), so that reports usually need no lock
+	arrived    chan struct{}  // wakes the task that looks for copies
+	queued     chan struct{}  // wakes a task that fetches copies
+	surveys    chan *recovery // the agents to ask for their configuration
+	recovering atomic.Int64   // len(recoveries), so that reports usually need no lock
 
 	saveFailures, fetchFailures logging.Recurring
 
@@ -131,6 +134,7 @@ type recovery struct {
 
 	syncs     [len(modules)]syncState
 	policies  policyState
+	survey    survey
 	differing agenttable.Parts // the parts that have failed an integrity check
 	scanning  bool             // a scan for rootkits has begun during this stay
 	hasLapsed bool             // unusedTime has passed
@@ -148,7 +152,8 @@ func (k *Keeper) Arrive(id agent.ID, first uint64, isNew bool, before Line) {
 	defer k.mu.Unlock()
 	own, wasHere := k.recordLocked(id)
 	own.update(before)
-	own.LeftAt, k.changed[id] = 0, true
+	own.LeftAt, own.Disabled = 0, 0
+	k.changed[id] = true
 	if follows(first, own.Last) {
 		if own.Doubt != 0 {
 			k.recoveryLocked(id).askAgain()
@@ -162,6 +167,7 @@ func (k *Keeper) Arrive(id agent.ID, first uint64, isNew bool, before Line) {
 	k.endLocked(id)
 	r := k.recoveryLocked(id)
 	r.search = search{first: first, isNew: isNew && !wasHere, earlier: earlier, done: make(chan struct{}), nextAt: r.began}
+	r.survey = newSurvey()
 	if !isBehind { // otherwise the reports of the earlier stay would be applied to newer data
 		r.untouched = agenttable.AllParts | memory
 	}
@@ -206,6 +212,7 @@ func (k *Keeper) confirmLocked(r *recovery, parts agenttable.Parts) {
 		return
 	}
 	r.record.Doubt &^= parts
+	r.record.Disabled &^= parts
 	r.record.setAsOf(parts, 0)
 	r.untouched &^= parts
 	k.changed[r.id] = true
@@ -218,6 +225,9 @@ func (k *Keeper) Run(ctx context.Context) error {
 	tasks.Go(func() { k.findCopies(ctx) })
 	for range parallelFetches {
 		tasks.Go(func() { k.fetchCopies(ctx) })
+	}
+	for range parallelSurveys {
+		tasks.Go(func() { k.surveyAgents(ctx) })
 	}
 	tasks.Go(func() { k.askAgents(ctx) })
 	k.keepSaved(ctx)

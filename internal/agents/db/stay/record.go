@@ -14,6 +14,8 @@ type record struct {
 
 	Doubt agenttable.Parts `json:"doubt,omitempty"`
 	Ages  []age            `json:"ages,omitempty"` // of the parts in doubt; copies of the record share it
+	// Disabled has the parts in doubt that the agent no longer collects. Answers give only their age.
+	Disabled agenttable.Parts `json:"disabled,omitempty"`
 	// Unmatched has the parts whose checksums still differed after maxPasses synchronisations.
 	Unmatched agenttable.Parts `json:"unmatched,omitempty"`
 	// DumpUntil is how long results of policies may come only because a node has asked for them.

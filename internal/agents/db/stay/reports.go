@@ -169,6 +169,7 @@ func (k *Keeper) noteCheck(id agent.ID, command, answer string) *recovery {
 	}
 	r := k.recoveryLocked(id)
 	r.differing |= part
+	own.Disabled &^= part
 	if own.Doubt&part == 0 {
 		own.Doubt |= part
 		k.changed[id] = true

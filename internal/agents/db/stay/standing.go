@@ -30,14 +30,13 @@ func (k *Keeper) Standing(ctx context.Context, id agent.ID, parts agenttable.Par
 	switch {
 	case !found:
 		return Standing{InDoubt: !k.c.Databases.Exists(id) && k.c.WasHere(ctx, id)}
-	case own.Doubt&parts != 0:
+	case own.Doubt&^own.Disabled&parts != 0:
 		return Standing{InDoubt: true, AsOf: timeOf(own.asOf(parts))}
 	case own.Last == 0: // the stay was before this release
 		return Standing{InDoubt: own.hasLeft()}
 	}
-	heard := timeOf(own.Heard)
-	mayHaveLeft := !line.Connected && time.Since(heard) < silentTime
-	return Standing{InDoubt: own.hasLeft() || mayHaveLeft && k.isNodeAbsent(ctx), AsOf: heard}
+	mayHaveLeft := !line.Connected && time.Since(timeOf(own.Heard)) < silentTime
+	return Standing{InDoubt: own.hasLeft() || mayHaveLeft && k.isNodeAbsent(ctx), AsOf: timeOf(own.asOf(parts))}
 }
 
 // Doubt returns the parts of an agent's data that are in doubt.

@@ -38,6 +38,7 @@ type world struct {
 	mu        sync.Mutex // also guards the nodes' line, isBehind and isUp
 	disturbed time.Time
 	inbox     []string
+	settings  map[string]string // the agent's reply to each request
 }
 
 type node struct {
@@ -119,6 +120,11 @@ func (n *node) Line(agent.ID) (l Line) {
 
 func (n *node) Send(_ agent.ID, command string) {
 	n.w.locked(func() { n.w.inbox = append(n.w.inbox, command) })
+}
+
+func (n *node) Request(_ context.Context, _ agent.ID, request string) (reply []byte, _ error) {
+	n.w.locked(func() { reply = []byte(n.w.settings[request]) })
+	return reply, nil
 }
 
 func (n *node) HasEventsOf(agent.ID) (has bool) {
