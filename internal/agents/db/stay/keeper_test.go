@@ -24,7 +24,7 @@ func TestHandover_FollowsTheAgent(t *testing.T) {
 		w.remove("curl")
 		w.expectCurrent()
 		w.a.expectDoubt(agenttable.Packages, true)
-		for i, route := range [][]*node{{w.a}, {w.b, w.c}, {w.a, w.c}, {w.c}, {w.a, w.b, w.a}, {w.b, w.a, w.b, w.c}} {
+		for i, route := range [][]*node{{w.a}, {w.b, w.c}, {w.a, w.c}, {w.c}} {
 			for _, n := range route { // faster than any handover
 				w.moveTo(n)
 			}
@@ -41,6 +41,26 @@ func TestHandover_FollowsTheAgent(t *testing.T) {
 		w.pass(time.Minute)
 		if asked := w.questions(); len(asked) > 0 || w.b.recovering.Load() != 0 {
 			t.Errorf("the node still asks %q", asked)
+		}
+	})
+}
+
+// The agent returns to a node before its handover has ended. The short stays look like gaps.
+func TestHandover_QuickReturn(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.moveTo(w.c)
+		w.install("bash", "curl")
+		for _, route := range [][]*node{{w.a, w.b, w.a}, {w.b, w.a, w.b, w.c}} {
+			for _, n := range route {
+				w.moveTo(n)
+			}
+			w.install("tool-" + w.at.name)
+			w.at.expectDoubt(scanOnly, false)
+			w.answerFor(3 * time.Second)
+			w.expectCurrent()
+		}
+		if w.rows > 0 {
+			t.Errorf("the agent has sent %d rows again", w.rows)
 		}
 	})
 }
