@@ -66,7 +66,7 @@ func (c *simulateFleetCmd) Run(e *command.Env) error {
 		return err
 	}
 	o := simulate.FleetOptions{
-		Keys: keys, Rate: c.Rate, Duration: c.Duration, Keepalive: c.Keepalive, Ramp: c.Ramp, Retries: c.Retries,
+		Keys: keys, ReusesKeys: true, Rate: c.Rate, Duration: c.Duration, Keepalive: c.Keepalive, Ramp: c.Ramp, Retries: c.Retries,
 		RetryInterval: c.RetryInterval, Homes: c.Check, Alerts: c.Alerts, Patience: c.Patience, Status: display.fleetStatus,
 	}
 	if c.Blowfish {

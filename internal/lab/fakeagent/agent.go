@@ -31,12 +31,9 @@ func New(c Config) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Agent{
-		c: c, key: envelope.NewKey(c.Key.Text, c.Key.Name, c.Key.Secret),
-		// Real agents persist their message counter in a file. We start at the Unix
-		// time instead, which also keeps the counter above that of earlier runs. Nodes
-		// that verify counters require this.
-		counter: envelope.Counter{Global: uint32(time.Now().Unix())},
+	a := &Agent{c: c, key: envelope.NewKey(c.Key.Text, c.Key.Name, c.Key.Secret)}
+	if c.ReusesKey {
+		a.counter.Global = uint32(time.Now().Unix())
 	}
 	a.out.limit = c.Buffer
 	a.shared.Store(&sharedSums{merged: "x"})

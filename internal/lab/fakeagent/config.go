@@ -23,6 +23,10 @@ type Config struct {
 	Servers []Server // tried in order; just one if there is a load balancer
 	Cipher  envelope.Cipher
 
+	// ReusesKey starts the message counter at the Unix time, and so above that of earlier runs.
+	// Nodes that verify counters require this. A real agent stores its counter in a file.
+	ReusesKey bool
+
 	Version string   // default "v4.7.5"
 	System  string   // OS description in keep-alives; default Debian 12 with the agent's name
 	Labels  []string // label lines to send in keep-alives, such as `"site":berlin`

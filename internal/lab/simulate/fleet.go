@@ -23,6 +23,8 @@ type FleetOptions struct {
 	Servers []fakeagent.Server // node addresses; the agents are spread over them round-robin
 	Cipher  envelope.Cipher
 
+	ReusesKeys bool // earlier runs may have used the keys; see fakeagent.Config.ReusesKey
+
 	Rate     float64       // events per second, for all agents together
 	Ramp     float64       // agents that connect per second at the start; 0 for all at once
 	Duration time.Duration // how long to send; 0 means until Run's context ends
@@ -111,6 +113,7 @@ func NewFleet(o FleetOptions) (*Fleet, error) {
 		m.Agent, err = fakeagent.New(fakeagent.Config{
 			Key: key, Servers: append(o.Servers[at:len(o.Servers):len(o.Servers)], o.Servers[:at]...), Cipher: o.Cipher,
 			NotifyTime: o.Keepalive, Retries: o.Retries, RetryInterval: o.RetryInterval, Dialer: dialer(i, o.Servers), Watcher: m,
+			ReusesKey: o.ReusesKeys,
 		})
 		if err != nil {
 			return nil, fmt.Errorf("%w: agent %d: %w", ErrOptions, i+1, err)

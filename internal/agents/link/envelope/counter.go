@@ -27,9 +27,8 @@ func (c Counter) Next() Counter {
 // Number returns how many messages the sender has numbered, up to the one with this counter.
 func (c Counter) Number() uint64 { return uint64(c.Global)*maxLocal + uint64(c.Local) }
 
-// IsEarly reports whether the sender has sent at most two messages before. A real agent starts at
-// zero. A simulated one starts Global at the Unix time, which no real one reaches.
-func (c Counter) IsEarly() bool { return c.Local <= 3 && (c.Global == 0 || c.Global > 1e9) }
+// IsEarly reports whether the sender has sent at most two messages before, too few to include a report.
+func (c Counter) IsEarly() bool { return c.Number() <= 3 }
 
 // After reports whether c is later than o.
 func (c Counter) After(o Counter) bool {

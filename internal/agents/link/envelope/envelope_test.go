@@ -433,3 +433,11 @@ func BenchmarkSeal(b *testing.B) {
 		}
 	}
 }
+
+func TestCounter_IsEarly(t *testing.T) {
+	for c, want := range map[Counter]bool{{Local: 1}: true, {Local: 3}: true, {Local: 4}: false, {Global: 2e9, Local: 1}: false} {
+		if c.IsEarly() != want {
+			t.Errorf("%v: want %v", c, want)
+		}
+	}
+}
