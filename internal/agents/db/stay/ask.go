@@ -16,20 +16,20 @@ import (
 
 const (
 	askPause     = 500 * time.Millisecond
-	agentsAtOnce = 100 // that are asked after each pause
+	agentsAtOnce = 100 // how many agents are asked after each pause
 
-	// A round begins after a silence of the module. That is a second at first, and doubles each time.
-	// The rounds end, because each postpones the agent's own synchronisation of files.
+	// maxRounds limits the rounds of questions to a module. A round begins after a silence of one
+	// second, which doubles each time. Each round postpones the agent's own synchronisation of files.
 	maxRounds = 8
-	// stallTime is the silence after which a synchronisation that is under way is begun anew.
+	// stallTime is the silence after which the node restarts an unfinished synchronisation.
 	stallTime = 10 * time.Second
 	// maxPasses is how often the agent sends the differing rows of a part before the part counts as
 	// complete anyway. The checksums never match if the database refuses a row.
 	maxPasses = 3
-	// unusedTime is how long it takes until an agent that reports nothing of a part is taken not to
-	// collect it. No module has a longer interval by default.
+	// unusedTime is the time after which an empty part without reports counts as not collected.
+	// No module has a longer interval by default.
 	unusedTime = 25 * time.Hour
-	// maxRangeBytes limits the size of a range that is kept.
+	// maxRangeBytes limits the size of a range in partState.
 	maxRangeBytes = 16 << 10
 
 	globalCheck  = "integrity_check_global"
@@ -56,7 +56,7 @@ var modules = [...]module{
 type syncState struct {
 	rounds     int
 	activeAt   time.Time // the last round or message
-	hasReplied bool      // since the last round
+	hasReplied bool      // the module has sent a message since the last round
 	parts      map[agenttable.Parts]*partState
 }
 
@@ -72,12 +72,12 @@ const (
 	askedRows
 )
 
-// partState holds what the agent has said about a part since it was last asked.
+// partState holds the agent's replies to the last question about a part.
 type partState struct {
 	asked     question
 	ranges    []agenttable.Range
 	isCovered bool // ranges covers all keys
-	isChanged bool // since ranges was last compared
+	isChanged bool // a message has come since verify last compared the rows
 	rows      int
 	firstKey  string
 	passes    int // earlier synchronisations in which rows came
@@ -143,7 +143,7 @@ func (r *recovery) askAgain() {
 	r.survey = newSurvey()
 }
 
-// verify confirms those of the parts whose rows now have the agent's checksums.
+// verify confirms the given parts whose rows now have the agent's checksums.
 func (k *Keeper) verify(ctx context.Context, r *recovery, parts agenttable.Parts) {
 	due := map[agenttable.Parts][]agenttable.Range{}
 	k.mu.Lock()
@@ -176,7 +176,7 @@ func (k *Keeper) confirm(r *recovery, parts agenttable.Parts) {
 	k.confirmLocked(r, parts)
 }
 
-// confirmEmpty confirms those of the parts that have no rows.
+// confirmEmpty confirms the given parts that have no rows.
 func (k *Keeper) confirmEmpty(ctx context.Context, r *recovery, parts agenttable.Parts) {
 	if parts == 0 {
 		return
@@ -268,7 +268,7 @@ func (k *Keeper) review(r *recovery, line Line) (quiet agenttable.Parts, isOpen 
 type steps struct {
 	questions []string
 	unmatched agenttable.Parts            // complete, although the checksums differ
-	empty     agenttable.Parts            // at the agent
+	empty     agenttable.Parts            // the agent has no rows
 	single    map[agenttable.Parts]string // the key of each part of which the agent has one row
 }
 
@@ -296,7 +296,7 @@ func (s *syncState) plan(m module, doubt agenttable.Parts, next *steps) {
 	if open == 0 || s.rounds == maxRounds {
 		return
 	}
-	if !s.hasReplied { // so its silence says nothing about its parts
+	if !s.hasReplied { // the module may not be running, so silence doesn't prove a part empty
 		open = 0
 		for _, p := range s.parts {
 			p.asked = 0

@@ -28,13 +28,13 @@ type search struct {
 
 	// untouched has the parts that a copy may replace: no report of this stay has reached them.
 	untouched agenttable.Parts
-	taken     map[agenttable.Parts]int64 // record.Heard of the copy from which a part is
+	taken     map[agenttable.Parts]int64 // record.Heard of the copy that supplied the parts
 	tried     []string                   // the nodes whose copies have been fetched
 
-	nextAt     time.Time // of the next attempt; zero if none is due
+	nextAt     time.Time // the time of the next attempt; zero if none is due
 	offers     []offer   // to be fetched, the newest first
 	isFetching bool
-	isAwaited  bool
+	isAwaited  bool // a report or a reader has waited for the handover
 }
 
 func (s *search) isHolding() bool { return s.done != nil && !wakeup.IsClosed(s.done) }
@@ -68,7 +68,7 @@ func (k *Keeper) findCopies(ctx context.Context) {
 	}
 }
 
-// dueSearches returns the recoveries whose next attempt is due, and when the next of the others is.
+// dueSearches returns the recoveries whose next attempt is due, and the time of the earliest later attempt.
 func (k *Keeper) dueSearches() (due []*recovery, next time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -183,7 +183,7 @@ func (r *record) missedBefore(first uint64, calm time.Duration) agenttable.Parts
 	return agenttable.AllParts
 }
 
-// sortOffers puts the newest copy first. The agent's numbers decide, unless it has begun to count anew.
+// sortOffers puts the newest copy first. The agent's numbers decide, unless its counter was reset.
 func (s *search) sortOffers(offers []offer) {
 	isRenumbered := slices.ContainsFunc(offers, func(o offer) bool { return o.Record.Last >= s.first })
 	slices.SortFunc(offers, func(a, b offer) int {

@@ -16,8 +16,8 @@ import (
 // The nodes' clocks needn't agree: a time travels as an age, or with the sender's clock.
 
 const (
-	maxArrivals = 256       // in one request
-	pageBytes   = 512 << 10 // of rows in one reply
+	maxArrivals = 256       // agents in one request
+	pageBytes   = 512 << 10 // the size of the rows in one reply
 )
 
 // request asks for offers, or for a page of one copy.
@@ -121,8 +121,8 @@ func (k *Keeper) keptCopy(id agent.ID) (earlier record, first uint64, isKept boo
 	return r.earlier, r.first, true
 }
 
-// isBusy reports whether the agent's data may still change. So a worker can't read the data of an
-// agent that is connected to another node.
+// isBusy reports whether the agent's data may still change. This check also keeps a worker from
+// reading the data of an agent that is connected to another node.
 func (k *Keeper) isBusy(id agent.ID, line Line) bool {
 	if line.Connected || k.c.Analysis.HasEventsOf(id) {
 		return true

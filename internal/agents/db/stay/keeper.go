@@ -33,10 +33,10 @@ const (
 	memory agenttable.Parts = 1 << 31
 )
 
-// Line is what the listener has heard of an agent since the node's start.
+// Line describes an agent's connection, and its last message since the node's start.
 type Line struct {
 	Last      uint64    // the number of the agent's last message
-	Heard     time.Time // when that came; zero if none has
+	Heard     time.Time // when that message came; zero if there is none
 	Connected bool
 }
 
@@ -89,7 +89,7 @@ type Config struct {
 	Cluster   Cluster
 
 	Registered func(agent.ID) bool
-	// WasHere reports whether the cluster takes this node for the agent's last one.
+	// WasHere reports whether the cluster lists this node as the agent's last node.
 	WasHere func(context.Context, agent.ID) bool
 	// Earlier lists the agents of this node, for a home that has no record of stays yet.
 	Earlier func(found func(id agent.ID, heard time.Time)) error
@@ -118,14 +118,14 @@ type Keeper struct {
 	mu         sync.Mutex
 	records    map[agent.ID]*record
 	recoveries map[agent.ID]*recovery
-	fetches    []*recovery       // waiting for a task that fetches
+	fetches    []*recovery       // the queue of fetchCopies
 	policies   []string          // the policies that agents have reported here; at most maxPolicies
 	changed    map[agent.ID]bool // the records that have changed since the last save
 	lastRoll   time.Time
-	wasAbsent  bool // in the last roll
+	wasAbsent  bool // Roll.Absent at lastRoll
 }
 
-// recovery is the work on an agent whose data is in doubt. Keeper.mu guards its fields.
+// recovery tracks the repair of an agent's data that is in doubt. Keeper.mu guards its fields.
 type recovery struct {
 	id     agent.ID
 	record *record
@@ -144,8 +144,8 @@ type recovery struct {
 func follows(first, last uint64) bool { return last > 0 && first == last+1 }
 
 // Arrive notes a new connection of an agent, before any of its events. first is the number of its first
-// message, and before is the agent's Line until then. isNew says that the agent has only just begun
-// to count. Arrive doesn't block.
+// message, and before is the agent's Line until then. isNew says that the agent has never sent a
+// report. Arrive doesn't block.
 func (k *Keeper) Arrive(id agent.ID, first uint64, isNew bool, before Line) {
 	isBehind := k.c.Analysis.HasEventsOf(id)
 	k.mu.Lock()

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// This file gets the results of policies again, and tells their decoder which are news
+// This file recovers policy results, and tells the decoder which results deserve an alert
 // (docs/internals/stays.md#alerts). Its exported methods implement module.Policies.
 
 const (
@@ -21,7 +21,7 @@ const (
 	dumpTime = 10 * time.Minute
 
 	maxPolicies    = 64
-	maxPolicyBytes = 128 // of a policy's id
+	maxPolicyBytes = 128 // the length of a policy's id
 )
 
 type policyState struct {
@@ -36,10 +36,11 @@ type policy struct {
 	isCurrent    bool
 	isDumped     bool
 	isRestarted  bool // the agent has restarted, and reports changes only in a dump
-	hasChanged   bool // since the last summary
+	hasChanged   bool // a result has changed since the last summary
 
-	// A result in a dump looks like a change. It was a change if a summary follows, and not the
-	// dump's end. Its alert is then owed, and raised in the next dump.
+	// held has the checks whose alerts were suppressed while a dump was expected. If a summary comes
+	// instead of the dump's end, they were real changes. They then move to owed, and the next dump
+	// raises their alerts.
 	held, owed []int32
 }
 
@@ -135,7 +136,8 @@ func (k *Keeper) withPolicy(agentID, id string, f func(r *recovery, p *policy) (
 	}
 }
 
-// Check judges the result of a check. If both results are false, the stored result decides.
+// Check reports whether a check's result must raise an alert (isNews) or must not (isRepeat). If both
+// are false, the decoder compares it with the stored result.
 func (k *Keeper) Check(agentID, policyID string, check int, turnsFailed bool) (isNews, isRepeat bool) {
 	k.withPolicy(agentID, policyID, func(r *recovery, p *policy) bool {
 		switch i := slices.Index(p.owed, int32(check)); {

@@ -13,12 +13,12 @@ type record struct {
 	LeftAt int64 `json:"left_at,omitempty"`
 
 	Doubt agenttable.Parts `json:"doubt,omitempty"`
-	Ages  []age            `json:"ages,omitempty"` // of the parts in doubt; copies of the record share it
+	Ages  []age            `json:"ages,omitempty"` // for the parts in doubt; never modified in place
 	// Disabled has the parts in doubt that the agent no longer collects. Answers give only their age.
 	Disabled agenttable.Parts `json:"disabled,omitempty"`
 	// Unmatched has the parts whose checksums still differed after maxPasses synchronisations.
 	Unmatched agenttable.Parts `json:"unmatched,omitempty"`
-	// DumpUntil is how long results of policies may come only because a node has asked for them.
+	// DumpUntil is the time until which a policy result may belong to a requested dump.
 	DumpUntil int64 `json:"dump_until,omitempty"`
 }
 
@@ -69,7 +69,7 @@ func (r *record) doubt(parts agenttable.Parts) {
 
 func (r *record) hasLeft() bool { return r.LeftAt != 0 && r.LeftAt == r.Heard }
 
-// Forget drops all that is known of a removed agent.
+// Forget drops the record and the recovery of a removed agent.
 func (k *Keeper) Forget(id agent.ID) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// This file follows the reports that the analysis stores.
+// This file observes the reports that the analysis stores.
 
 // Database takes requests in the protocol of wazuh-db.
 type Database interface {
@@ -196,7 +196,7 @@ func splitCommand(command string) (part agenttable.Parts, action, args string) {
 	return part, action, args
 }
 
-// note learns from a command that the database has got. answer is "" for a posted command.
+// note updates the recovery after a successful database command. answer is "" for a posted command.
 func (k *Keeper) note(r *recovery, command, answer string) {
 	part, action, args := splitCommand(command)
 	k.mu.Lock()

@@ -8,8 +8,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// silentTime is how long an agent that has lost its connection may be taken to be at a node that the
-// master can't reach. It then counts as disconnected, which readers can see.
+// silentTime is how long an agent that has lost its connection is assumed to be at an absent
+// node, if there is one. Afterwards, the agent's status shows it as disconnected.
 const silentTime = 15 * time.Minute
 
 // Standing says how far this node's copy of an agent's data can be trusted.
@@ -32,7 +32,7 @@ func (k *Keeper) Standing(ctx context.Context, id agent.ID, parts agenttable.Par
 		return Standing{InDoubt: k.c.WasHere(ctx, id) && !k.c.Databases.Exists(id)}
 	case own.Doubt&^own.Disabled&parts != 0:
 		return Standing{InDoubt: true, AsOf: timeOf(own.asOf(parts))}
-	case own.Last == 0: // the stay was before this release
+	case own.Last == 0: // the stay ended before the node recorded stays
 		return Standing{InDoubt: own.hasLeft()}
 	}
 	mayHaveLeft := !line.Connected && time.Since(timeOf(own.Heard)) < silentTime
@@ -52,7 +52,7 @@ func timeOf(milliseconds int64) time.Time {
 	return time.UnixMilli(milliseconds)
 }
 
-// isNodeAbsent reports whether a node can't say which agents it has. It asks at most once a second.
+// isNodeAbsent reports whether any node is unreachable. It asks at most once a second.
 func (k *Keeper) isNodeAbsent(ctx context.Context) bool {
 	k.mu.Lock()
 	isFresh, wasAbsent := time.Since(k.lastRoll) < time.Second, k.wasAbsent

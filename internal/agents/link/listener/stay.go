@@ -10,11 +10,11 @@ import (
 // datagramStay is how long an agent counts as connected after a datagram: three keep-alives.
 const datagramStay = 30 * time.Second
 
-// Stay describes an agent's messages since the listener's start, without those that it has sent here
-// in vain after a stay at another node.
+// Stay describes an agent's messages since the listener's start. It leaves out refused or late
+// messages that follow a gap in the agent's numbers.
 type Stay struct {
 	Last      uint64    // envelope.Counter.Number of the last message
-	Heard     time.Time // when that came; zero if none has
+	Heard     time.Time // when that message came; zero if there is none
 	Connected bool      // further messages may come, or wait to be passed on
 }
 
@@ -31,7 +31,7 @@ func (l *Listener) Stay(id string) Stay {
 
 func (a *agentState) stay() (s Stay) {
 	k := a.link.Load()
-	s.Connected = k != nil && k.conn != nil && !k.conn.hasEnded() // first, so that the rest is final if it is false
+	s.Connected = k != nil && k.conn != nil && !k.conn.hasEnded() // read first: if it is false, the other fields are final
 	if heard := a.stayHeard.Load(); heard != 0 {
 		s.Last, s.Heard = a.stayLast.Load(), time.UnixMilli(heard)
 	}

@@ -98,7 +98,7 @@ func (a *API) collected(ctx context.Context, id agent.ID, parts agenttable.Parts
 	return agenttable.Files
 }
 
-// unreachable returns the answer for agents whose node gave none.
+// unreachable returns the answer for agents whose node didn't reply.
 func unreachable(s *agentapi.Selection) *result.Affected {
 	r, err := new(result.Affected), fault.New(fault.DataUnreachable, whyUnreachable)
 	for _, id := range s.Enrolled(r) {

@@ -15,7 +15,7 @@ const (
 
 	maxRequest = 64 << 10
 	// maxRelayed is how many questions of one worker the master answers at a time, and maxOpen how
-	// many requests a worker does.
+	// many requests a worker answers at a time.
 	maxRelayed, maxOpen = 8, 64
 )
 
@@ -28,7 +28,7 @@ type Question struct {
 	Request json.RawMessage `json:"request"`
 }
 
-// limits returns how long the master waits for a node's reply, and how long that may be.
+// limits returns how long the master waits for a node's reply, and the reply's maximum size.
 func (q Question) limits() (timeout time.Duration, maxBytes int) {
 	if q.Node == "" {
 		return 2 * time.Second, 256 << 10

@@ -57,7 +57,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	}
 }
 
-// Run watches for absent nodes until ctx ends, so that forgetting one doesn't make the past look calm.
+// Run watches for absent nodes until ctx ends, so that Roll.Calm excludes a node's absence even
+// after the node has been forgotten.
 func (m *Master) Run(ctx context.Context) error {
 	for lifecycle.Sleep(ctx, time.Second) {
 		if m.isAbsent() {
