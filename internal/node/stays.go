@@ -47,13 +47,7 @@ func (db *database) keepStays(ctx context.Context, b *base) (err error) {
 			_ = db.nodeOf(ctx, []agent.ID{id}, func(_ agent.ID, node string) { was = node == name }) // fails only if ctx ends
 			return was || b.isWorker() && b.cfg.DistributedAPI                                       // the master asks a worker only for its agents
 		},
-		Earlier: func(found func(agent.ID, time.Time)) error {
-			return db.store.Each(ctx, func(a agentdb.Agent) {
-				if a.Node == name && a.ID != agent.Manager {
-					found(a.ID, time.Unix(a.LastKeepalive, 0))
-				}
-			})
-		},
+		Earlier: func(found func(agent.ID, time.Time)) error { return s.eachAgentOf(ctx, name, found) },
 		Confirmed: func(id agent.ID, parts agenttable.Parts) {
 			if mirror := db.mirror.Load(); mirror != nil {
 				mirror.MarkConfirmed(id, parts)
@@ -67,6 +61,21 @@ func (db *database) keepStays(ctx context.Context, b *base) (err error) {
 	db.run("agents' stays", s.keeper.Run)
 	db.onClose(always(s.keeper.Close))
 	return nil
+}
+
+// eachAgentOf calls found with each agent of a node, and the time of its last keep-alive.
+func (s *stays) eachAgentOf(ctx context.Context, node string, found func(agent.ID, time.Time)) error {
+	filter := agentdb.Filter{Node: node, Limit: 10_000}
+	for {
+		page, _, err := s.store.Agents(ctx, filter)
+		if err != nil || len(page) == 0 {
+			return err
+		}
+		for _, a := range page {
+			found(a.ID, time.Unix(a.LastKeepalive, 0))
+			filter.After = a.ID
+		}
+	}
 }
 
 // masterEnd returns the master's end of the handover, or none if s is nil.

@@ -3,6 +3,7 @@ package system
 import (
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -109,4 +110,11 @@ func TestAgentData_FollowsTheAgent(t *testing.T) {
 		expect("14 [{{2090} [001]}] 1")
 	})
 	expect("13 [] 1")
+
+	host.Change(func() { // as after an upgrade, the age is that of the last keep-alive
+		b.Stop()
+		check.Must(t, os.Remove(b.Path(layout.AgentStays)))
+		b.Start()
+		expect("13 [{{2090} [001]}] 1")
+	})
 }
