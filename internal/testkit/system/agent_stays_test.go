@@ -105,6 +105,9 @@ func TestAgentData_FollowsTheAgent(t *testing.T) {
 
 	a.Stop()
 	expect("0 [{{2091} [001]} {{3022} [worker1]}] 0")
+	if body := string(api.Get("/syscollector/001/packages").Body); !strings.Contains(body, "2091") || strings.Contains(body, "3022") {
+		t.Errorf("the answer for one agent doesn't name it: %s", body)
+	}
 	host.Change(func() { // meanwhile the agent answers no questions
 		target.Store(b)
 		expect("14 [{{2090} [001]}] 1")

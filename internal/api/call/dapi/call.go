@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
@@ -199,19 +198,23 @@ func (e *engine) fanOut(ctx context.Context, j *job, p plan) []reply {
 		})
 	}
 	wg.Wait()
-	if agents := slices.Concat(silent...); len(agents) > 0 && len(p.shares) > 1 {
-		return append(replies, e.nameUnreachable(ctx, j, agents)...)
-	}
-	return replies
+	return e.nameUnreachable(ctx, j, replies, slices.Concat(silent...))
 }
 
-// nameUnreachable returns a reply that names the agents of nodes without an answer, or none.
-func (e *engine) nameUnreachable(ctx context.Context, j *job, agents []string) []reply {
-	if f := e.registry.find(j.Function); f == nil || !f.NamesUnreachable {
-		return nil
+// nameUnreachable adds a reply that names the agents of nodes without an answer, if the function can.
+// It replaces the error about a node that is the only one, and isn't connected.
+func (e *engine) nameUnreachable(ctx context.Context, j *job, replies []reply, agents []string) []reply {
+	if f := e.registry.find(j.Function); len(agents) == 0 || f == nil || !f.NamesUnreachable {
+		return replies
+	}
+	if len(replies) == 1 {
+		if replies[0].outcome.Err.Code != fault.UnknownNode {
+			return replies
+		}
+		replies = nil
 	}
 	part := &job{Request: partOf(j.Request, share{agents: agents}), asker: j.asker, unreachable: true}
-	return []reply{{outcome: e.run(context.WithoutCancel(ctx), part)}} // a silent node may have used up the time
+	return append(replies, reply{outcome: e.run(context.WithoutCancel(ctx), part)}) // a silent node may have used up the time
 }
 
 // askNode sends hop.Node its part of a request and waits for the answer. It decodes the
@@ -243,9 +246,11 @@ func (e *engine) askNode(ctx context.Context, part *job, hop *Hop, keepRaw bool)
 // reports the node as a failed item, and keeps the results of the other nodes.
 func (e *engine) nodeFailed(r *Request, hop *Hop, err error, many bool) result.Outcome {
 	var f *fault.Error
+	name := hop.Node
 	switch {
 	case errors.Is(err, errGone) && !r.Broadcasting && !r.Permissions.Allows("cluster:read", "node:id:"+hop.Node):
-		f = rbac.Denied("node:id", hop.Node)
+		f = fault.New(fault.UnknownNode, "the node that must answer isn't connected")
+		name = result.UnknownNode
 	case errors.Is(err, errGone):
 		f = fault.New(fault.UnknownNode, hop.Node)
 	case !errors.As(err, &f):
@@ -257,7 +262,7 @@ func (e *engine) nodeFailed(r *Request, hop *Hop, err error, many bool) result.O
 	hop.Code = int(f.Code)
 	item := *f
 	item.Title, item.Class = f.Class.Title(), fault.ClassBadRequest
-	item.IDs = fault.TextIDs(hop.Node)
+	item.IDs = fault.TextIDs(name)
 	return result.Outcome{Err: &item}
 }
 

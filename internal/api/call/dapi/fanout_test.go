@@ -53,20 +53,20 @@ func TestFanOut_MergesInOneAnswer(t *testing.T) {
 	})
 }
 
-// If a node is disconnected and the user has no permission to read it, the errors are
-// the same as Wazuh's.
+// If a node is disconnected and the user has no permission to read it, the error gives
+// that cause without the node's name.
 func TestFanOut_DeniedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		const white = `, "rbac_permissions": {"rbac_mode": "white", "agent:restart": {"agent:id:001": "allow"}}`
 		answer, err := w.Ask(t.Context(), "7", ask{restart, `{"agent_list": ["011", "001"]}`, DistributedMaster, allNodes + white}.JSON())
-		if got := failures(t, mustAsk(t, answer, err)); got != "4000 [w9] " {
+		if got := failures(t, mustAsk(t, answer, err)); got != "3022 [unknown-node] " {
 			t.Errorf("failed %s", got)
 		}
 		answer, err = w.Ask(t.Context(), "7", ask{restart, `{"agent_list": ["011"]}`, DistributedMaster, allNodes + white}.JSON())
 		o := read(t, mustAsk(t, answer, err))
-		want := `{"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"type": "about:blank", "title": "Permission Denied", "code": 4000, ` +
-			`"extra_message": "Resource type: node:id", "extra_remediation": null, "cmd_error": false, "dapi_errors": {}, "ids": ["w9"]}}}`
+		want := `{"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"type": "about:blank", "title": "Wazuh Cluster Error", "code": 3022, ` +
+			`"extra_message": "the node that must answer isn't connected", "extra_remediation": null, "cmd_error": false, "dapi_errors": {}, "ids": ["unknown-node"]}}}`
 		if d := diffJSON(t, o.JSON(), []byte(want)); d != "" {
 			t.Errorf("(-want +got)\n%s", d)
 		}

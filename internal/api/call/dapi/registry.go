@@ -43,7 +43,7 @@ type Function struct {
 	Params       []Param
 	Needs        []Permission
 	// NamesUnreachable makes the master run the function, with Call.Unreachable, for the agents of a
-	// node that gave no answer while others were asked. The function then lists them as failed items.
+	// node that gave no answer. The function then lists them as failed items.
 	NamesUnreachable bool
 
 	run func(ctx context.Context, c *Call, args result.Object) (result.Result, error) // the implementation; set by [Typed]
