@@ -342,3 +342,31 @@ func TestWorker_PromotedByHandKnowsNodesAndGaps(t *testing.T) {
 		}
 	})
 }
+
+func TestMaster_RestoredLearnsOfLaterNodesFromAWorker(t *testing.T) {
+	inWorld(t, func(w *world) {
+		home := w.newHome()
+		worker := &Worker{Shelf: NewShelf(home.Name(), "w", w.retention), Home: home}
+		meet := func() []alertapi.Loss {
+			_, _, stop := pairtest.Connect(w.T, "w", false, pairtest.Of(w.Offer), pairtest.Of(worker.Offer))
+			defer stop()
+			synctest.Wait()
+			return w.Losses(w.Context())
+		}
+		w.roster = []member.Departure{{Name: "w"}, {Name: "late"}}
+		meet()
+		w.at(2)
+		w.roster = w.roster[:1]
+		restored := w.newHome()
+		note := Restore{Version: restoreVersion, Node: "m", Made: w.start, Restored: time.Now(), HasRecords: true}
+		text, err := note.Encode()
+		check.Must(w, err, os.WriteFile(filepath.Join(restored.Name(), layout.LastRestore), text, 0o600))
+		w.open("m", restored, nil)
+		if losses := meet(); len(losses) != 2 || losses[0].Node != "late" || losses[1].Cause != alertapi.Restored {
+			w.Errorf("the losses are %+v", losses)
+		}
+		if note.isNewsTo(w.snapshot().outline("m").records()["m"]) {
+			w.Error("a promoted worker would report the restore's gap twice")
+		}
+	})
+}

@@ -177,11 +177,12 @@ func (m *Master) round(ctx context.Context, limit time.Duration) {
 	}
 	m.followRoster(askers)
 	o := m.snapshot().outline(m.cfg.Shelf.node)
+	o.Restored = m.cfg.Shelf.restoredAt
 	digest := o.digest()
 	var asking sync.WaitGroup
 	for node, ask := range askers {
 		if node != o.Master {
-			ask = withOutline(ask, o, digest)
+			ask = m.withOutline(ask, o, digest)
 		}
 		asking.Go(func() {
 			if err := m.check(ctx, node, ask); err != nil { // a search names such a node itself

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"time"
 
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/statefile"
 )
@@ -19,6 +21,8 @@ type outline struct {
 	Master  string            `json:"master"`
 	Workers []string          `json:"workers,omitempty"`
 	Losses  map[string][]loss `json:"losses,omitempty"` // by node
+
+	Restored int64 `json:"restored,omitempty"` // when the master was restored on a new disk
 }
 
 var outlineFile = statefile.File[outline]{Name: layout.ClusterOutline, Mode: 0o640, Version: 1}
@@ -75,14 +79,36 @@ func (m *Master) inherit(ctx context.Context) error {
 // the fixed master.
 func (m *Master) Inherited() []string { return m.inherited }
 
+// recall adds the unknown nodes of an outline from before this master's restore. Their alerts count
+// as lost until they join again.
+func (m *Master) recall(earlier outline) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	limit := len(m.records) + maxFormer
+	for node, r := range earlier.records() {
+		if m.records[node] != nil || member.CheckName(node) != nil || len(m.records) >= limit {
+			continue
+		}
+		r.Losses = r.Losses[:min(len(r.Losses), maxPeriods)]
+		if !r.HasLeft {
+			r = r.left(time.Now().UnixMilli())
+		}
+		m.records[node] = r
+	}
+}
+
 // withOutline returns an asker that also sends o to a worker that lacks it.
-func withOutline(ask asker, o outline, digest string) asker {
+func (m *Master) withOutline(ask asker, o outline, digest string) asker {
 	return func(ctx context.Context, q question) (report, error) {
 		r, err := ask(ctx, q)
-		if err == nil && r.Outline != digest {
-			_, _ = ask(ctx, question{Outline: &o}) // the next round tries again
+		if err != nil || r.Outline == digest {
+			return r, err
 		}
-		return r, err
+		stored, _ := ask(ctx, question{Outline: &o}) // the next round tries again
+		if stored.Replaced != nil && o.Restored != 0 {
+			m.recall(*stored.Replaced)
+		}
+		return r, nil
 	}
 }
 
@@ -95,9 +121,13 @@ func (w *Worker) answer(ctx context.Context, q question) (report, error) {
 		r.Outline = w.outline
 		return r, err
 	}
+	var r report
+	if old, err := outlineFile.Load(w.Home); err == nil && old.Restored < q.Outline.Restored {
+		r.Replaced = &old
+	}
 	err := outlineFile.Save(w.Home, *q.Outline)
 	if err == nil {
 		w.outline = q.Outline.digest()
 	}
-	return report{}, err
+	return r, err
 }

@@ -1,9 +1,11 @@
 package holdings
 
 import (
+	"slices"
 	"time"
 
 	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/statefile"
 )
@@ -61,8 +63,14 @@ func (r *Restore) isNewsTo(known *record) bool {
 	switch {
 	case r == nil || known.Stopped != 0 || known.Seen >= r.Restored.UnixMilli():
 		return false
+	case slices.ContainsFunc(known.Losses, r.hasCaused): // a promoted worker has inherited the loss
+		return false
 	case r.HasRecords:
 		return true
 	}
 	return known.Seen < r.Made.Add(time.Second).UnixMilli()
+}
+
+func (r *Restore) hasCaused(l loss) bool {
+	return l.Cause == alertapi.Restored && l.Until >= r.Restored.UnixMilli()
 }

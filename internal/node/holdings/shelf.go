@@ -65,8 +65,9 @@ type report struct {
 	// records that is left.
 	Kept []int64 `json:"kept,omitempty"`
 
-	Outline string `json:"outline,omitempty"` // the digest of the outline that a worker has stored
-	Failure string `json:"failure,omitempty"` // why a worker can't answer
+	Outline  string   `json:"outline,omitempty"`  // the digest of the outline that a worker has stored
+	Replaced *outline `json:"replaced,omitempty"` // its previous outline, if that is from before the master's restore
+	Failure  string   `json:"failure,omitempty"`  // why a worker can't answer
 }
 
 const allKept = math.MaxInt64
@@ -97,10 +98,11 @@ func horizon(keepDays int) int {
 type Shelf struct {
 	Spool SpoolProbe // set it before the first use; nil if the analysis is external
 
-	node     string
-	dir      alertindex.Dir
-	keepDays func() int
-	started  time.Time
+	node       string
+	dir        alertindex.Dir
+	keepDays   func() int
+	started    time.Time
+	restoredAt int64 // 0 if restore is nil
 
 	mu      sync.Mutex
 	files   map[dayfile.ID]shelved
@@ -117,7 +119,11 @@ type shelved struct {
 // NewShelf returns the Shelf of a node that hasn't written any alert since its start. keepDays
 // returns the retention, or 0 if there is none.
 func NewShelf(home, node string, keepDays func() int) *Shelf {
-	return &Shelf{node: node, dir: alertindex.Dir{Home: home}, keepDays: keepDays, started: time.Now(), restore: lastRestore(home, node)}
+	s := &Shelf{node: node, dir: alertindex.Dir{Home: home}, keepDays: keepDays, started: time.Now(), restore: lastRestore(home, node)}
+	if s.restore != nil {
+		s.restoredAt = s.restore.Restored.UnixMilli()
+	}
+	return s
 }
 
 func decode[T question | report](text []byte) (message T, err error) {
