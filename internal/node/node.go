@@ -224,7 +224,7 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	n.gate = newStartGate(ctx, b, n.files, n.db, roles, n.analysis, n.listen)
+	n.gate = newStartGate(ctx, b, n.files, n.election, n.db, roles, n.analysis, n.listen)
 	n.add(n.gate)
 	n.drain = newDrain(b, n.listen, n.whyTakesNoAgents)
 	n.add(n.drain)

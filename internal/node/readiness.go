@@ -16,10 +16,14 @@ type startGate struct {
 }
 
 // newStartGate also closes the agents' port of a node that was revoked before the restart.
-func newStartGate(ctx context.Context, b *base, files *files, db *database, roles *roleSwitch, analysis *analysis, port *agentListener) *startGate {
+func newStartGate(ctx context.Context, b *base, files *files, election *election, db *database, roles *roleSwitch, analysis *analysis, port *agentListener) *startGate {
 	s := new(startGate)
 	s.Gate = readiness.New(readiness.Config{
-		Home: b.home, Analyse: analysis.resume, TurnAway: port.turnAwayIf, Health: b.health, Log: b.log,
+		Home: b.home, Analyse: analysis.resume, Health: b.health, Log: b.log,
+		TurnAway: func(isRevoked bool, reason string) {
+			port.turnAwayIf(isRevoked, reason)
+			election.controller.SetRevoked(isRevoked)
+		},
 		Key: func() identity.Fingerprint {
 			self, _ := b.identity.Self()
 			return self.Key

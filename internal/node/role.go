@@ -207,7 +207,7 @@ func (s *roleRunner) runRole(ctx context.Context, r *role) error {
 // publishAs routes new calls to r, and reports r as the node's current role.
 func (s *roleRunner) publishAs(r *role) {
 	if r.master != nil {
-		s.setRevoked(false) // an operator may have promoted a revoked node
+		s.setRevoked(false) // an operator may have made a revoked node the fixed master
 	}
 	s.showCommands(r)
 	s.metrics.Delete(nodeInfo, s.cfg.Cluster.NodeName)

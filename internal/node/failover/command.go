@@ -83,9 +83,18 @@ func (c *Controller) Report() Report {
 		r.Mode, r.Role = ModeSingle, string(config.Master)
 	}
 	if own := c.Replica(); own != nil {
-		r.Mode, r.Replica = ModeEligible, new(own.Status())
+		r.Mode, r.Replica = ModeEligible, c.withRevocation(own.Status())
 	}
 	return r
+}
+
+// SetRevoked records whether the cluster has revoked this node's identity.
+func (c *Controller) SetRevoked(isRevoked bool) { c.isRevoked.Store(isRevoked) }
+
+// withRevocation marks a revoked node as removed. Its own log doesn't say so if it was down at the time.
+func (c *Controller) withRevocation(s replica.Status) *replica.Status {
+	s.Removed = s.Removed || c.isRevoked.Load()
+	return &s
 }
 
 // Handle answers Command.
@@ -102,7 +111,7 @@ func (c *Controller) Handle(ctx context.Context, request Request) (Report, error
 	}
 	report := c.Report()
 	if own := c.Replica(); own != nil {
-		report.Replica = new(own.Survey(ctx))
+		report.Replica = c.withRevocation(own.Survey(ctx))
 	}
 	report.Message = message
 	return report, nil

@@ -71,6 +71,7 @@ type Controller struct {
 	election    atomic.Pointer[election]      // nil unless the node is master-eligible
 	fixedMaster atomic.Bool                   // whether the node is the master while there is no election
 	master      atomic.Bool                   // whether the running role is master
+	isRevoked   atomic.Bool                   // see SetRevoked
 	running     atomic.Bool                   // whether WatchFitness has begun
 	adopted     atomic.Pointer[replica.Lease] // the last lease for which Role.Adopted was called
 

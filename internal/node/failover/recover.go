@@ -11,6 +11,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/owned"
@@ -20,6 +21,8 @@ import (
 func (c *Controller) promote(ctx context.Context, own *replica.Replica, r Request) (string, error) {
 	s := own.Status()
 	switch {
+	case c.isRevoked.Load():
+		return "", errors.New("this node was revoked, so no other would follow it; to bring it back, " + identity.ComeBack)
 	case s.Master != "" && s.Majority:
 		return "", fmt.Errorf("%s is the master and has a majority; use 'testudo ctl masters transfer NODE'", s.Master)
 	case !r.Force:

@@ -79,7 +79,7 @@ type Config struct {
 	// Analyse starts the analysis with the home's present files, and waits until they are loaded.
 	// It may be called repeatedly.
 	Analyse  func(context.Context)
-	TurnAway func(holds bool, reason string)
+	TurnAway func(isRevoked bool, reason string)
 	Health   *status.Board
 	Log      *slog.Logger
 }

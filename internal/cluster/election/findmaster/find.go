@@ -52,6 +52,14 @@ func (w *Worker) Find(ctx context.Context, configured string) (member.Route, err
 	}
 }
 
+// Reject implements member.Finder. Probes aren't authenticated, so a revoked node with a high term
+// would lure the worker away again and again. The worker now tries it only if it finds no other.
+func (w *Worker) Reject(route member.Route) {
+	if route.Term != 0 {
+		w.rejected.Store(&route)
+	}
+}
+
 // errChanged ends a search or a watch, so that it restarts with the new list or session.
 var errChanged = errors.New("the list or the session has changed")
 
@@ -96,6 +104,9 @@ func mayElect(t target) bool {
 func (w *Worker) fallBack(all targets) (member.Route, error) {
 	if relay, found := all.best(masterport.Standby); found {
 		return relay.route(), nil
+	}
+	if route := w.rejected.Swap(nil); route != nil { // it may have joined again
+		return *route, nil
 	}
 	candidates := all.filter(func(t target) bool { return t.Role == masterport.Plain })
 	if _, electing := all.best(masterport.Waiting); len(candidates) == 0 && !electing {

@@ -48,6 +48,20 @@ func TestFailover(t *testing.T) {
 	}
 }
 
+func TestARejectedMasterIsTheLastResort(t *testing.T) {
+	inWorld(t, func(w *world) {
+		worker := w.startCluster()
+		rejected := member.Route{Address: "b:1516", Term: 1000}
+		worker.finder.Reject(rejected)
+		w.elect(rejected.Term, "b")
+		time.Sleep(time.Minute)
+		w.wantSessions(worker, 1)
+		w.kill("a")
+		w.kill("c")
+		w.wantRoute(worker, directTime+promptly, rejected)
+	})
+}
+
 func TestWithoutAMajorityTheLogStaysShort(t *testing.T) {
 	inWorld(t, func(w *world) {
 		worker := w.startCluster()

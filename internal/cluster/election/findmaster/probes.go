@@ -153,6 +153,9 @@ func (w *Worker) probe(ctx context.Context, t target, full bool) target {
 	} else {
 		t.Answer, t.err = masterport.Probe(limited, w.cfg.Dial, t.Address, w.cfg.Cluster)
 	}
+	if r := w.rejected.Load(); r != nil && r.Address == t.Address && r.Term == t.Term {
+		t.Role = masterport.Foreign
+	}
 	switch {
 	case t.Lossy:
 		t.passed, t.losses = false, t.losses+1

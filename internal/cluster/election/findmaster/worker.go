@@ -58,6 +58,8 @@ type Worker struct {
 	loss      atomic.Pointer[Loss] // nil while full-sized packets pass
 	lossLines logging.Recurring
 
+	rejected atomic.Pointer[member.Route] // see Reject; usually nil
+
 	mu      sync.Mutex
 	list    []Master
 	session *session.Session // nil between sessions

@@ -98,6 +98,9 @@ func (w *Worker) failHandshake(err error, took time.Duration) {
 		text, remedy = "the master's certificate is from another cluster's authority", checkNode+"; to join that cluster, "+identity.ComeBack
 	case errors.Is(err, identity.ErrNotVoter):
 		text, remedy = "the node at this address isn't permitted to be the master", checkNode
+		if w.cfg.Finder != nil {
+			w.cfg.Finder.Reject(w.Route())
+		}
 	case alert == alertBadCertificate:
 		text, remedy = "the master doesn't accept this node's certificate", identity.ComeBack
 	case alert == alertNoCertificate:

@@ -27,8 +27,8 @@ func (r Route) attrs() []slog.Attr {
 	return nil
 }
 
-// Finder locates the master in a cluster that elects it. A Worker never calls two of its
-// methods at the same time.
+// Finder locates the master in a cluster that elects it. A Worker never calls Find and
+// Watch at the same time.
 type Finder interface {
 	// Find returns the route for the next attempt; configured is the address from
 	// WorkerConfig. If it finds no master within a few seconds, it returns an error, and
@@ -38,6 +38,9 @@ type Finder interface {
 	// Watch blocks until there is a reason to leave the route, and returns that reason. It
 	// returns nil when ctx ends. It calls learn when it finds out more about the route.
 	Watch(ctx context.Context, route Route, learn func(Route)) error
+
+	// Reject says that a route leads to a node that may not be the master. Watch may be running.
+	Reject(Route)
 }
 
 // Dial connects to another node's cluster port, with TCP keep-alives.
