@@ -48,7 +48,7 @@ func PromotionText(s *replica.Status, now time.Time, width int) string {
 	}
 	for _, m := range s.Members {
 		if m.MovedTo != "" {
-			fmt.Fprintf(&b, " ! %s has moved to %s. Make sure that this is its newest home, and that none runs at %s.\n", printable(m.Name), printable(m.MovedTo), printable(m.Address))
+			fmt.Fprintf(&b, " ! %s has moved to %s. Make sure that this is its newest home, and that no copy of it runs at %s.\n", printable(m.Name), printable(m.MovedTo), printable(m.Address))
 		}
 	}
 	if len(silent)+len(lost) == 0 {

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-const remedyLost = "If this is a mistake, see \"Get lost keys and files back\" in docs/operating.md. Delete the archive when you no longer need it."
+const remedyLost = "If this is a mistake, see \"Get lost keys and files back\" in docs/backup.md. Delete the archive when you no longer need it."
 
 // condLost means that the master made this worker delete most of its keys or files
 // (docs/reference/files.md#what-a-worker-saves).

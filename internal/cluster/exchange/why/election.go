@@ -240,7 +240,7 @@ func CheckMemberCount(members int) (f Finding, ok bool) {
 	case members == 1:
 		f.Text = "There is only one master-eligible node, so no other can take over."
 	case members == 2:
-		f.Text = "With two members, no node takes over by itself: if the master fails, an operator must promote the other."
+		f.Text = "With two members, no node takes over by itself: if the master fails, an operator must promote a node, or repair the master."
 	case members > 0 && members%2 == 0:
 		f.Text = fmt.Sprintf("%d members tolerate no more failures than %d, and have no master if the network splits them evenly.", members, members-1)
 		f.Remedy = "Add a member or remove one with 'testudo ctl masters'."

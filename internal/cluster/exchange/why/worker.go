@@ -143,6 +143,9 @@ func (w *Worker) reportWithoutMaster(name string, err error) Report {
 	if err != nil {
 		code, advice := codeAndAdvice(fault.From(err))
 		text := "It is connected to its master, but gets no answer. " + sentence(logging.Quote(err.Error()))
+		if errors.Is(err, session.ErrClosed) {
+			text = "Its connection to the master has just ended."
+		}
 		r.add(Declared(NoMaster, Finding{Code: code, Remedy: advice, Text: text}).after(w.cfg.Link().MasterParting()))
 		return r.sorted()
 	}
