@@ -2,8 +2,6 @@ package rollcall
 
 import (
 	"context"
-	"errors"
-	"slices"
 
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
@@ -26,25 +24,7 @@ func (r Relayed) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 
 // HandleSlow answers a peer's requests of up to maxBytes in the background, a few at a time.
 func HandleSlow(mux *session.Mux, name string, maxBytes int, answer operator.Handler) {
-	open := make(chan struct{}, maxRelayed)
-	mux.HandleLate(name, func(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
-		if err := checkSize(payload, maxBytes); err != nil {
-			respond(session.Reply{}, err)
-			return
-		}
-		select {
-		case open <- struct{}{}:
-		default:
-			respond(session.Reply{}, errors.New("too many requests of this worker are open"))
-			return
-		}
-		payload = slices.Clone(payload) // the session reuses its buffer
-		s.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
-			report, err := answer(ctx, payload)
-			<-open
-			return session.OK(report), err
-		})
-	})
+	mux.HandleLate(name, session.InBackground(maxRelayed, maxBytes, answer))
 }
 
 // Relay is a worker's end for the commands that it passes on unchanged. The zero value is ready to use.

@@ -38,20 +38,13 @@ type Protocol struct {
 
 // Parse decodes a request.
 func Parse[R any](payload []byte) (request R, err error) {
-	if err := checkSize(payload, MaxRequest); err != nil {
-		return request, err
+	if len(payload) > MaxRequest {
+		return request, fmt.Errorf("a request of %d bytes is too long", len(payload))
 	}
 	if err := json.Unmarshal(payload, &request); err != nil {
 		return request, fmt.Errorf("read the request: %w", err)
 	}
 	return request, nil
-}
-
-func checkSize(payload []byte, limit int) error {
-	if len(payload) > limit {
-		return fmt.Errorf("a request of %d bytes is too long", len(payload))
-	}
-	return nil
 }
 
 // Ask sends a request to a worker, and decodes the reply into state. Otherwise it returns why the
