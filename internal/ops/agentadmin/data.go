@@ -109,7 +109,7 @@ type Rows struct {
 
 // ErrInDoubt is the error of a command that has shown data in doubt.
 var ErrInDoubt = errors.New("the agent's data may be incomplete or outdated, because it isn't synchronised yet after a move or a loss; " +
-	"try again later, or restart the agent")
+	"that needs a connected agent. 'testudo status' shows whether a node with newer data is absent")
 
 // Data asks the node that an agent reports to for rows of the agent's data.
 func (a *Admin) Data(ctx context.Context, id string, q DataQuery) (rows Rows, err error) {
