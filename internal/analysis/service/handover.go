@@ -23,10 +23,10 @@ func (s *Service) HasEventsOf(agentID string) bool {
 
 var errNotAnalysing = errors.New("the analysis isn't running")
 
-// LastLogs is [engine.Engine.LastLogs].
+// LastLogs is [engine.Engine.LastLogs]. It also works while a starting node waits for its rules.
 func (s *Service) LastLogs(host string) (map[int][]byte, error) {
 	if !s.running.Load() {
-		return nil, errNotAnalysing
+		return engine.ReadLastLogs(s.c.Home, host)
 	}
 	return s.engine.LastLogs(host)
 }

@@ -109,8 +109,20 @@ func (l *lastLogs) reserve(isStored bool) error {
 
 // LastLogs returns the logs with which check_diff compares a host's next ones, by rule. It needs
 // Options.Home.
-func (e *Engine) LastLogs(host string) (map[int][]byte, error) {
-	l := e.logs
+func (e *Engine) LastLogs(host string) (map[int][]byte, error) { return e.logs.ofHost(host) }
+
+// ReadLastLogs is like [Engine.LastLogs], for a home in which no engine is running.
+func ReadLastLogs(home, host string) (map[int][]byte, error) {
+	root, err := confine.Open(home)
+	if err != nil {
+		return nil, err
+	}
+	l := &lastLogs{root: root}
+	defer l.close()
+	return l.ofHost(host)
+}
+
+func (l *lastLogs) ofHost(host string) (map[int][]byte, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	entries, err := fs.ReadDir(l.root.FS(), layout.DiffDir+"/"+directory(host))
