@@ -30,6 +30,7 @@ type agentView struct {
 	Absent       *problem  // why there is nothing to show
 	InDoubt      bool      // the data may be incomplete or outdated
 	AsOf         time.Time // when data in doubt was last current; zero if that is unknown
+	IsUndated    bool      // the node doesn't know the data's age, as with Wazuh's nodes
 }
 
 // dataSource is a module of the agent, whose reports the API serves.
@@ -70,6 +71,8 @@ func (h *Handler) readData(r *request, v *agentView, s dataSource, what, target 
 		}
 		err = fault.New(fault.PermissionDenied, nil)
 	}
+	canHaveMoved := v.Agent.ID != "000" && v.Agent.Status != "never_connected"
+	v.IsUndated = canHaveMoved && len(found.Data.AsOf) == 0 && !fault.Has(err, fault.PermissionDenied)
 	switch f, _ := fault.As(err); {
 	case fault.Has(err, fault.PermissionDenied):
 		v.Absent, err = denied("the "+what+" of this agent", s.action), nil

@@ -100,7 +100,16 @@ func (c *agentDataCmd) Run(e *command.Env) error {
 	if rows.InDoubt {
 		return errors.Join(err, agentadmin.ErrInDoubt)
 	}
+	noteUnknownAge(e, key.ID, rows.AsOf)
 	return err
+}
+
+// noteUnknownAge warns about data without an age. Wazuh and older Testudo nodes give none, and
+// answer after a move with the rows that they happen to have.
+func noteUnknownAge(e *command.Env, id agent.ID, asOf time.Time) {
+	if asOf.IsZero() && id != agent.Manager {
+		e.Note("The node doesn't know the age of this data. If the agent has moved between nodes, it may be incomplete or outdated.")
+	}
 }
 
 func (c *agentDataCmd) print(e *command.Env, key agent.Key, query agentadmin.DataQuery, rows agentadmin.Rows) error {

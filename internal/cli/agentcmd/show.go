@@ -42,6 +42,9 @@ func (c *agentShowCmd) Run(e *command.Env) error {
 		return err
 	}
 	unread := admin.AddReports(e.Ctx, d)
+	if unread == nil && len(d.InDoubt) == 0 && !d.LastKeepalive.IsZero() {
+		noteUnknownAge(e, key.ID, d.AsOf)
+	}
 	if c.JSON {
 		return errors.Join(printAgentJSON(e, d), unread)
 	}

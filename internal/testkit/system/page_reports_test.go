@@ -174,11 +174,11 @@ func testReports(t *testing.T, o *office, admin, reader *siteUser) {
 		policy + "?result=passed":     {"Passed 29", "!Remedy", "!Failed 29"},
 
 		policy + "?result=not+applicable":     {"Not applicable 29", "Could not open", "!Failed 29"},
-		policy + "?result=any&q=setting29179": {"1 check ", "setting29179"},
+		policy + "?result=any&q=setting29179": {"1 check ", "setting29179", "!know the age"},
 		"/page/agents/002/packages":           {"db-01 has reported no packages.", "syscollector"},
-		"/page/agents/002/policies":           {"db-01 has reported no policies."},
+		"/page/agents/002/policies":           {"db-01 has reported no policies.", "know the age"},
 		"/page/agents/003/system":             {"desk-003 has reported no facts", "never connected"},
-		"/page/agents/003/policies":           {"desk-003 has reported no policies"},
+		"/page/agents/003/policies":           {"desk-003 has reported no policies", "!know the age"},
 		"/page/agents/003/files":              {"desk-003 has reported no watched files"},
 		"/page/agents/000/ports":              {"has reported no ports"},
 	} {
