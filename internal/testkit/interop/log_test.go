@@ -126,7 +126,7 @@ func incompleteRuleset() []explanation {
 func shutdownErrors() []explanation {
 	return []explanation{
 		{
-			"our master", `Error during connection with '[^']+': (connection reset by peer|broken pipe)\.$`,
+			ours.node(), `Error during connection with '[^']+': (connection reset by peer|broken pipe)\.$`,
 			"a real worker that is ended leaves unread what has just been sent to it",
 		},
 		{
