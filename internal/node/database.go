@@ -122,7 +122,8 @@ func newDatabase(ctx context.Context, b *base, roles *roleSwitch, disconnected f
 	}
 	db.maintain(b, roles, disconnected)
 	db.useEmbedded(b)
-	return db, db.keepStays(ctx, b)
+	db.keepStays(b)
+	return db, nil
 }
 
 func (db *database) useExternal(b *base) {

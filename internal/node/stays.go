@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"sync/atomic"
-	"time"
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/agenttable"
@@ -36,46 +35,27 @@ type stays struct {
 type askNodes func(context.Context, agentdata.Question) (agentdata.Roll, error)
 
 // keepStays sets db.stays, unless one of Wazuh's daemons receives or analyses agents' reports.
-func (db *database) keepStays(ctx context.Context, b *base) (err error) {
+func (db *database) keepStays(b *base) {
 	if !b.plan.AcceptsAgents() || !b.plan.Embeds(config.AnalysisService) {
-		return nil
+		return
 	}
 	s, name := &stays{store: db.store}, b.cfg.Cluster.NodeName
-	s.keeper, err = stay.Open(stay.Config{
+	s.keeper = stay.Open(stay.Config{
 		Home: b.home, Databases: db.inventory, Agents: s, Analysis: s, Cluster: s, Registered: db.store.Has, Log: b.taskLog("Database"),
 		WasHere: func(ctx context.Context, id agent.ID) (was bool) {
 			_ = db.nodeOf(ctx, []agent.ID{id}, func(_ agent.ID, node string) { was = node == name }) // fails only if ctx ends
 			return was || b.isWorker() && b.cfg.DistributedAPI                                       // the master asks a worker only for its agents
 		},
-		Earlier: func(found func(agent.ID, time.Time)) error { return s.eachAgentOf(ctx, name, found) },
+		Earlier: db.store.KeepalivesAt(name), LastKeepalive: db.store.LastKeepalive,
 		Confirmed: func(id agent.ID, parts agenttable.Parts) {
 			if mirror := db.mirror.Load(); mirror != nil {
 				mirror.MarkConfirmed(id, parts)
 			}
 		},
 	})
-	if err != nil {
-		return err
-	}
 	db.stays = s
 	db.run("agents' stays", s.keeper.Run)
 	db.onClose(always(s.keeper.Close))
-	return nil
-}
-
-// eachAgentOf calls found with each agent of a node, and the time of its last keep-alive.
-func (s *stays) eachAgentOf(ctx context.Context, node string, found func(agent.ID, time.Time)) error {
-	filter := agentdb.Filter{Node: node, Limit: 10_000}
-	for {
-		page, _, err := s.store.Agents(ctx, filter)
-		if err != nil || len(page) == 0 {
-			return err
-		}
-		for _, a := range page {
-			found(a.ID, time.Unix(a.LastKeepalive, 0))
-			filter.After = a.ID
-		}
-	}
 }
 
 // masterEnd returns the master's end of the handover, or none if s is nil.

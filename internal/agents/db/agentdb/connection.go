@@ -3,6 +3,7 @@ package agentdb
 import (
 	"context"
 	"fmt"
+	"iter"
 	"strconv"
 	"time"
 
@@ -228,4 +229,21 @@ func (s *Store) ReportAll(ctx context.Context, node string) error {
 		t.setSyncreq(id, true)
 		return nil
 	})
+}
+
+// LastKeepalive returns the Unix time of an agent's last keep-alive, or 0.
+func (s *Store) LastKeepalive(id agent.ID) int64 {
+	r, _ := s.roster.get(id)
+	return r.keepalive
+}
+
+// KeepalivesAt yields the agents of a node with their LastKeepalive. The loop must not use the Store.
+func (s *Store) KeepalivesAt(node string) iter.Seq2[agent.ID, int64] {
+	return func(yield func(agent.ID, int64) bool) {
+		for r := range s.roster.after(agent.Manager) {
+			if r.node == node && !yield(r.id, r.keepalive) {
+				return
+			}
+		}
+	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"log/slog"
 	"maps"
@@ -34,6 +33,9 @@ type saved struct {
 	Version  int             `json:"version"`
 	Agents   map[int]*record `json:"agents"` // nil for a removed agent
 	Policies []string        `json:"policies,omitempty"`
+	// Since is the last keep-alive from before the node recorded stays, as a Unix time. The agents
+	// of that period have records only if they have data.
+	Since int64 `json:"since,omitempty"`
 }
 
 var file = statefile.File[saved]{Name: layout.AgentStays, Mode: 0o640, Version: 1, Newline: true}
@@ -48,7 +50,7 @@ type journal struct {
 
 // Open loads the stays. Without a readable file, each agent's data is in doubt from its next
 // connection. The caller must call Close after the listener has stopped.
-func Open(c Config) (*Keeper, error) {
+func Open(c Config) *Keeper {
 	c.Log = logging.OrDiscard(c.Log)
 	k := &Keeper{
 		c: c, arrived: make(chan struct{}, 1), queued: make(chan struct{}, 1), surveys: make(chan *recovery, 10*agentsAtOnce),
@@ -60,17 +62,19 @@ func Open(c Config) (*Keeper, error) {
 		err = k.load(text)
 	}
 	if err == nil {
-		return k, nil
+		return k
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
 		c.Log.Warn("Can't read the record of agents' stays; the node checks each agent's data when it connects.", slog.Any("error", err))
 	}
 	clear(k.records)
-	err = c.Earlier(func(id agent.ID, heard time.Time) { k.records[id] = &record{Heard: heard.UnixMilli()} })
-	if err != nil {
-		return nil, fmt.Errorf("list the agents of this node: %w", err)
+	for id, keepalive := range c.Earlier {
+		k.since = max(k.since, keepalive)
+		if c.Databases.Exists(id) {
+			k.records[id] = &record{Heard: time.Unix(keepalive, 0).UnixMilli()}
+		}
 	}
-	return k, nil
+	return k
 }
 
 // load applies the file's lines. It ignores a partial last line, which a crash or a backup may leave.
@@ -86,7 +90,7 @@ func (k *Keeper) load(text []byte) error {
 		for id, r := range s.Agents {
 			k.records[agent.ID(id)] = r
 		}
-		k.policies = s.Policies
+		k.policies, k.since = s.Policies, s.Since
 	}
 	maps.DeleteFunc(k.records, func(_ agent.ID, r *record) bool { return r == nil })
 	return nil
@@ -112,7 +116,7 @@ func (k *Keeper) save(isFinal bool) {
 	if isRewrite {
 		ids = slices.Collect(maps.Keys(k.records))
 	}
-	s := saved{Version: file.Version, Agents: map[int]*record{}, Policies: slices.Clone(k.policies)}
+	s := saved{Version: file.Version, Agents: map[int]*record{}, Policies: slices.Clone(k.policies), Since: k.since}
 	k.changed = map[agent.ID]bool{}
 	k.mu.Unlock()
 	for id := range j.ongoing {

@@ -10,6 +10,7 @@ package stay
 import (
 	"context"
 	"encoding/json"
+	"iter"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -80,7 +81,7 @@ type Cluster interface {
 	Ask(ctx context.Context, node string, request []byte) ([]byte, error)
 }
 
-// Config configures a Keeper. Open calls only Earlier.
+// Config configures a Keeper. Open uses only Home, Databases and Earlier.
 type Config struct {
 	Home      confine.Dir
 	Databases *inventory.Store
@@ -91,8 +92,10 @@ type Config struct {
 	Registered func(agent.ID) bool
 	// WasHere reports whether the cluster lists this node as the agent's last node.
 	WasHere func(context.Context, agent.ID) bool
-	// Earlier lists the agents of this node, for a home that has no record of stays yet.
-	Earlier func(found func(id agent.ID, heard time.Time)) error
+	// LastKeepalive returns a Unix time, or 0.
+	LastKeepalive func(agent.ID) int64
+	// Earlier lists the agents of this node with their LastKeepalive, for a home that has no record of stays yet.
+	Earlier iter.Seq2[agent.ID, int64]
 	// Confirmed is called when parts are no longer in doubt. It must be fast.
 	Confirmed func(agent.ID, agenttable.Parts)
 
@@ -109,6 +112,7 @@ type Keeper struct {
 
 	saveFailures, fetchFailures logging.Recurring
 
+	since   int64 // see saved.Since
 	journal journal
 	holds   holdBudget
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -207,11 +208,31 @@ func TestStanding_ChecksumsNeverMatch(t *testing.T) {
 	})
 }
 
-func TestStanding_AfterUpgrade(t *testing.T) {
+func TestStanding_AfterUpgradeWithoutData(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.a.stop()
-		w.a.heardEarlier, w.number = time.Now().AddDate(-1, 0, 0), 5000
+		w.a.heardEarlier = time.Now().AddDate(-1, 0, 0)
 		w.a.rebuild()
+		w.a.stop()
+		w.a.start()
+		w.a.expectDoubt(agenttable.AllParts, false)
+		if _, _, found := w.a.current(1); found {
+			t.Error("an agent without data takes a record")
+		}
+		w.a.heardEarlier = time.Now() // a later stay, which a restore has lost
+		w.a.expectDoubt(agenttable.AllParts, true)
+	})
+}
+
+func TestStanding_AfterUpgrade(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.moveTo(w.a)
+		w.install("bash")
+		w.pass(5 * time.Second)
+		w.a.stop()
+		check.Must(t, os.Remove(filepath.Join(w.a.home, file.Name)))
+		w.a.heardEarlier, w.number = time.Now().AddDate(-1, 0, 0), 5000
+		w.a.start()
 		w.a.expectDoubt(agenttable.AllParts, false)
 		w.pass(time.Second)
 		w.moveTo(w.a)

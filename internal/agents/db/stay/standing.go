@@ -29,7 +29,9 @@ func (k *Keeper) Standing(ctx context.Context, id agent.ID, parts agenttable.Par
 	own, line, found := k.current(id)
 	switch {
 	case !found:
-		return Standing{InDoubt: k.c.WasHere(ctx, id) && !k.c.Databases.Exists(id)}
+		keepalive := k.c.LastKeepalive(id)
+		predatesRecords := keepalive > 0 && keepalive <= k.since
+		return Standing{InDoubt: !predatesRecords && k.c.WasHere(ctx, id) && !k.c.Databases.Exists(id)}
 	case own.Doubt&^own.Disabled&parts != 0:
 		return Standing{InDoubt: true, AsOf: timeOf(own.asOf(parts))}
 	case own.Last == 0: // the stay ended before the node recorded stays

@@ -86,12 +86,11 @@ func (n *node) start() {
 	check.Must(t, err)
 	store, err := inventory.Open(inventory.Options{Dir: dir})
 	check.Must(t, err)
-	k, err := Open(Config{
+	k := Open(Config{
 		Home: home, Databases: store, Agents: n, Analysis: n, Cluster: n,
 		Registered: func(agent.ID) bool { return true }, WasHere: func(context.Context, agent.ID) bool { return true },
-		Earlier: n.earlier, Confirmed: func(agent.ID, agenttable.Parts) {},
+		Earlier: n.earlier, LastKeepalive: func(agent.ID) int64 { return n.heardEarlier.Unix() }, Confirmed: func(agent.ID, agenttable.Parts) {},
 	})
-	check.Must(t, err)
 	n.w.locked(func() { n.Keeper, n.line, n.isUp, n.w.disturbed = k, Line{}, true, time.Now() })
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -106,11 +105,10 @@ func (n *node) start() {
 	t.Cleanup(n.stop)
 }
 
-func (n *node) earlier(found func(agent.ID, time.Time)) error {
+func (n *node) earlier(yield func(agent.ID, int64) bool) {
 	if !n.heardEarlier.IsZero() {
-		found(1, n.heardEarlier)
+		yield(1, n.heardEarlier.Unix())
 	}
-	return nil
 }
 
 func (n *node) Line(agent.ID) (l Line) {
