@@ -192,7 +192,7 @@ func (k *Keeper) confirmEmpty(ctx context.Context, r *recovery, parts agenttable
 }
 
 func (k *Keeper) askAgents(ctx context.Context) {
-	for pause := askPause; lifecycle.Sleep(ctx, pause); {
+	for pause := askPause; lifecycle.WaitTick(ctx, pause); {
 		k.mu.Lock()
 		list := slices.Collect(maps.Values(k.recoveries))
 		k.mu.Unlock()

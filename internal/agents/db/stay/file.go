@@ -100,7 +100,7 @@ func (k *Keeper) load(text []byte) error {
 func (k *Keeper) Close() { k.save(true) }
 
 func (k *Keeper) keepSaved(ctx context.Context) {
-	for pause := savePause; lifecycle.Sleep(ctx, pause); {
+	for pause := savePause; lifecycle.WaitTick(ctx, pause); {
 		began := time.Now()
 		k.save(false)
 		pause = min(max(savePause, 100*time.Since(began)), 5*savePause)

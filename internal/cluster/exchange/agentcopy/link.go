@@ -36,6 +36,8 @@ type link struct {
 
 	turn     chan struct{} // a semaphore that guards the fields below
 	blocks   []agentreport.Block
+	sent     []agentreport.Block    // the blocks of the last complete round
+	dueAt    time.Time              // when a round is needed even if they are unchanged
 	progress map[agent.ID]*progress // by the block's first id
 	lead     int64                  // how many seconds the worker's clock is ahead
 }
@@ -59,6 +61,10 @@ func (l *link) round(ctx context.Context) error {
 		return ctx.Err()
 	}
 	l.blocks = l.m.store.AppendBlocks(l.blocks[:0])
+	if time.Now().Before(l.dueAt) && slices.Equal(l.blocks, l.sent) {
+		return nil
+	}
+	l.dueAt = time.Time{}
 	for blocks := range slices.Chunk(l.blocks, maxSums) {
 		if err := l.update(ctx, blocks); err != nil {
 			for _, b := range blocks {
@@ -67,7 +73,23 @@ func (l *link) round(ctx context.Context) error {
 			return err
 		}
 	}
+	l.blocks, l.sent = l.sent, l.blocks
+	l.dueAt = l.nextComparison()
 	return nil
+}
+
+// nextComparison returns when the first block is due, or the zero time while the worker is behind.
+func (l *link) nextComparison() time.Time {
+	next := time.Now().Add(compareInterval)
+	for _, b := range l.sent {
+		switch p := l.progress[b.First]; {
+		case !p.behindAt.IsZero():
+			return time.Time{}
+		case p.compareAt.Before(next):
+			next = p.compareAt
+		}
+	}
+	return next
 }
 
 // update sends the blocks that differ, and the changes of the others.
