@@ -41,7 +41,8 @@ func (db *database) keepStays(b *base) {
 	}
 	s, name := &stays{store: db.store}, b.cfg.Cluster.NodeName
 	s.keeper = stay.Open(stay.Config{
-		Home: b.home, Databases: db.inventory, Agents: s, Analysis: s, Cluster: s, Registered: db.store.Has, Log: b.taskLog("Database"),
+		Home: b.home, Databases: db.inventory, Agents: s, Analysis: s, Cluster: s, Log: b.taskLog("Database"),
+		Registered: func(id agent.ID) bool { return db.store.Has(id) || b.mayHaveKey(id) },
 		WasHere: func(ctx context.Context, id agent.ID) (was bool) {
 			_ = db.nodeOf(ctx, []agent.ID{id}, func(_ agent.ID, node string) { was = node == name }) // fails only if ctx ends
 			return was || b.isWorker() && b.cfg.DistributedAPI                                       // the master asks a worker only for its agents
@@ -56,6 +57,16 @@ func (db *database) keepStays(b *base) {
 	db.stays = s
 	db.run("agents' stays", s.keeper.Run)
 	db.onClose(always(s.keeper.Close))
+}
+
+// mayHaveKey reports whether an agent has a key, or the keys aren't known. A key can come before its row.
+func (b *base) mayHaveKey(id agent.ID) bool {
+	state, _ := b.keys.State()
+	if state.Text == nil || state.Err != nil {
+		return true
+	}
+	_, has := state.Text.Key(id)
+	return has
 }
 
 // masterEnd returns the master's end of the handover, or none if s is nil.

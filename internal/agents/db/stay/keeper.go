@@ -89,6 +89,7 @@ type Config struct {
 	Analysis  Analysis
 	Cluster   Cluster
 
+	// Registered is false only for an agent that has been removed.
 	Registered func(agent.ID) bool
 	// WasHere reports whether the cluster lists this node as the agent's last node.
 	WasHere func(context.Context, agent.ID) bool

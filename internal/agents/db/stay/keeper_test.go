@@ -241,6 +241,15 @@ func TestStanding_AfterUpgrade(t *testing.T) {
 	})
 }
 
+func TestStanding_OfAConnectedAgentWithoutARecord(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.moveTo(w.a)
+		w.install("bash")
+		w.a.Forget(1)
+		w.a.expectDoubt(agenttable.Packages, true)
+	})
+}
+
 func TestStanding_AfterRestore(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.moveTo(w.a)

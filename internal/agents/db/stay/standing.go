@@ -28,6 +28,8 @@ func (k *Keeper) Standing(ctx context.Context, id agent.ID, parts agenttable.Par
 	}
 	own, line, found := k.current(id)
 	switch {
+	case !found && line.Connected: // the node has taken the agent for removed
+		return Standing{InDoubt: true}
 	case !found:
 		keepalive := k.c.LastKeepalive(id)
 		predatesRecords := keepalive > 0 && keepalive <= k.since
