@@ -62,7 +62,7 @@ func (db *database) keepStays(b *base) {
 // mayHaveKey reports whether an agent has a key, or the keys aren't known. A key can come before its row.
 func (b *base) mayHaveKey(id agent.ID) bool {
 	state, _ := b.keys.State()
-	if state.Text == nil || state.Err != nil {
+	if state.Err != nil {
 		return true
 	}
 	_, has := state.Text.Key(id)

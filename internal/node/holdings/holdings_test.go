@@ -148,6 +148,19 @@ func TestMaster_ADamagedSpoolLeavesAGap(t *testing.T) {
 	})
 }
 
+func TestMaster_ANodeLeavesWithUnreportedFirstAlerts(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.at(1)
+		w.want()
+		w.raise(2)
+		w.at(3)
+		w.forget()
+		w.want("w left 1-3")
+		w.startAs("w")
+		w.want()
+	})
+}
+
 func TestMaster_GrowthCompressionAndRetentionLoseNothing(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.keepDays = 1
@@ -175,8 +188,11 @@ func TestMaster_GrowthCompressionAndRetentionLoseNothing(t *testing.T) {
 func TestMaster_ForgottenNode(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.want()
+		w.worker = nil
+		w.roster[0].Parting, w.roster[0].Ended = member.Announced, time.Now()
+		w.want()
 		w.forget()
-		w.want() // it had no alerts
+		w.want() // it has stopped without alerts
 		w.startAs("w")
 		w.raise(1, 25)
 		w.want()

@@ -38,6 +38,8 @@ type loss struct {
 	Until    int64          `json:"until"`         // inclusive
 	Cause    alertapi.Cause `json:"cause"`
 	Accepted bool           `json:"accepted,omitempty"`
+	// IsGuess is set if the node had no alerts at its last report, and has left without another.
+	IsGuess bool `json:"is_guess,omitempty"`
 }
 
 func (r *record) clone() *record {
@@ -151,8 +153,11 @@ func (r *record) left(now int64) *record {
 	for i := range r.Files {
 		next.Losses = append(next.Losses, r.lossOf(i, alertapi.Left, now))
 	}
-	if r.Seen == 0 {
+	switch {
+	case r.Seen == 0:
 		next.Losses = append(next.Losses, loss{Until: cmp.Or(r.Stopped, now), Cause: alertapi.Left})
+	case len(r.Files) == 0 && r.Stopped == 0:
+		next.Losses = append(next.Losses, loss{From: min(r.waitingSince(), now), Until: now, Cause: alertapi.Left, IsGuess: true})
 	}
 	next.tidy()
 	return next
@@ -161,7 +166,7 @@ func (r *record) left(now int64) *record {
 // returned returns the record of a node that belongs to the cluster again. If the node had left
 // without ever reporting its files, isBack decides whether it has brought them along.
 func (r *record) returned(isBack func(loss) bool) *record {
-	next := r.without(func(l loss) bool { return l.From == 0 && l.Cause != alertapi.Unanalysed && isBack(l) }).clone()
+	next := r.without(func(l loss) bool { return (l.From == 0 || l.IsGuess) && l.Cause != alertapi.Unanalysed && isBack(l) }).clone()
 	next.HasLeft = false
 	next.Stopped = 0
 	return next

@@ -32,9 +32,13 @@ func (probe SpoolProbe) state() (s spoolState) {
 	return s
 }
 
+// waitingSince returns the earliest time of an alert that the node can raise after its last report.
+func (r *record) waitingSince() int64 {
+	return cmp.Or(r.Spool.WaitingSince, max(r.Seen-backlogMargin.Milliseconds(), 0))
+}
+
 // spoolLoss returns the loss that a node's spool has had since the record was made.
 func (r *record) spoolLoss(now spoolState) (_ loss, exists bool) {
-	from := cmp.Or(r.Spool.WaitingSince, max(r.Seen-backlogMargin.Milliseconds(), 0))
 	exists = now.DamagedAt != 0 && now.DamagedAt != r.Spool.DamagedAt
-	return loss{From: min(from, now.DamagedAt), Until: now.DamagedAt, Cause: alertapi.Unanalysed}, exists
+	return loss{From: min(r.waitingSince(), now.DamagedAt), Until: now.DamagedAt, Cause: alertapi.Unanalysed}, exists
 }
