@@ -275,11 +275,12 @@ func (e *engine) merge(j *job, p plan, replies []reply) reply {
 	if len(replies) == 0 {
 		return reply{outcome: result.Outcome{Result: emptyResult(p.failed)}}
 	}
-	merged, rest := replies[0].outcome, replies[1:]
-	if p.named <= 1 { // the request names no nodes: like Wazuh, return only the first answer
-		rest = nil
+	ordered := replies[:1] // if the request names no nodes, return only the first answer, like Wazuh
+	if p.named > 1 {
+		ordered = inMergeOrder(replies)
 	}
-	for _, next := range rest {
+	merged := ordered[0].outcome
+	for _, next := range ordered[1:] {
 		bothOK := merged.Err == nil && next.outcome.Err == nil
 		if merged = result.Merge(merged, next.outcome); bothOK && merged.Err != nil {
 			e.logBadAnswer(j, "answers cannot be merged", merged.Err)
@@ -299,6 +300,27 @@ func (e *engine) merge(j *job, p plan, replies []reply) reply {
 			r.done()
 		}
 	}}
+}
+
+// inMergeOrder puts the first result first, and the errors that name no items last. Otherwise two errors
+// could merge into one failed item, which would hide that one of them has cost a node's whole answer.
+func inMergeOrder(replies []reply) []reply {
+	first := slices.IndexFunc(replies, func(r reply) bool { return r.outcome.Err == nil })
+	if first < 0 {
+		return replies
+	}
+	ordered := []reply{replies[first]}
+	var fatal []reply
+	for i, r := range replies {
+		switch {
+		case i == first:
+		case r.outcome.Err != nil && len(r.outcome.Err.IDs) == 0:
+			fatal = append(fatal, r)
+		default:
+			ordered = append(ordered, r)
+		}
+	}
+	return append(ordered, fatal...)
 }
 
 // emptyResult returns the answer for a request when no node is left to run it. Like

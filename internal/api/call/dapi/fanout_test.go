@@ -53,6 +53,22 @@ func TestFanOut_MergesInOneAnswer(t *testing.T) {
 	})
 }
 
+func TestMerge_OneErrorDoesNotHideAnother(t *testing.T) {
+	failure := func(code fault.Code, ids ...string) reply {
+		return reply{outcome: result.Outcome{Err: &fault.Error{Code: code, Class: fault.ClassBadRequest, IDs: fault.TextIDs(ids...)}}}
+	}
+	merge := func(replies ...reply) result.Outcome {
+		return new(engine).merge(nil, plan{named: len(replies)}, replies).outcome
+	}
+	absent, items := failure(fault.UnknownNode, "w9"), reply{outcome: result.Outcome{Result: new(result.Affected)}}
+	if got := merge(failure(fault.CatchingUp), absent, items); got.Err == nil || got.Err.Code != fault.CatchingUp {
+		t.Errorf("with a node that has failed as a whole: %s", got.JSON())
+	}
+	if got := failures(t, merge(failure(fault.PermissionDenied, "007"), absent, items).JSON()); got != "4000 [007] 3022 [w9] " {
+		t.Errorf("failed %s", got)
+	}
+}
+
 // If a node is disconnected and the user has no permission to read it, the error gives
 // that cause without the node's name.
 func TestFanOut_DeniedNode(t *testing.T) {
