@@ -22,7 +22,7 @@ func (s site) sendInventory(key agent.Key, at *Node, messages ...string) (stop f
 	check.Eventually(s.T, "the node knows the agent", func() bool { return at.db.store.Has(key.ID) })
 	a, err := fakeagent.New(fakeagent.Config{
 		Key: key, Servers: []fakeagent.Server{{Address: at.listen.listener.Addr().String()}},
-		NotifyTime: 200 * time.Millisecond, RetryInterval: 200 * time.Millisecond,
+		NotifyTime: 200 * time.Millisecond, RetryInterval: 200 * time.Millisecond, ReusesKey: at.db.store.LastKeepalive(key.ID) > 0,
 	})
 	s.must(err)
 	for _, message := range messages {
@@ -65,7 +65,11 @@ func TestOpenSearch_InventoryFollowsTheAgent(t *testing.T) {
 	leave := s.sendInventory(key, w, change("INSERTED", "KB1"), change("INSERTED", "KB2"))
 	await(`001_KB1{"wazuh":{"cluster":{"node":"w"}}} 001_KB2{"wazuh":{"cluster":{"node":"w"}}}`)
 	leave()
-	s.sendInventory(key, m, change("DELETED", "KB1"), change("INSERTED", "KB3"))
+	check.Eventually(t, "the master knows of the first stay", func() bool { return m.db.store.LastKeepalive(key.ID) > 0 })
+	// The gap in the agent's numbers leaves the data in doubt until a check matches. Its checksum is that of "cc".
+	const comparison = `5:syscollector:{"component":"syscollector_hotfixes","type":"integrity_check_global",` +
+		`"data":{"begin":"KB2","end":"KB3","checksum":"bdb480de655aa6ec75ca058c849c4faf3c0f75b1","id":1}}`
+	s.sendInventory(key, m, change("DELETED", "KB1"), change("INSERTED", "KB3"), comparison)
 	await(`001_KB2{"wazuh":{"cluster":{"node":"m"}}} 001_KB3{"wazuh":{"cluster":{"node":"m"}}}`)
 	if answer := callAuthSocket(t, m.cfg, `{"function":"remove","arguments":{"id":"001"}}`); !strings.Contains(answer, `"error":0`) {
 		t.Fatal(answer)
