@@ -2,6 +2,7 @@ package failoversim
 
 import (
 	"fmt"
+	"testing"
 	"time"
 )
 
@@ -49,6 +50,9 @@ func (n *node) moveOne() func() {
 
 // swapAddresses restarts some nodes with each other's addresses. The names are stale at first.
 func (n *node) swapAddresses() func() {
+	if testing.Short() { // the race run; raft has a harmless race in a swap (docs/internals/masters.md#new-addresses)
+		return n.staleNames()
+	}
 	s := n.sim
 	nodes := s.some(2)
 	restart := killEach(nodes...)

@@ -46,6 +46,9 @@ func TestMove_NeedsNoCommand(t *testing.T) {
 		{"abcde", "de", "ex", "abcex"},
 	} {
 		t.Run(tt.moved+" of "+tt.members+" to "+tt.to, func(t *testing.T) {
+			if testing.Short() && tt.hosts == tt.members {
+				t.Skip("not applicable: the race run would report a harmless race in raft (docs/internals/masters.md#new-addresses)")
+			}
 			formed(t, letters(tt.members), func(t *testing.T, c *cluster) {
 				_, lease := c.master()
 				c.put(lease, "1")
