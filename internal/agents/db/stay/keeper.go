@@ -37,7 +37,7 @@ const (
 // Line describes an agent's connection, and its last message since the node's start.
 type Line struct {
 	Last      uint64    // the number of the agent's last message
-	Heard     time.Time // when that message came; zero if there is none
+	Heard     time.Time // when the last message came; zero before the first
 	Connected bool
 }
 

@@ -14,7 +14,7 @@ const datagramStay = 30 * time.Second
 // messages that follow a gap in the agent's numbers.
 type Stay struct {
 	Last      uint64    // envelope.Counter.Number of the last message
-	Heard     time.Time // when that message came; zero if there is none
+	Heard     time.Time // when the last message came; zero before the first
 	Connected bool      // further messages may come, or wait to be passed on
 }
 
