@@ -84,7 +84,7 @@ func unreadableCredentials(cfg *config.Config) []error {
 	set := &cfg.Notifications
 	var files []string
 	if set.Mail.Enabled {
-		files = append(files, set.Mail.CAFile, set.Mail.PasswordFile)
+		files = append(files, set.Mail.CAFile, set.Mail.PasswordFile, set.Mail.OAuthRefreshTokenFile)
 	}
 	if cfg.Indexer.IsUsed() {
 		files = append(files, cfg.Indexer.Client.Files()...)

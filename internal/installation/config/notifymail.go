@@ -1,7 +1,9 @@
 package config
 
 import (
+	"errors"
 	"net"
+	"net/url"
 	"regexp"
 	"strings"
 
@@ -12,6 +14,9 @@ import (
 type MailSettings struct {
 	TLS, CAFile            string
 	Username, PasswordFile string
+
+	// With OAuthTokenURL, the node logs in with XOAUTH2, and the password is the client's secret.
+	OAuthTokenURL, OAuthClientID, OAuthScope, OAuthRefreshTokenFile string
 }
 
 // Values of mail.tls.
@@ -35,12 +40,37 @@ func mailFields() []field {
 			doc: "Log in to the mail server as this user."},
 		{path: "mail.password_file", check: anyText, at: func(c *Config) any { return &c.Testudo.Mail.PasswordFile },
 			doc: "The file with that user's password; \"\" uses the variable " + MailPasswordVariable + "."},
+		{path: "mail.oauth_token_url", check: checkTokenURL, at: func(c *Config) any { return &c.Testudo.Mail.OAuthTokenURL },
+			doc: "Log in with XOAUTH2, with tokens from this URL. The password is then the client secret."},
+		{path: "mail.oauth_client_id", check: anyText, at: func(c *Config) any { return &c.Testudo.Mail.OAuthClientID },
+			doc: "The id of the application that is registered with the provider."},
+		{path: "mail.oauth_scope", check: anyText, at: func(c *Config) any { return &c.Testudo.Mail.OAuthScope },
+			doc: "The scope to ask for, such as https://outlook.office365.com/.default."},
+		{path: "mail.oauth_refresh_token_file", check: anyText, at: func(c *Config) any { return &c.Testudo.Mail.OAuthRefreshTokenFile },
+			doc: "The file with the user's refresh token, as for Gmail; \"\" logs in as the application."},
 	}
+}
+
+// checkTokenURL keeps the client secret from leaving the machine without TLS.
+func checkTokenURL(text string) error {
+	if text == "" {
+		return nil
+	}
+	u, err := url.Parse(text)
+	if err != nil || u.Hostname() == "" || u.User != nil {
+		return errors.New("must be a URL without a login, such as https://oauth2.googleapis.com/token")
+	}
+	isLocal := u.Scheme == "http" && net.ParseIP(u.Hostname()).IsLoopback()
+	if u.Scheme != "https" && !isLocal {
+		return errors.New("must begin with https://, because the client secret is sent there")
+	}
+	return nil
 }
 
 func (c *Config) mailSettings() MailSettings {
 	s := c.Testudo.Mail
 	s.CAFile, s.PasswordFile = c.Abs(s.CAFile), c.Abs(s.PasswordFile)
+	s.OAuthRefreshTokenFile = c.Abs(s.OAuthRefreshTokenFile)
 	return s
 }
 

@@ -73,13 +73,14 @@ func matchesAny(filters []forward.Filter, a *forward.Alert) bool {
 
 func newDestination(c *config.Mail, r recipient, dir string) forward.Destination {
 	var answer string
+	var tokens tokenCache
 	d := forward.Destination{
 		Name: "mail " + r.address, Source: forward.JSON, PerHour: c.MaxPerHour, Splits: true, Config: c,
 		WantsRule: func(_, _ int, mail bool) bool { return mail },
 		Group:     c.Grouping && r.format <= config.MailNoDelay,
 		Send: func(ctx context.Context, alerts []*forward.Alert) (err error) {
 			m := compose(c, r, alerts, time.Now())
-			if answer, err = deliver(ctx, dir, m); err == nil && m.cutTo > 0 {
+			if answer, err = deliver(ctx, dir, m, &tokens); err == nil && m.cutTo > 0 {
 				alerts[len(alerts)-1].CutTo = m.cutTo // all earlier ones are withheld
 			}
 			return err
@@ -104,18 +105,18 @@ func newDestination(c *config.Mail, r recipient, dir string) forward.Destination
 // demands that. dir is the working directory for sendmail, if that is used. The error is
 // marked as forward.Rejected if the server refuses the text.
 func Send(ctx context.Context, c *config.Mail, dir, to, subject, body string) error {
-	_, err := deliver(ctx, dir, newMessage(c, recipient{address: to}, subject, body, "", time.Now()))
+	_, err := deliver(ctx, dir, newMessage(c, recipient{address: to}, subject, body, "", time.Now()), new(tokenCache))
 	return err
 }
 
 // deliver sends m and returns the server's answer. If m proves too large and can't be
 // split, deliver halves it until it is accepted.
-func deliver(ctx context.Context, dir string, m *message) (answer string, err error) {
+func deliver(ctx context.Context, dir string, m *message, tokens *tokenCache) (answer string, err error) {
 	for {
 		if m.settings.IsProgram() {
 			answer, err = "exit status 0", sendmail(ctx, m.settings.Server, dir, m.encode())
 		} else {
-			answer, err = sendSMTP(ctx, m.settings, m)
+			answer, err = sendSMTP(ctx, m.settings, m, tokens)
 		}
 		if err == nil {
 			return answer, nil

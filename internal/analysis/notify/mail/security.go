@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -19,10 +20,12 @@ import (
 type security struct {
 	mode               string      // see config.Mail.TLSMode
 	tls                *tls.Config // nil after optional STARTTLS has failed
-	username, password string
+	username, password string      // with OAuth, the password is the client secret
+
+	refreshToken, accessToken string // only with OAuth
 }
 
-// Check reports whether the CA certificate and the password can be read.
+// Check reports whether the CA certificate and the secrets can be read.
 func Check(c *config.Mail) error {
 	_, err := loadSecurity(c)
 	return err
@@ -50,13 +53,18 @@ func loadSecurity(c *config.Mail) (s security, err error) {
 	} else if s.password = os.Getenv(config.MailPasswordVariable); s.password == "" {
 		return s, errors.New("mail.username has no password; set mail.password_file in etc/testudo.yaml, or the variable " + config.MailPasswordVariable)
 	}
-	return s, nil
+	s.refreshToken, err = loadOAuth(c)
+	return s, err
 }
 
-// secrets returns the password, and the forms in which login sends it.
+// secrets returns the password and the tokens, and the forms in which they are sent.
 func (s *security) secrets() []string {
 	encode := base64.StdEncoding.EncodeToString
-	return []string{encode([]byte("\x00" + s.username + "\x00" + s.password)), encode([]byte(s.password)), s.password}
+	return []string{
+		encode([]byte("user=" + s.username + "\x01auth=Bearer " + s.accessToken + "\x01\x01")), s.accessToken,
+		url.QueryEscape(s.refreshToken), s.refreshToken,
+		encode([]byte("\x00" + s.username + "\x00" + s.password)), encode([]byte(s.password)), url.QueryEscape(s.password), s.password,
+	}
 }
 
 // startTLS returns errPlainly if the mail should be sent again without encryption.
@@ -102,6 +110,12 @@ func (t *transaction) login(client *smtp.Client, isLocal bool) error {
 	_, offered := client.Extension("AUTH")
 	var auth smtp.Auth
 	switch mechanisms := strings.Fields(strings.ToUpper(offered)); {
+	case t.accessToken != "" && !slices.Contains(mechanisms, "XOAUTH2"):
+		t.remedy = "; check <smtp_server>, or remove mail.oauth_token_url from etc/testudo.yaml"
+		return fmt.Errorf("the server offers no login with XOAUTH2, but %q", offered)
+	case t.accessToken != "":
+		t.remedy = "; check mail.username and mail.oauth_scope in etc/testudo.yaml, and that the application may send from that mailbox"
+		auth = smtp.XOAuth2Auth(t.username, t.accessToken)
 	case slices.Contains(mechanisms, "PLAIN"):
 		auth = smtp.PlainAuth("", t.username, t.password, host, isLocal)
 	case slices.Contains(mechanisms, "LOGIN"):
@@ -110,6 +124,9 @@ func (t *transaction) login(client *smtp.Client, isLocal bool) error {
 		auth = smtp.ScramSHA256Auth(t.username, t.password)
 	case slices.Contains(mechanisms, "CRAM-MD5"):
 		auth = smtp.CRAMMD5Auth(t.username, t.password)
+	case slices.Contains(mechanisms, "XOAUTH2"):
+		t.remedy = "; set mail.oauth_token_url and mail.oauth_client_id in etc/testudo.yaml"
+		return errors.New("the server takes no password, but offers XOAUTH2")
 	default:
 		return fmt.Errorf("the server offers no login with PLAIN, LOGIN, SCRAM-SHA-256 or CRAM-MD5, but %q", offered)
 	}

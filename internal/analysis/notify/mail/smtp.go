@@ -40,10 +40,13 @@ var (
 // Rejected if the server refuses the text, and as Ambiguous if it defers the text or hangs up
 // on it. Other errors are marked as Unavailable: a refused login, sender or recipient would
 // fail for all alerts alike.
-func sendSMTP(ctx context.Context, c *config.Mail, m *message) (answer string, err error) {
+func sendSMTP(ctx context.Context, c *config.Mail, m *message, tokens *tokenCache) (answer string, err error) {
 	t := transaction{settings: c, message: m}
 	if t.security, err = loadSecurity(c); err != nil {
 		return "", forward.Unavailable(err, 0)
+	}
+	if t.accessToken, err = tokens.get(ctx, c, &t.security); err != nil {
+		return "", forward.Unavailable(fmt.Errorf("fetch an OAuth token: %s%s", t.quote(err.Error()), oauthRemedy), 0)
 	}
 	if err = t.run(ctx); errors.Is(err, errPlainly) {
 		t.tls = nil
@@ -62,6 +65,7 @@ func sendSMTP(ctx context.Context, c *config.Mail, m *message) (answer string, e
 	err = errors.New(t.quote(err.Error()) + t.remedy)
 	switch {
 	case !t.isSent:
+		tokens.forget() // the provider may have revoked the token
 		return "", forward.Unavailable(err, 0)
 	case !isReply || reply.Code < 500:
 		return "", forward.Ambiguous(err, 0)

@@ -34,7 +34,7 @@ type home struct {
 func (h *home) path(file string) string { return filepath.Join(h.options.Home, file) }
 
 // credentialSettings name the files of passwords, tokens and certificates that nodes share.
-var credentialSettings = strings.Fields(`mail.password_file mail.ca_file
+var credentialSettings = strings.Fields(`mail.password_file mail.ca_file mail.oauth_refresh_token_file
 	indexer.password_file indexer.ca_files indexer.certificate indexer.key
 	indexer.ssl.certificate_authorities.ca indexer.ssl.certificate indexer.ssl.key
 	integration.hook_url_file integration.api_key_file integration.header_file integration.proxy_url_file
