@@ -89,3 +89,34 @@ func TestNotifications_ReachAllDestinations(t *testing.T) {
 		}
 	}
 }
+
+// A chat that was down gets the urgent alert first, and then one message for the alike ones.
+func TestNotifications_FoldABacklog(t *testing.T) {
+	t.Parallel()
+	posts := make(chan string, 100)
+	var hasUrgent atomic.Bool
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		if !hasUrgent.Load() && !strings.Contains(string(body), "Urgent.") {
+			w.WriteHeader(http.StatusTooManyRequests)
+			return
+		}
+		hasUrgent.Store(true)
+		posts <- string(body)
+	}))
+	defer hook.Close()
+	c := eventHome(t, goodRules+`<group name="g,"><rule id="199" level="15"><if_sid>100</if_sid><match>urgent</match><description>Urgent.</description></rule></group>`)
+	filter := config.AlertFilter{RuleIDs: []int{100, 199}}
+	c.Notifications.Integrations = []config.Integration{{Name: "slack", HookURL: config.Secret(hook.URL), Timeout: time.Minute, AlertFilter: filter}}
+	n := run(t, c)
+	awaitReady(t, n)
+	for range 50 {
+		check.Must(t, n.analysis.events.Submit(t.Context(), []byte("1:/var/log/app:an alarm")))
+	}
+	check.Must(t, n.analysis.events.Submit(t.Context(), []byte("1:/var/log/app:an urgent alarm")))
+	check.Eventually(t, "the chat has two messages", func() bool { return len(posts) >= 2 })
+	<-posts
+	if folded := <-posts; !strings.Contains(folded, `"50 alerts: `) {
+		t.Errorf("the second message is %s", folded)
+	}
+}

@@ -22,7 +22,6 @@ type Integration struct {
 	Options                 Secret // a JSON object, which may contain credentials
 	Timeout                 time.Duration
 	Retries                 int
-	HasRetries              bool // the section sets Retries, so a program's alert is given up after them
 	AlertFilter
 
 	Secrets     string   // how a program gets HookURL and APIKey: "", SecretsInArguments or SecretsInEnvironment
@@ -96,7 +95,7 @@ func (d *daemonReader) integration(section *ossecxml.Element, files alertFiles) 
 		HookURLFile: r.fileInstead("hook_url"), APIKeyFile: r.fileInstead("api_key"),
 		Format: r.text("alert_format"), MaxLog: r.number("max_log", 165, 165, 1024), Options: Secret(childText(section, "options")),
 		Timeout: time.Duration(r.number("timeout", 30, 1, hour)) * time.Second, Retries: r.number("retries", 3, 0, 100),
-		HasRetries: section.Child("retries") != nil, AlertFilter: r.filter("event_location"),
+		AlertFilter: r.filter("event_location"),
 	}
 	if !programName.MatchString(i.Name) {
 		r.reject("name", "must be a file name such as slack or custom-chat, not %.32q", i.Name)

@@ -43,7 +43,7 @@ func TestNotifications_EveryOption(t *testing.T) {
 		},
 		Integrations: []Integration{{
 			Name: "custom-x", HookURL: "https://example.com/s3cret?a&b", APIKey: "s3cret", Secrets: SecretsInArguments, Format: "json", MaxLog: 200,
-			Options: `{"k": "s3cret"}`, Timeout: 5 * time.Second, HasRetries: true, AlertFilter: AlertFilter{Group: "a,b"},
+			Options: `{"k": "s3cret"}`, Timeout: 5 * time.Second, AlertFilter: AlertFilter{Group: "a,b"},
 		}},
 		Syslog: []SyslogOutput{
 			{Server: "logs", Port: 514, Protocol: "udp", Header: "rfc3164", Format: "default", MaxSize: 65507},
@@ -149,6 +149,17 @@ func TestMail_TLSMode(t *testing.T) {
 	} {
 		if got := (&Mail{Server: test.server, MailSettings: test.settings}).TLSMode(); got != test.want {
 			t.Errorf("%s with %+v: got %s, want %s", test.server, test.settings, got, test.want)
+		}
+	}
+}
+
+func TestCheckTokenURL(t *testing.T) {
+	for text, isValid := range map[string]bool{
+		"": true, "https://example.com/token": true, "http://127.0.0.1:1/token": true,
+		"http://example.com/token": false, "https://u:p@example.com": false, "example.com": false,
+	} {
+		if err := checkTokenURL(text); (err == nil) != isValid {
+			t.Errorf("%q: %v", text, err)
 		}
 	}
 }

@@ -51,8 +51,11 @@ type Alert struct {
 	Log                                  string // the first line of the log
 	Details                              string // the lines of the labels, the log and the decoded fields
 
-	Withheld bool     // the destination has refused this alert; see Destination.Splits
-	end      position // just after the record
+	Withheld bool  // the destination has refused this alert; see Destination.Splits
+	Fold     *Fold // set if the alert stands for several
+
+	agentID    string   // set only if the source is JSON
+	start, end position // of the record
 }
 
 // head holds the values at the start of a record, which are cheap to read.
@@ -99,6 +102,12 @@ func (a *Alert) Credit() string {
 		credit += " by " + a.SigmaAuthor
 	}
 	return strings.Join(strings.Fields(credit), " ")
+}
+
+// locate records that a is the last record that r has returned.
+func (a *Alert) locate(r *reader) {
+	a.File, a.Offset = r.began.File, r.began.Offset
+	a.start, a.end = r.began, r.at
 }
 
 // Place returns the alert's position as the URLs of the operators' page have it, such as
@@ -196,6 +205,7 @@ func (s Source) readRest(record string, h head, scratch *cjson.Document) (a *Ale
 	}
 	root, ok := scratch.Parse(record)
 	rule, agent := root.Get("rule"), root.Get("agent")
+	a.agentID = agent.Get("id").Text()
 	a.Stamp = root.Get("timestamp").Text()
 	a.Description = rule.Get("description").Text()
 	a.Location = root.Get("location").Text()

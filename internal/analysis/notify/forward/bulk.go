@@ -56,7 +56,7 @@ type Faults struct {
 	Refused   []string // for each record that was accepted in no form, its place and the reason
 }
 
-// runBulk delivers records to f.d.Bulk until ctx ends, or for Resend until the file ends.
+// runBulk delivers records to f.d.Bulk until ctx ends, or for Resend until the period ends.
 // See deliver for the two contexts.
 func (f *Forwarder) runBulk(ctx, sending context.Context) error {
 	var flushed time.Time
@@ -92,10 +92,7 @@ func (f *Forwarder) fill(ctx context.Context) (added int, isFull bool) {
 		if text == nil {
 			break
 		}
-		if f.period.excludes(text) {
-			continue
-		}
-		r := Record{File: f.in.at.File, Offset: f.in.began, Text: text}
+		r := Record{File: f.in.at.File, Offset: f.in.began.Offset, Text: text}
 		t, isFull, err := f.d.Bulk.Add(r)
 		if err != nil {
 			f.lose(&f.status.Unreadable, 1, damagedRecord, fmt.Sprintf("%s at byte %d: %v", r.File, r.Offset, err))

@@ -186,12 +186,12 @@ func TestResend(t *testing.T) {
 		}
 		resend := func(from, to int) (Status, error) {
 			o, d := Options{Home: s.home, Log: slog.New(slog.DiscardHandler)}, Destination{Source: JSON, Bulk: &fakeBulk{home: s}}
-			return Resend(t.Context(), o, d, start.AddDate(0, 0, from-1), start.AddDate(0, 0, to-1))
+			return Resend(s.t.Context(), o, d, start.AddDate(0, 0, from-1), start.AddDate(0, 0, to-1))
 		}
 		if got, err := resend(4, 6); err != nil || got.Delivered != 2 || got.Unreadable != 0 {
 			t.Errorf("%+v, %v", got, err)
 		}
-		s.expect(0, "4", "5")
+		s.expect(0, "4+5")
 		if got, err := resend(20, 30); err != nil || got.Delivered != 0 {
 			t.Errorf("%+v, %v", got, err)
 		}

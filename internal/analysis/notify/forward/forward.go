@@ -3,8 +3,7 @@
 //
 // The files in logs/alerts are the queue. Each destination reads them at its own pace
 // and saves its position, so a slow destination holds up neither the analysis nor
-// another destination, and a restart loses nothing. A crash repeats no delivery; see
-// [MarkSending].
+// another destination, and a restart loses nothing. For a crash, see [MarkSending] and [Mode].
 package forward
 
 import (
@@ -52,6 +51,18 @@ type Destination struct {
 	// be nil.
 	Answer func() string
 
+	// Mode returns how the destination takes alerts at present. If it is nil, that is InOrder.
+	Mode func() Mode
+
+	// SendBatch is needed for the mode Batched. It delivers the first alerts, as many as fit into
+	// one request, and returns how many were accepted. Without an error that is at least one. An
+	// error after some alerts is the refusal of the next one.
+	SendBatch func(ctx context.Context, alerts []*Alert) (accepted int, err error)
+
+	// PollAcks, unless nil, asks the destination whether it has stored the alerts that it has
+	// accepted. The result is valid after an error too.
+	PollAcks func(context.Context) (Acks, error)
+
 	// Bulk, if set, takes the place of the filters, Send and the options below.
 	Bulk Bulk
 
@@ -61,12 +72,32 @@ type Destination struct {
 
 	Group   bool          // send all waiting alerts together
 	Delay   time.Duration // how long to wait for more alerts before a delivery
-	PerHour int           // deliveries in one clock hour, plus urgentPerHour; 0 means no limit
+	PerHour int           // deliveries in one clock hour, besides those of urgent alerts; 0 means no limit
+
+	UrgentFirst bool // urgent alerts overtake a backlog
 
 	// Splits makes a Rejected group go out in halves, even beyond PerHour. An alert that is
 	// rejected alone is marked as Withheld, and Send must then deliver a notice in its place.
 	// If the destination rejects the notice too, it counts as Unavailable.
 	Splits bool
+}
+
+// Mode says how a destination gets the alerts that wait for it. With Folded and Batched, a
+// delivery that a crash has interrupted is repeated, because it may stand for many alerts.
+type Mode int
+
+// The modes.
+const (
+	InOrder Mode = iota // Send gets every alert
+	Folded              // Send gets a backlog's highest level first, and one alert for many alike; see Fold
+	Batched             // SendBatch gets every alert, and Send the refused ones
+)
+
+func (d *Destination) mode() Mode {
+	if d.Mode == nil {
+		return InOrder
+	}
+	return d.Mode()
 }
 
 // Unavailable marks an error of Send as a problem of the destination, not of the alerts,
@@ -80,6 +111,11 @@ type unavailableError struct {
 }
 
 func (e *unavailableError) Unwrap() error { return e.error }
+
+// delay returns the time until the next attempt, which is at least backoff.
+func (e *unavailableError) delay(backoff time.Duration) time.Duration {
+	return max(backoff, min(e.pause, time.Hour))
+}
 
 // Rejected marks an error from Send as permanent, so that the delivery isn't retried.
 func Rejected(err error) error { return &rejectedError{err} }
@@ -147,7 +183,7 @@ func newForwarders(o Options, destinations []Destination) (all forwarders) {
 
 func newForwarder(o Options, d Destination) *Forwarder {
 	o.Health = o.Health.Scope()
-	f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name), reduced: map[string]time.Time{}}
+	f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name), reduced: map[string]time.Time{}, batchSize: maxBatchAlerts}
 	f.in = reader{dir: filepath.Join(o.Home.Name(), d.Source.dir()), source: d.Source, lost: f.reportGap}
 	f.losses = status.Losses{Health: o.Health, Condition: alertsLost.For(d.Name)}
 	return f

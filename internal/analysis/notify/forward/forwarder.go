@@ -26,14 +26,13 @@ const (
 	maxGroupAlerts = 1000
 	maxGroupBytes  = 2 << 20
 
-	// urgentPerHour is the number of deliveries beyond Destination.PerHour for urgent alerts.
-	urgentPerHour = 6
-
 	// maxUnwanted is the number of unwanted records after which a Forwarder saves its position
 	// and checks whether it should stop.
 	maxUnwanted = 4096
 
-	damagedRecord = "A record in the file of alerts is damaged; it is skipped."
+	damagedRecord  = "A record in the file of alerts is damaged; it is skipped."
+	skippedMessage = "A destination of alerts is too far behind; its oldest alerts are skipped."
+	skippedCause   = "older than notifications.max_age"
 )
 
 // Forwarder delivers alerts to one destination.
@@ -57,6 +56,11 @@ type Forwarder struct {
 	aheadBytes int
 	evidence   evidence
 
+	scout     scout
+	batchSize int       // the most alerts in the next batch
+	unacked   int       // see Acks.Pending
+	polledAt  time.Time // of the latest call of PollAcks
+
 	period *period // set only by Resend, which saves no position
 
 	stateFile string
@@ -68,10 +72,10 @@ type Forwarder struct {
 	noting    *os.File // stateFile, while note keeps it open
 	savedSize int      // size of stateFile, if this process has written it
 
-	sendLog, readLog, saveLog, lossLog, cutLog, repeatLog logging.Recurring
-	losses                                                status.Losses
-	lastLoss                                              string // why alerts were lost most recently
-	lostEchoes                                            uint64 // the echoes among the losses in status
+	sendLog, readLog, saveLog, lossLog, cutLog, repeatLog, foldLog, ackLog logging.Recurring
+	losses                                                                 status.Losses
+	lastLoss                                                               string // why alerts were lost most recently
+	lostEchoes                                                             uint64 // the echoes among the losses in status
 
 	warning sync.Mutex // keeps watch from raising a condition that a delivery has just cleared
 
@@ -103,22 +107,48 @@ func (f *Forwarder) run(ctx context.Context) {
 		_ = f.runBulk(ctx, sending) // it ends only with ctx
 		return
 	}
+	if f.resumeFolded(ctx, sending) {
+		f.runAlerts(ctx, sending)
+	}
+	f.pollAcks(sending)
+}
+
+// runAlerts delivers alerts until ctx ends, or for Resend until the period ends.
+func (f *Forwarder) runAlerts(ctx, sending context.Context) {
 	for ctx.Err() == nil {
 		first := f.nextInTurn(ctx)
 		if first == nil {
 			f.clearOldest()
-		} else if !f.deliver(ctx, sending, f.gather(ctx, first)) {
+		} else if !f.deliverFrom(ctx, sending, first) {
 			return
 		}
+		f.pollAcksIfDue(sending)
 		f.advance()
 		if first == nil && f.isUnconfirmed() {
 			f.confirm(ctx, sending)
 		}
 		if first == nil && f.atEnd {
+			if f.period != nil && f.unacked == 0 && !f.isUnconfirmed() {
+				return
+			}
 			f.held = false
 			lifecycle.WaitTick(ctx, pollInterval)
 		}
 	}
+}
+
+// deliverFrom delivers the alert "first", and the later ones that the destination's mode joins
+// to it. It reports false if ctx ends first.
+func (f *Forwarder) deliverFrom(ctx, sending context.Context, first *Alert) bool {
+	switch mode := f.d.mode(); {
+	case mode == Folded && len(f.ahead) == 0:
+		q := new(foldQueue)
+		q.add(first)
+		return f.deliverFolded(ctx, sending, q, time.Now().Add(foldAfter))
+	case mode == Batched:
+		return f.deliverBatch(ctx, sending, first)
+	}
+	return f.deliver(ctx, sending, f.gather(ctx, sending, first))
 }
 
 // advance moves the position past the finished records.
@@ -136,7 +166,7 @@ func (f *Forwarder) advance() {
 // read returns the next record. If there is none, it returns nil and sets f.atEnd.
 func (f *Forwarder) read(ctx context.Context) (record []byte) {
 	if f.period != nil {
-		record, f.readErr = f.in.nextInFile(ctx)
+		record, f.readErr = f.period.next(ctx, &f.in, f.log)
 	} else {
 		record, f.readErr = f.in.next(ctx)
 	}
@@ -173,6 +203,9 @@ func (f *Forwarder) stop() {
 	if f.isUnconfirmed() {
 		f.log.Warn("A destination's connection broke before the node stopped or its settings changed; it may lack the last alerts before that.")
 	}
+	if f.unacked > 0 {
+		f.log.Warn("A destination hasn't acknowledged the last alerts that it accepted; they won't be sent again.", "alerts", f.unacked)
+	}
 	f.save()
 	f.closeNoting()
 	f.in.close()
@@ -189,6 +222,10 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 		if record == nil {
 			return nil
 		}
+		if f.scout.sent[f.in.began] {
+			delete(f.scout.sent, f.in.began)
+			continue
+		}
 		h, ok := f.d.Source.readHead(record)
 		if ok && !f.d.WantsRule(h.RuleID, h.Level, h.Mail) {
 			continue
@@ -200,7 +237,7 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 		if !ok {
 			f.lose(&f.status.Unreadable, 1, damagedRecord, "see "+f.in.at.File)
 		} else if f.d.Wants(a) && !f.skipIfOld(a) {
-			a.File, a.Offset, a.end = f.in.at.File, f.in.began, f.in.at
+			a.locate(&f.in)
 			return a
 		}
 	}
@@ -211,21 +248,23 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 func (f *Forwarder) skipIfOld(a *Alert) bool {
 	isOld := time.Since(a.Time) > f.o.MaxAge
 	if isOld {
-		f.loseAlerts(&f.status.Skipped, []*Alert{a}, "A destination of alerts is too far behind; its oldest alerts are skipped.",
-			"older than notifications.max_age")
+		f.loseAlerts(&f.status.Skipped, []*Alert{a}, skippedMessage, skippedCause)
 	}
 	return isOld
 }
 
 // gather waits until the alert "first" may be sent. It returns that alert and any later
 // ones that go into the same delivery.
-func (f *Forwarder) gather(ctx context.Context, first *Alert) []*Alert {
+func (f *Forwarder) gather(ctx, sending context.Context, first *Alert) []*Alert {
 	f.setOldest(first.Time, first.File, first.Offset)
 	if f.d.Delay > 0 {
 		f.wait(ctx, min(f.d.Delay, time.Until(first.Time.Add(f.d.Delay))))
 	}
-	alerts := f.waitForQuota(ctx, []*Alert{first})
+	alerts := f.waitForQuota(ctx, sending, []*Alert{first})
 	alerts = f.extend(ctx, alerts)
+	if time.Since(first.Time) > f.d.Delay+scoutAfter {
+		f.sendUrgent(ctx, sending, alerts)
+	}
 	if f.atEnd {
 		f.held = false
 	}
@@ -249,46 +288,10 @@ func (f *Forwarder) extend(ctx context.Context, alerts []*Alert) []*Alert {
 	return alerts
 }
 
-// waitForQuota waits until the hourly limit allows another delivery. It returns alerts, and the
-// alerts that have arrived meanwhile.
-func (f *Forwarder) waitForQuota(ctx context.Context, alerts []*Alert) []*Alert {
-	if f.d.PerHour == 0 {
-		return alerts
-	}
-	condition := alertsHeld.For(f.d.Name)
-	defer f.o.Health.Clear(condition)
-	for logged := false; ctx.Err() == nil; logged = true {
-		hour := time.Now().Truncate(time.Hour)
-		if f.state.Hour != hour.Unix() {
-			f.state.Hour = hour.Unix()
-			f.state.Sent = 0
-		}
-		if f.state.Sent < f.d.PerHour {
-			break
-		}
-		if !logged {
-			f.log.Info("The hourly limit is reached; further alerts are sent together in the next hour.", "limit", f.d.PerHour)
-		}
-		f.held = true
-		alerts = f.extend(ctx, alerts)
-		if f.state.Sent < f.d.PerHour+urgentPerHour && slices.ContainsFunc(alerts, (*Alert).isUrgent) {
-			break
-		}
-		if !areEchoes(alerts) {
-			f.o.Health.Raise(condition, "Alerts for "+f.d.Name+" wait for the next hour, because the hourly limit is reached.",
-				"If that is too late, raise <email_maxperhour> or <email_alert_level>.")
-		}
-		f.wait(ctx, min(time.Until(hour.Add(time.Hour)), time.Second)) // an urgent alert may arrive, or the system clock may change
-	}
-	return alerts
-}
-
-// isUrgent reports whether a is about a critical problem of the cluster, such as a lost node.
-func (a *Alert) isUrgent() bool { return a.HealthField("severity") == status.Critical.String() }
-
 // wait saves the position and sleeps.
 func (f *Forwarder) wait(ctx context.Context, d time.Duration) {
 	if d > 0 {
+		f.stopResendIfStuck()
 		f.save()
 		f.warnOfLosses()
 		lifecycle.Sleep(ctx, d)
@@ -318,13 +321,14 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 				f.evidence = evidence{}
 			}
 			f.reportCuts(alerts)
-			f.state.Sent++
+			f.countDelivery(alerts)
 			f.hasSent = true
 			f.mustNote = true
 			return true
 		}
 		if unavailable, ok := errors.AsType[*unavailableError](err); ok {
-			f.wait(ctx, max(pause, min(unavailable.pause, time.Hour)))
+			f.wait(ctx, unavailable.delay(pause))
+			f.pollAcksIfDue(sending)
 			continue
 		}
 		switch ambiguous, isAmbiguous := errors.AsType[*ambiguousError](err); {

@@ -28,7 +28,7 @@ type ambiguousError struct {
 
 func (e *ambiguousError) Unwrap() error { return e.error }
 
-// queued is an alert that overtake has read but couldn't deliver.
+// queued is an alert that was read ahead of its turn, by overtake or for a batch.
 type queued struct {
 	alert *Alert
 	from  position // where to resume after a restart
@@ -59,7 +59,7 @@ func (f *Forwarder) overtake(ctx, sending context.Context, pause time.Duration) 
 		if isFirst && at > 0 {
 			at = rand.IntN(at) //nolint:gosec // any will do
 		} else if !f.readAhead(ctx) {
-			if time.Until(end) <= maxPause { // the caller waits for the rest
+			if time.Until(end) <= maxPause || f.period != nil { // the caller waits for the rest
 				break
 			}
 			f.wait(ctx, maxPause)
@@ -96,7 +96,7 @@ func (f *Forwarder) readAhead(ctx context.Context) bool {
 	return false
 }
 
-// nextInTurn is like next, but first returns the alerts that overtake has queued.
+// nextInTurn is like next, but first returns the queued alerts.
 func (f *Forwarder) nextInTurn(ctx context.Context) *Alert {
 	if len(f.ahead) == 0 {
 		f.evidence.spare, f.evidence.next = 0, 0

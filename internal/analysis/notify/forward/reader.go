@@ -42,7 +42,7 @@ type reader struct {
 	lost   func(file string, err error) // reports that the rest of a file can't be read
 	trail  *trail                       // nil if the files are read in the order of their names
 
-	began  int64       // the offset of the last record that next returned
+	began  position    // the start of the last record that next returned
 	at     position    // just after the last record that next returned
 	file   *os.File    // nil if at.File isn't open
 	info   os.FileInfo // identity of file
@@ -242,7 +242,7 @@ func (r *reader) nextInFile(ctx context.Context) ([]byte, error) {
 		rest := r.buffer[r.used:]
 		if length := r.source.recordLength(rest, atEnd); length > 0 {
 			r.used += length
-			r.began = r.at.Offset
+			r.began = r.at
 			r.advance(rest[:length])
 			return rest[:length-1], nil
 		}

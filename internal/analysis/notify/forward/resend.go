@@ -1,64 +1,135 @@
 package forward
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"log/slog"
+	"math"
 	"time"
 
 	"testudo/internal/analysis/dayfile"
 )
 
-// period selects the records that Resend sends.
-type period struct{ since, until time.Time }
+const (
+	// fileSlack is how far a record's time can be from the start of its file's day in UTC. Files
+	// are named in the time zone that the node had then.
+	fileSlack = 48 * time.Hour
 
-// fileSlack is how far a record's time can be from the start of its file's day in UTC. Files
-// are named in the time zone that the node had then.
-const fileSlack = 48 * time.Hour
+	// resendPatience is how long Resend retries a destination that accepts nothing. A rate limit
+	// often lasts for a minute.
+	resendPatience = 70 * time.Second
+	// firstPatience replaces it until the first delivery, because the settings may be wrong.
+	firstPatience = 5 * time.Second
+)
 
-// Resend sends the records from since up to, but not including, until to d.Bulk. It
-// neither reads nor changes a saved position, so a node may run meanwhile. The Status is
-// valid after an error too.
+// period selects the records that Resend sends, and tracks its progress.
+type period struct {
+	since, until time.Time
+	files        []string // not opened yet
+
+	stop       context.CancelCauseFunc
+	stuckSince time.Time
+	stuckAt    uint64 // Status.Delivered at that time
+}
+
+// StoppedError is returned by Resend if it ends while alerts wait for a destination without a Bulk.
+type StoppedError struct {
+	Cause  error
+	Oldest time.Time // of the first alert that wasn't sent
+}
+
+func (e *StoppedError) Error() string { return e.Cause.Error() }
+func (e *StoppedError) Unwrap() error { return e.Cause }
+
+// Resend sends the records from since up to, but not including, until to d. It applies d's
+// filters, but no delay, hourly limit or maximum age. It neither reads nor changes a saved
+// position, so a node may run meanwhile. The Status is valid after an error too.
 func Resend(ctx context.Context, o Options, d Destination, since, until time.Time) (Status, error) {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	o.MaxAge = math.MaxInt64
+	d.Delay, d.PerHour, d.UrgentFirst = 0, 0, false
 	f := newForwarder(o, d)
-	f.period = &period{since, until}
+	f.period = &period{since: since, until: until, stop: stop}
 	defer f.stop()
-	first, last := since.Add(-fileSlack), until.Add(fileSlack)
-	names, unreadable := listFiles(f.in.dir, d.Source)
+	if err := f.period.findFiles(&f.in); err != nil {
+		return Status{}, err
+	}
+	if d.Bulk != nil {
+		err := f.runBulk(ctx, ctx)
+		return f.report(), cmp.Or(err, f.readErr)
+	}
+	f.runAlerts(ctx, ctx)
+	err := cmp.Or(context.Cause(ctx), f.readErr)
+	if err != nil && !f.oldest.IsZero() {
+		err = &StoppedError{err, f.oldest}
+	}
+	return f.report(), err
+}
+
+// findFiles sets p.files.
+func (p *period) findFiles(in *reader) error {
+	first, last := p.since.Add(-fileSlack), p.until.Add(fileSlack)
+	names, unreadable := listFiles(in.dir, in.source)
 	for _, dir := range unreadable {
 		if dir.Overlaps(dayfile.DayOf(first.UTC()), dayfile.DayOf(last.UTC())) {
-			return Status{}, dir.Err
+			return dir.Err
 		}
 	}
 	for _, name := range names {
 		if day := dayfile.IDOf(name).Date(); day.After(first) && day.Before(last) {
-			if err := f.resendFile(ctx, name); err != nil {
-				return f.report(), err
-			}
+			p.files = append(p.files, name)
 		}
 	}
-	return f.report(), nil
+	return nil
 }
 
-func (f *Forwarder) resendFile(ctx context.Context, name string) error {
-	f.log.Info("Reading " + name)
-	f.in.close()
-	f.in.at = position{File: name}
-	if err := f.runBulk(ctx, ctx); err != nil {
-		return err
+// next returns the period's next record, or nil after the last one.
+func (p *period) next(ctx context.Context, in *reader, log *slog.Logger) ([]byte, error) {
+	for ctx.Err() == nil {
+		record, err := in.nextInFile(ctx)
+		switch {
+		case record != nil && p.excludes(in.source, record):
+			continue
+		case isMissing(err) || errors.Is(err, errDamaged):
+			in.lost(in.at.File, err)
+		case record != nil || err != nil:
+			return record, err
+		}
+		in.close()
+		in.at = position{}
+		if len(p.files) == 0 {
+			return nil, nil
+		}
+		in.at.File, p.files = p.files[0], p.files[1:]
+		log.Info("Reading " + in.at.File)
 	}
-	if isMissing(f.readErr) || errors.Is(f.readErr, errDamaged) {
-		f.reportGap(name, f.readErr)
-		return nil
-	}
-	return f.readErr
+	return nil, ctx.Err()
 }
 
-// excludes reports whether a record is outside p, which may be nil. A record without a time
-// is left to the Bulk, which reports it.
-func (p *period) excludes(record []byte) bool {
-	if p == nil {
-		return false
-	}
-	h, _ := JSON.readHead(record)
+// excludes reports whether a record is outside p. A record without a time is left to the caller,
+// which reports it.
+func (p *period) excludes(source Source, record []byte) bool {
+	h, _ := source.readHead(record)
 	return !h.Time.IsZero() && (h.Time.Before(p.since) || !h.Time.Before(p.until))
+}
+
+// stopResendIfStuck ends Resend if the destination has failed for too long. A Bulk has its own rule; see flush.
+func (f *Forwarder) stopResendIfStuck() {
+	p := f.period
+	if p == nil || f.d.Bulk != nil || f.status.Error == "" { // only this goroutine writes the status
+		return
+	}
+	if p.stuckSince.IsZero() || p.stuckAt != f.status.Delivered {
+		p.stuckSince = time.Now()
+		p.stuckAt = f.status.Delivered
+	}
+	patience := resendPatience
+	if f.status.Delivered == 0 {
+		patience = firstPatience
+	}
+	if time.Since(p.stuckSince) >= patience {
+		p.stop(errors.New(f.status.Error))
+	}
 }

@@ -20,7 +20,7 @@ type markKey struct{}
 
 // MarkSending must be called by Destination.Send, with its context and on its goroutine, right
 // before the step that may complete the delivery. A crash before that repeats the delivery, and
-// a later one doesn't.
+// in the mode InOrder a later one doesn't.
 func MarkSending(ctx context.Context) {
 	if mark, ok := ctx.Value(markKey{}).(func()); ok {
 		mark()
@@ -30,7 +30,7 @@ func MarkSending(ctx context.Context) {
 // sendOnce calls Send for some alerts. end is the position that follows them.
 func (f *Forwarder) sendOnce(ctx context.Context, alerts []*Alert, end position) error {
 	err := f.d.Send(context.WithValue(ctx, markKey{}, func() {
-		if len(alerts) > 0 {
+		if len(alerts) > 0 && f.d.mode() == InOrder {
 			f.state.UnderWay = underWay{len(alerts), alerts[0].Time.Unix(), end}
 			f.note()
 		}

@@ -68,7 +68,7 @@ func (f *Forwarder) settle(part []*Alert, cause error) {
 	f.state.position = part[len(part)-1].end
 	f.hasSent = true
 	f.mustNote = true
-	f.state.Sent++
+	f.countDelivery(part)
 	f.saveIfDue()
 }
 

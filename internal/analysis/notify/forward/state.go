@@ -29,8 +29,10 @@ type state struct {
 	Trail *trail `json:"trail,omitempty"` // only of a Bulk
 	Hour  int64  `json:"hour,omitempty"`  // start of the hour to which Sent refers, in Unix time
 	Sent  int    `json:"sent,omitempty"`  // number of deliveries in that hour
+	Level int    `json:"level,omitempty"` // the highest level that was delivered in that hour
 
-	UnderWay underWay `json:"under_way,omitzero"`
+	UnderWay underWay    `json:"under_way,omitzero"`
+	Queue    *savedQueue `json:"queue,omitempty"` // only in the mode Folded
 }
 
 // savedState describes the file with this path.
@@ -166,7 +168,7 @@ func (f *Forwarder) save() {
 		return
 	}
 	f.savedAt = time.Now()
-	if f.d.Bulk != nil && f.in.file != nil {
+	if (f.d.Bulk != nil || f.state.Queue != nil) && f.in.file != nil {
 		// If the position outlived its records in a power cut, it would skip those that take
 		// their place. A failure is no reason to keep an older position.
 		_ = f.in.file.Sync()

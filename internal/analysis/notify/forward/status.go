@@ -241,10 +241,7 @@ func (f *Forwarder) lose(counter *uint64, n int, message, cause string) {
 func (f *Forwarder) warnOfLosses() {
 	lost := f.status.Failed + f.status.Skipped + f.status.Unreadable // only this goroutine writes them
 	f.losses.Update(time.Now(), lost-f.lostEchoes, func() (detail, remedy string) {
-		remedy = "Look them up in logs/alerts. Repair the destination, or select fewer alerts for it."
-		if f.d.Bulk != nil {
-			remedy = "Look them up in " + f.d.Source.dir() + ". After mending the cause, send them again; see 'testudo alerts resend --help'."
-		}
+		remedy = "Look them up in " + f.d.Source.dir() + ". After mending the cause, send them again; see 'testudo alerts resend --help'."
 		return fmt.Sprintf("%d alerts didn't reach %s; the latest: %s.", lost, f.d.Name, f.lastLoss), remedy
 	})
 }

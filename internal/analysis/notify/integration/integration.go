@@ -5,6 +5,7 @@ package integration
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -32,9 +33,10 @@ type integration struct {
 	o    Options
 	home string // made absolute, because paths below it are passed to programs
 
-	hadProgram bool     // the program has existed since the node started
-	webhook    *webhook // nil until an alert needs it
-	answer     string   // the webhook's latest status
+	hadProgram bool              // the program has existed since the node started
+	webhook    *webhook          // nil until an alert needs it
+	answer     string            // the webhook's latest status
+	unacked    []*unackedRequest // only for Splunk
 }
 
 // Destination returns the destination for an <integration> section.
@@ -57,6 +59,7 @@ func Destination(c *config.Integration, o Options) (forward.Destination, error) 
 		Name: "integration " + c.Name, Source: forward.JSON, Retries: c.Retries, Config: []any{c, o.PageURL}, Files: c.Files(),
 		Settings: fmt.Sprintf("%q %q %q %v", c.HookURL.Reveal(), c.APIKey.Reveal(), c.Options.Reveal(), c.AlertFilter) + c.HookURLFile + c.APIKeyFile,
 		Send:     i.send, Close: i.close, Answer: func() string { return i.answer },
+		Mode: i.mode, SendBatch: i.sendBatch, PollAcks: i.pollAcks,
 		WantsRule: func(id, level int, mail bool) bool { return filter.MatchRule(id, level, mail) && !i.skips(id) },
 		Wants: func(a *forward.Alert) bool {
 			return filter.Match(a, a.Location) && (len(groups) == 0 || slices.ContainsFunc(a.Groups, isListed))
@@ -78,20 +81,74 @@ func (i *integration) send(ctx context.Context, alerts []*forward.Alert) error {
 	}
 }
 
-// post sends an alert to the webhook. After a failure it reads the files of the settings
-// again, so that an operator can replace a key or a certificate without a restart.
-func (i *integration) post(ctx context.Context, a *forward.Alert) (err error) {
-	if i.webhook == nil {
-		if i.webhook, err = newWebhook(i.Integration, i.webhookType()); err != nil {
-			return forward.Unavailable(err, 0)
-		}
+// mode implements forward.Destination.Mode.
+func (i *integration) mode() forward.Mode {
+	mode := services[i.webhookType()].mode
+	if mode == forward.InOrder {
+		return mode
 	}
+	if command, err := i.findProgram(); command != nil || err != nil {
+		return forward.InOrder
+	}
+	if i.open() != nil { // the delivery reports it
+		return mode
+	}
+	hidesCount := mode == forward.Folded && !i.webhook.showsCount()
+	mayMergeLines := mode == forward.Batched && strings.Contains(i.webhook.url.Path, collectorPath+"/raw")
+	if hidesCount || mayMergeLines {
+		return forward.InOrder
+	}
+	return mode
+}
+
+// open sets i.webhook.
+func (i *integration) open() (err error) {
+	if i.webhook != nil {
+		return nil
+	}
+	if i.webhook, err = newWebhook(i.Integration, i.webhookType()); err != nil {
+		return forward.Unavailable(err, 0)
+	}
+	return nil
+}
+
+// post sends an alert to the webhook.
+func (i *integration) post(ctx context.Context, a *forward.Alert) error {
+	if i.webhookType() == config.TypeSplunk {
+		_, err := i.sendBatch(ctx, []*forward.Alert{a})
+		return err
+	}
+	body, err := i.encode(a)
+	if err != nil {
+		return err
+	}
+	_, err = i.request(ctx, i.webhook.url, body)
+	return err
+}
+
+// encode opens the webhook, and returns its body for an alert.
+func (i *integration) encode(a *forward.Alert) ([]byte, error) {
+	if err := i.open(); err != nil {
+		return nil, err
+	}
+	body, err := i.webhook.payload(newMessage(a, i.o.PageURL, i.o.Node))
+	if err != nil {
+		return nil, forward.Rejected(fmt.Errorf("encode the alert: %w", err))
+	}
+	return body, nil
+}
+
+// request posts a body with the open webhook. A failure closes the webhook, so that the files of
+// the settings are read again, and an operator can replace a key or a certificate without a restart.
+func (i *integration) request(ctx context.Context, target *url.URL, body []byte) (*reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, i.Timeout)
 	defer cancel()
-	if i.answer, err = i.webhook.post(ctx, newMessage(a, i.o.PageURL, i.o.Node)); err != nil {
+	r, err := i.webhook.post(ctx, target, body)
+	i.answer = r.status
+	if err != nil {
 		i.close()
 	}
-	return err
+	return r, err
 }
 
 func (i *integration) close() {

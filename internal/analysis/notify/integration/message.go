@@ -29,7 +29,9 @@ func newMessage(a *forward.Alert, pageURL, node string) *message {
 	m.root, _ = new(cjson.Document).Parse(record) // the forwarder has parsed it before
 	if pageURL != "" {
 		m.link = pageURL + "/page/alerts"
-		if a.Place() != "" {
+		if a.Fold != nil {
+			m.link += "?" + searchFor(a.Fold, node).Encode()
+		} else if a.Place() != "" {
 			m.link += "/" + url.PathEscape(node) + "/" + a.Place()
 		}
 	}
@@ -37,7 +39,7 @@ func newMessage(a *forward.Alert, pageURL, node string) *message {
 }
 
 func (m *message) title() string {
-	return cmp.Or(strings.TrimSpace(m.Description), fmt.Sprint("Rule ", m.RuleID))
+	return m.countPrefix() + cmp.Or(strings.TrimSpace(m.Description), fmt.Sprint("Rule ", m.RuleID))
 }
 
 func (m *message) log() string { return m.root.Get("full_log").Text() }
@@ -69,7 +71,7 @@ func (m *message) facts() []fact {
 		agent = "(" + a.Get("id").Text() + ") - " + a.Get("name").Text()
 	}
 	return slices.DeleteFunc([]fact{
-		{"Agent", agent}, {"Agentless Host", m.root.Get("agentless").Get("host").Text()},
+		{"Alerts", m.span()}, {"Agent", agent}, {"Agentless Host", m.root.Get("agentless").Get("host").Text()},
 		{"Location", m.Location}, {"Rule ID", fmt.Sprintf("%d (Level %d)", m.RuleID, m.Level)},
 		{"Sigma Rule", m.SigmaID}, {"Rule Author", m.SigmaAuthor},
 	}, func(f fact) bool { return strings.TrimSpace(f.value) == "" })

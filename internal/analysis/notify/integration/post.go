@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -28,26 +29,23 @@ const (
 // reply is a server's answer.
 type reply struct {
 	code   int
+	status string // for the operator, such as "200 OK"
 	header http.Header
 	text   string // the start of the body
 }
 
-// post sends one alert, and follows the redirections that keep the method and the body. It
-// returns the last status, or "" if there was no answer.
-func (w *webhook) post(ctx context.Context, m *message) (status string, err error) {
-	body, err := w.payload(m)
-	if err != nil {
-		return "", forward.Rejected(fmt.Errorf("encode the alert: %w", err))
-	}
-	target, header, where := w.url, w.header, ""
+// post sends a body, and follows the redirections that keep the method and the body. It
+// returns the last reply, which is empty if there was no answer.
+func (w *webhook) post(ctx context.Context, target *url.URL, body []byte) (*reply, error) {
+	header, where := w.header, ""
 	for redirects := 0; ; redirects++ {
 		r, err := w.exchange(ctx, target, header, body)
 		if err != nil {
-			return "", err
+			return new(reply), err
 		}
-		status = strings.TrimSpace(fmt.Sprint(r.code, " ", http.StatusText(r.code))) + where
+		r.status = strings.TrimSpace(fmt.Sprint(r.code, " ", http.StatusText(r.code))) + where
 		if r.code != http.StatusTemporaryRedirect && r.code != http.StatusPermanentRedirect {
-			return status, w.judge(r, status)
+			return r, w.judge(r)
 		}
 		location := r.header.Get("Location")
 		next, err := target.Parse(location)
@@ -67,7 +65,7 @@ func (w *webhook) post(ctx context.Context, m *message) (status string, err erro
 			where = " (redirected to another host, without credentials)"
 		}
 		if obstacle != "" {
-			return status, forward.Unavailable(fmt.Errorf("the webhook answered %s %s; correct <hook_url>", status, obstacle), 0)
+			return r, forward.Unavailable(fmt.Errorf("the webhook answered %s %s; correct <hook_url>", r.status, obstacle), 0)
 		}
 		target = next
 	}
@@ -110,7 +108,7 @@ func (w *webhook) exchange(ctx context.Context, target *url.URL, header http.Hea
 	}
 	defer response.Body.Close()
 	text, _ := io.ReadAll(io.LimitReader(response.Body, maxReply)) // the status counts even if the body breaks off
-	return &reply{response.StatusCode, response.Header, string(text)}, nil
+	return &reply{code: response.StatusCode, header: response.Header, text: string(text)}, nil
 }
 
 // quote makes a server's text safe for the log.
@@ -120,38 +118,56 @@ func (w *webhook) quote(text string) string {
 
 // judge returns nil if a reply means that the alert has arrived. Otherwise its error says
 // whether the alert or the destination is at fault (docs/reference/notifications.md#answers).
-func (w *webhook) judge(r *reply, status string) error {
+func (w *webhook) judge(r *reply) error {
 	code, text := r.code, r.text
 	isSuccess := code >= 200 && code < 300
 	if isSuccess && (w.failure == nil || !w.failure.MatchString(text)) {
 		return nil
 	}
-	err := errors.New("the webhook answered " + status)
+	err := errors.New("the webhook answered " + r.status)
 	if w.body != nil && w.template == nil && text != "" && text[0] != '<' { // an unknown server may repeat the whole request
 		err = fmt.Errorf("%w: %s", err, w.quote(text))
 	}
-	switch pause := retryAfter(r.header); {
-	case code == http.StatusRequestEntityTooLarge && pause == 0:
-		return forward.Rejected(err)
-	case pause > 0, code == http.StatusServiceUnavailable, isSuccess && strings.Contains(text, "HTTP error 429"): // Teams's rate limit
+	switch pause := w.requestedPause(r.header); {
+	case pause > 0, slices.Contains(aboutServer, code), isSuccess && strings.Contains(text, "HTTP error 429"): // Teams's rate limit
 		return forward.Unavailable(err, pause)
-	case code == http.StatusBadRequest, code == http.StatusConflict, code == http.StatusUnprocessableEntity:
-		if w.body != nil || w.template != nil { // the cause may be a wrong key, index, channel or template
-			return forward.Ambiguous(forward.Rejected(err), 0)
-		}
-		return forward.Rejected(err)
+	case w.body != nil && (code == http.StatusNotFound || code == http.StatusGone): // the service has deleted the webhook
+		return forward.Unavailable(err, 0)
 	case isSuccess, code >= 500, code == http.StatusForbidden, code == http.StatusNotAcceptable: // firewalls answer 403 or 406 to the log of an attack
 		return forward.Ambiguous(err, 0)
+	case code >= 400: // the cause may also be a wrong key, index or template, or a broken release of the server
+		return forward.Ambiguous(forward.Rejected(err), 0)
 	}
 	return forward.Unavailable(err, 0)
 }
 
-// retryAfter returns the pause that a reply asks for, or 0. A date is compared with the
-// server's own clock.
-func retryAfter(header http.Header) time.Duration {
+// aboutServer lists the statuses that no alert causes.
+var aboutServer = []int{
+	http.StatusUnauthorized, http.StatusPaymentRequired, http.StatusProxyAuthRequired, http.StatusRequestTimeout,
+	http.StatusTooManyRequests, http.StatusServiceUnavailable,
+}
+
+// requestedPause returns the pause that a reply asks for, or 0.
+func (w *webhook) requestedPause(header http.Header) time.Duration {
+	if w.pause != nil {
+		return w.pause(w.url, header)
+	}
+	return retryAfter(header, time.Second)
+}
+
+// parsePause reads a number of units, and returns at most an hour. It returns 0 for any other text.
+func parsePause(text string, unit time.Duration) time.Duration {
+	if n, err := strconv.ParseFloat(text, 64); err == nil && n > 0 {
+		return time.Duration(min(n*float64(unit), float64(time.Hour)))
+	}
+	return 0
+}
+
+// retryAfter reads the header Retry-After. A date is compared with the server's own clock.
+func retryAfter(header http.Header, unit time.Duration) time.Duration {
 	value := header.Get("Retry-After")
-	if seconds, err := strconv.ParseFloat(value, 64); err == nil && seconds > 0 {
-		return time.Duration(min(seconds, time.Hour.Seconds()) * float64(time.Second))
+	if pause := parsePause(value, unit); pause > 0 {
+		return pause
 	}
 	until, err := http.ParseTime(value)
 	if err != nil {

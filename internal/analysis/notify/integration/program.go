@@ -60,8 +60,8 @@ func (i *integration) run(ctx context.Context, command []string, a *forward.Aler
 	}
 	command = append(command, filepath.Join(i.home, base+".alert"), key, hook)
 	p.Args = slices.Concat(command, i.lastArguments(options))
-	if err = p.Run(ctx); err == nil || i.HasRetries {
-		return err
+	if err = p.Run(ctx); err == nil {
+		return nil
 	}
 	// The program's service may be down. Repeat ever more rarely, because a failing run may
 	// have effects: Wazuh's program for VirusTotal raises an alert each time.

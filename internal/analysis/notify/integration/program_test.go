@@ -190,12 +190,6 @@ func TestProgram_Failures(t *testing.T) {
 	}
 }
 
-func TestProgram_WrittenRetriesAreALimit(t *testing.T) {
-	if _, err := send(t, config.Integration{Name: "x", Format: "json", HasRetries: true}, map[string]string{"x": "#!/bin/sh\nexit 4"}); err == nil || kind(err) != "" {
-		t.Errorf("the error is %s: %v", kind(err), err)
-	}
-}
-
 func TestProgram_SecretsFromFilesAndNamedVariables(t *testing.T) {
 	t.Setenv("WANTED", "yes")
 	t.Setenv("TESTUDO_KEY", "no")

@@ -14,6 +14,8 @@ import (
 
 	"github.com/google/uuid"
 
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 )
 
@@ -24,7 +26,9 @@ type service struct {
 	wrap    func(object) object   // puts that object into the request's body
 	escape  func(string) string   // keeps a value in a template from being read as markup
 	prepare func(*url.URL, http.Header)
-	failure *regexp.Regexp // matches a reply that reports an error despite a status 2xx
+	failure *regexp.Regexp                            // matches a reply that reports an error despite a status 2xx
+	pause   func(*url.URL, http.Header) time.Duration // nil if Retry-After follows the standard
+	mode    forward.Mode
 
 	defaultURL   string
 	keyScheme    string // precedes the API key in the header Authorization; "" means Bearer
@@ -36,29 +40,29 @@ var splunkChannel = uuid.NewString()
 
 var services = map[string]service{
 	config.TypeSlack: {
-		body: slackAttachment, escape: slackText, failure: regexp.MustCompile(`^\{\s*"ok":\s*false`),
+		mode: forward.Folded, body: slackAttachment, escape: slackText, failure: regexp.MustCompile(`^\{\s*"ok":\s*false`),
 		wrap: func(attachment object) object { return object{"attachments": []object{attachment}} },
 	},
 	config.TypeTeams: {
-		body: teamsCard, escape: teamsText, failure: regexp.MustCompile(`Teams endpoint returned HTTP error`),
+		mode: forward.Folded, body: teamsCard, escape: teamsText, failure: regexp.MustCompile(`Teams endpoint returned HTTP error`),
 		wrap: func(card object) object {
 			return object{"type": "message", "attachments": []object{{"contentType": "application/vnd.microsoft.card.adaptive", "contentUrl": nil, "content": card}}}
 		},
 	},
 	config.TypeDiscord: {
-		body: discordMessage, escape: discordText,
+		mode: forward.Folded, body: discordMessage, escape: discordText, pause: discordPause,
 		prepare: func(u *url.URL, _ http.Header) { // without wait, Discord doesn't report a message that it couldn't save
 			if !u.Query().Has("wait") {
 				u.RawQuery = strings.TrimPrefix(u.RawQuery+"&wait=true", "&")
 			}
 		},
 	},
-	config.TypePagerDuty: {body: pagerDutyEvent, defaultURL: "https://events.pagerduty.com/v2/enqueue", hasKeyInBody: true},
+	config.TypePagerDuty: {mode: forward.Folded, body: pagerDutyEvent, defaultURL: "https://events.pagerduty.com/v2/enqueue", hasKeyInBody: true},
 	config.TypeSplunk: {
-		body: splunkEvent, keyScheme: "Splunk", failure: regexp.MustCompile(`"code":\s*([1-9]|1\d)\b`), // later codes with 200 only warn of full queues
+		mode: forward.Batched, body: splunkEvent, keyScheme: "Splunk", failure: regexp.MustCompile(`"code":\s*([1-9]|1\d)\b`), // later codes with 200 only warn of full queues
 		prepare: func(u *url.URL, header http.Header) {
 			if len(u.Path) <= len("/") {
-				u.Path = "/services/collector/event"
+				u.Path = collectorPath + "/event"
 			}
 			if header.Get("X-Splunk-Request-Channel") == "" && !u.Query().Has("channel") { // a token with acknowledgements needs one
 				header.Set("X-Splunk-Request-Channel", splunkChannel)
@@ -115,7 +119,7 @@ func teamsCard(m *message) object {
 	}
 	card := object{"type": "AdaptiveCard", "version": "1.2", "body": body, "msteams": object{"width": "Full"}}
 	if m.link != "" {
-		card["actions"] = []object{{"type": "Action.OpenUrl", "title": "Open the alert", "url": m.link}}
+		card["actions"] = []object{{"type": "Action.OpenUrl", "title": m.linkText(), "url": m.link}}
 	}
 	return card.with("$schema", "http://adaptivecards.io/schemas/adaptive-card.json")
 }
@@ -140,8 +144,39 @@ func discordMessage(m *message) object {
 	return object{"embeds": []object{embed}, "allowed_mentions": object{"parse": []string{}}}
 }
 
-// pagerDutyEvent returns an event for the Events API v2. Its key makes a repeated delivery
-// harmless. It isn't the alert's id, which repeats across nodes.
+// modernDiscord matches the paths of Discord's API from version 8 on.
+var modernDiscord = regexp.MustCompile(`/api/v([89]|[1-9]\d+)/`)
+
+// discordPause reads Discord's rate limit. Retry-After is in milliseconds before version 8 of the
+// API, and a URL without a version gets version 6. X-RateLimit-Reset-After is always in seconds.
+func discordPause(u *url.URL, header http.Header) time.Duration {
+	unit := time.Millisecond
+	if modernDiscord.MatchString(u.Path) {
+		unit = time.Second
+	}
+	pause := retryAfter(header, unit)
+	if pause > 0 && header.Get("X-RateLimit-Remaining") == "0" {
+		return max(pause, parsePause(header.Get("X-RateLimit-Reset-After"), time.Second))
+	}
+	return pause
+}
+
+// dedupKey is the same for the alerts of one rule about one machine, on every node, so that they
+// join an open incident. An alert about the cluster has its own key, because one rule covers many
+// problems. So does a summary of several agents or rules.
+func dedupKey(m *message) string {
+	if m.HealthField("state") != "" || m.isMixed() {
+		return fmt.Sprintf("%x", sha256.Sum256(m.record))
+	}
+	agent := m.root.Get("agent").Get("id").Text()
+	identity := []string{m.root.Get("cluster").Get("name").Text(), agent, m.host()}
+	if agent == event.NodeID { // all syslog devices share this id
+		identity = append(identity, m.Location, m.root.Get("predecoder").Get("hostname").Text())
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%d %d %q", m.RuleID, m.Level, identity)))
+}
+
+// pagerDutyEvent returns an event for the Events API v2.
 func pagerDutyEvent(m *message) object {
 	const maxSummary, maxSource, maxDetails = 1024, 255, 500_000 // an event may have 512 KB
 	var details any = json.RawMessage(m.record)
@@ -150,14 +185,14 @@ func pagerDutyEvent(m *message) object {
 			with("rule", fit(m.Credit(), maxLog, nil))
 	}
 	event := object{
-		"routing_key": m.apiKey, "event_action": "trigger", "dedup_key": fmt.Sprintf("%x", sha256.Sum256(m.record)), "client": "Testudo",
+		"routing_key": m.apiKey, "event_action": "trigger", "dedup_key": dedupKey(m), "client": "Testudo",
 		"payload": object{
 			"summary": fit(m.title(), maxSummary, nil), "source": fit(m.host(), maxSource, nil), "timestamp": m.Time.Format(time.RFC3339Nano),
 			"severity": []string{"info", "warning", "error", "critical"}[m.grade(7, 10, 13)], "custom_details": details,
 		}.with("group", fit(strings.Join(m.Groups, ", "), maxSource, nil)).with("class", fmt.Sprint("rule ", m.RuleID)),
 	}
 	if m.link != "" {
-		event["client_url"], event["links"] = m.link, []object{{"href": m.link, "text": "Open the alert"}}
+		event["client_url"], event["links"] = m.link, []object{{"href": m.link, "text": m.linkText()}}
 	}
 	return event
 }

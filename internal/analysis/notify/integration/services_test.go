@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -51,7 +50,7 @@ func TestServices_Bodies(t *testing.T) {
 			{"name":"Agent","value":"(001) \\- web\\-01","inline":true},{"name":"Location","value":"auth.log","inline":true},
 			{"name":"Rule ID","value":"5712 (Level 10)","inline":true},{"name":"Link","value":"` + link + `"}]}]}`},
 		{config.Integration{Name: "pagerduty", APIKey: "k"}, "/ ", `{"routing_key":"k","event_action":"trigger","client":"Testudo","client_url":"` + link + `",
-			"dedup_key":"` + fmt.Sprintf("%x", sha256.Sum256([]byte(record))) + `","links":[{"href":"` + link + `","text":"Open the alert"}],
+			"dedup_key":"` + keyOf(record) + `","links":[{"href":"` + link + `","text":"Open the alert"}],
 			"payload":{"summary":"It's <bad>","source":"web-01","severity":"error","timestamp":"2026-12-18T21:38:02.882Z",
 			"group":"syslog, sshd","class":"rule 5712","custom_details":` + record + `}}`},
 		{config.Integration{Name: "splunk", APIKey: "k", Options: `{"index":"i"}`}, "/services/collector/event Splunk k",

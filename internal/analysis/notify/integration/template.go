@@ -44,7 +44,7 @@ var (
 
 	// knownField matches the names that a placeholder may have. It catches misspelt names,
 	// except below the members whose fields depend on the event.
-	knownField = regexp.MustCompile(`^(?:alert|link|api_key|timestamp|id|location|full_log|previous_log|previous_output|` +
+	knownField = regexp.MustCompile(`^(?:alert|link|count|api_key|timestamp|id|location|full_log|previous_log|previous_output|` +
 		`rule(?:\.(?:id|level|description|groups|firedtimes|frequency|mail|cve|info|pci_dss|cis|gdpr|gpg13|hipaa|nist_800_53|tsc|mitre(?:\.(?:id|tactic|technique))?))?|` +
 		`rule\.sigma(?:\.(?:id|title|author|level|status|description|tags|falsepositives))?|` +
 		`agent(?:\.(?:id|name|ip))?|manager(?:\.name)?|cluster(?:\.(?:name|node))?|(?:data|syscheck|decoder|predecoder|agentless|agent\.labels)(?:\.[^.]+)*)$`)
@@ -166,6 +166,9 @@ func (t *template) render(m *message) (body []byte) {
 	for _, p := range t.parts {
 		body = append(body, p.text...)
 		text, value := m.lookUp(p.field)
+		if p.field == descriptionField && !t.uses(countField) {
+			text = m.countPrefix() + text
+		}
 		if t.markup != nil && value.Exists() {
 			text = t.markup(text)
 		}
@@ -193,6 +196,8 @@ func (m *message) lookUp(field string) (text string, value cjson.Value) {
 		return m.apiKey, cjson.Value{}
 	case "":
 		return "", cjson.Value{}
+	case countField:
+		value, _ = new(cjson.Document).Parse(strconv.Itoa(m.count())) // a number is valid JSON
 	case "alert":
 	default:
 		for name := range strings.SplitSeq(field, ".") {

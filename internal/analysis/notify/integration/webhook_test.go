@@ -92,9 +92,9 @@ func TestWebhook_Answers(t *testing.T) {
 		name, body, want string
 		codes            []int
 	}{
-		{"hook", "", "unavailable", []int{301, 302, 303, 307, 401, 402, 404, 405, 407, 408, 410, 415, 421, 429, 431, 503}},
+		{"hook", "", "unavailable", []int{301, 302, 303, 307, 401, 402, 407, 408, 429, 503}},
 		{"hook", "", "ambiguous", []int{403, 406, 500, 501, 502, 504, 520}},
-		{"hook", "", "rejected", []int{400, 409, 413, 422}},
+		{"hook", "", "ambiguous rejected", []int{400, 404, 405, 409, 410, 413, 415, 421, 422, 431, 451}},
 		{"splunk", `{"text":"Incorrect index","code":7}`, "ambiguous rejected", []int{400}},
 		{"splunk", `{"text":"HEC is healthy","code":17}`, "ambiguous", []int{200}},
 		{"slack", "channel_is_archived", "unavailable", []int{410}},
@@ -252,9 +252,22 @@ func TestWebhook_RetryAfter(t *testing.T) {
 		"Wed, 01 Jan 2020 00:02:00 GMT": 2 * time.Minute, "Tue, 31 Dec 2019 00:00:00 GMT": 0,
 	} {
 		header := http.Header{"Retry-After": {value}, "Date": {"Wed, 01 Jan 2020 00:00:00 GMT"}}
-		err := new(webhook).judge(&reply{code: http.StatusTooManyRequests, header: header}, "429")
+		err := new(webhook).judge(&reply{code: http.StatusTooManyRequests, header: header})
 		if !reflect.DeepEqual(err, forward.Unavailable(errors.Unwrap(err), pause)) {
 			t.Errorf("%s: the error is %#v", value, err)
+		}
+	}
+}
+
+func TestDiscordPause(t *testing.T) {
+	for _, test := range []struct{ path, retryAfter, remaining string }{
+		{"/api/webhooks/1/a", "2000", ""}, {"/api/v6/webhooks/1/a", "2000", "0"}, {"/api/v10/webhooks/1/a", "2", ""},
+		{"/api/webhooks/1/a", "2", "0"}, // if a later version becomes the default
+	} {
+		header := http.Header{"Retry-After": {test.retryAfter}, "X-Ratelimit-Remaining": {test.remaining}, "X-Ratelimit-Reset-After": {"2"}}
+		w := webhook{service: services[config.TypeDiscord], url: parseURL("http://a"+test.path, "http")}
+		if got := w.requestedPause(header); got != 2*time.Second {
+			t.Errorf("%+v: %v", test, got)
 		}
 	}
 }

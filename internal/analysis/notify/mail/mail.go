@@ -75,7 +75,7 @@ func newDestination(c *config.Mail, r recipient, dir string) forward.Destination
 	var answer string
 	var tokens tokenCache
 	d := forward.Destination{
-		Name: "mail " + r.address, Source: forward.JSON, PerHour: c.MaxPerHour, Splits: true, Config: c,
+		Name: "mail " + r.address, Source: forward.JSON, PerHour: c.MaxPerHour, Splits: true, UrgentFirst: true, Config: c,
 		WantsRule: func(_, _ int, mail bool) bool { return mail },
 		Group:     c.Grouping && r.format <= config.MailNoDelay,
 		Send: func(ctx context.Context, alerts []*forward.Alert) (err error) {

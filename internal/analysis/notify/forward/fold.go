@@ -1,0 +1,188 @@
+package forward
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// This file delivers alerts in the mode Folded (docs/reference/notifications.md#folded-backlogs).
+
+const (
+	// foldAfter is how long a destination must be busy without a break before it counts as behind.
+	foldAfter = 5 * time.Second
+	// collectTime bounds the reading between two deliveries.
+	collectTime = 2 * time.Second
+
+	// After maxOvertakes messages of new alerts, the oldest message gets a turn. Otherwise a
+	// lasting flood would hold back all lower levels until they expire.
+	maxOvertakes = 9
+)
+
+// folder delivers the messages of one foldQueue.
+type folder struct {
+	*Forwarder
+	queue *foldQueue
+
+	behindAt  time.Time // alerts after this time are new
+	overtakes int       // messages of new alerts since the oldest message had its turn
+
+	pause       time.Duration // the latest delay after a failure; 0 after a success
+	retryAt     time.Time     // when refused messages may be tried again
+	hasAccepted bool          // no refusal has followed the latest success
+	mustProbe   bool          // the next attempt is for a random refused message
+}
+
+// deliverFolded delivers q, and the alerts that follow, until no alert waits. From the time
+// behindAt on, it reads the whole backlog before each delivery. It reports false if ctx ends first.
+func (f *Forwarder) deliverFolded(ctx, sending context.Context, q *foldQueue, behindAt time.Time) bool {
+	run := folder{Forwarder: f, queue: q, behindAt: behindAt}
+	for ctx.Err() == nil {
+		run.collect(ctx)
+		run.skipOld()
+		if len(q.messages) == 0 {
+			return true
+		}
+		oldest := q.messages[0]
+		if f.d.mode() != Folded { // a program has replaced the webhook, and needs each alert
+			f.in.close()
+			f.in.at = oldest.At
+			f.state.Queue = nil
+			return true
+		}
+		f.setOldest(oldest.First, oldest.At.File, oldest.At.Offset)
+		if m := run.choose(); m != nil {
+			run.attempt(ctx, sending, m)
+		} else {
+			f.wait(ctx, min(firstPause, time.Until(run.retryAt)))
+		}
+	}
+	return false
+}
+
+// collect queues the waiting alerts. Unless the destination is behind, one untried alert is enough.
+func (f *folder) collect(ctx context.Context) {
+	isBehind := !time.Now().Before(f.behindAt)
+	isUntried := func(m *message) bool { return !m.isRefused }
+	for began := time.Now(); ctx.Err() == nil && time.Since(began) < collectTime; {
+		if !isBehind && slices.ContainsFunc(f.queue.messages, isUntried) {
+			return
+		}
+		if a := f.next(ctx); a != nil {
+			f.queue.add(a)
+		} else if f.atEnd {
+			return
+		}
+	}
+}
+
+// skipOld gives up the messages whose alerts are all older than Options.MaxAge.
+func (f *folder) skipOld() {
+	old := f.queue.filter(func(m *message) bool { return time.Since(m.Last) > f.o.MaxAge })
+	for _, m := range old {
+		f.giveUp(&f.status.Skipped, m, skippedMessage, skippedCause)
+	}
+	if len(old) > 0 {
+		f.saveQueue(f.queue)
+	}
+}
+
+func (f *folder) giveUp(counter *uint64, m *message, text, cause string) {
+	if m.Count == 1 && m.alert().isEcho() {
+		f.lostEchoes++
+	}
+	f.lose(counter, m.Count, text, cause)
+	f.queue.remove(m)
+}
+
+// choose returns the message to try now, or nil.
+func (f *folder) choose() *message {
+	mayRetry := !time.Now().Before(f.retryAt)
+	ready := f.queue.filter(func(m *message) bool { return mayRetry || !m.isRefused })
+	if len(ready) > 0 && f.overtakes >= maxOvertakes {
+		return ready[0]
+	}
+	if len(ready) > 0 || !f.mustProbe {
+		return mostUrgent(ready)
+	}
+	// All messages were refused. The outage may be over although the most urgent one still fails.
+	f.mustProbe = false
+	return f.queue.messages[rand.IntN(len(f.queue.messages))] //nolint:gosec // any will do
+}
+
+// attempt sends m once.
+func (f *folder) attempt(ctx, sending context.Context, m *message) {
+	alerts := []*Alert{m.alert()}
+	err := f.d.Send(sending, alerts)
+	if err == nil {
+		f.reportCuts(alerts)
+		f.accepted(m)
+		return
+	}
+	if ctx.Err() != nil {
+		return
+	}
+	f.reportAttempt(alerts, err)
+	if unavailable, ok := errors.AsType[*unavailableError](err); ok {
+		f.wait(ctx, unavailable.delay(f.backOff()))
+		return
+	}
+	f.refused(m, err)
+}
+
+func (f *folder) backOff() time.Duration {
+	f.pause = min(max(2*f.pause, firstPause), maxPause)
+	return f.pause
+}
+
+func (f *folder) accepted(m *message) {
+	delivered := m.Count
+	if m.sample != nil && m.sample.Withheld {
+		f.loseAlerts(&f.status.Failed, []*Alert{m.sample}, refusedMessage, f.status.LastError)
+		delivered--
+	}
+	if m.Count > 1 {
+		f.foldLog.Fail(f.log, slog.LevelInfo, "A destination is behind; alike alerts share one message.", slog.Int("alerts", m.Count))
+	}
+	if m == f.queue.messages[0] || f.overtakes >= maxOvertakes {
+		f.overtakes = 0
+	} else if m.First.After(f.behindAt) {
+		f.overtakes++
+	}
+	f.reportSend(delivered, nil)
+	f.queue.remove(m)
+	f.saveQueue(f.queue)
+	f.pause = 0
+	f.retryAt = time.Time{}
+	f.hasAccepted = true
+}
+
+// refused keeps m for later, so that an outage loses nothing. It blames m only if the destination
+// has accepted another message between two refusals of m, and then refuses all retries. A single
+// alert is then given up, and several get a notice that has their count.
+func (f *folder) refused(m *message, err error) {
+	if m.strikes > 0 || m.isRefused && f.hasAccepted {
+		m.strikes++
+	}
+	m.isRefused = true
+	f.hasAccepted = false
+	if !time.Now().Before(f.retryAt) {
+		f.retryAt = time.Now().Add(f.backOff())
+		f.mustProbe = len(f.queue.messages) > 1
+	}
+	isToBlame := m.strikes > f.d.Retries || m.strikes > 0 && IsRejected(err)
+	switch {
+	case !isToBlame:
+	case m.Count == 1:
+		f.giveUp(&f.status.Failed, m, refusedMessage, err.Error())
+		f.saveQueue(f.queue)
+	case m.sample != nil && !m.sample.Withheld:
+		m.sample.Withheld = true
+	case m.sample != nil: // the notice is refused too, so the text wasn't the cause
+		m.sample.Withheld = false
+		m.strikes = 0
+	}
+}

@@ -1,0 +1,156 @@
+package forward
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"testudo/internal/platform/status"
+)
+
+// This file enforces the hourly limit of mails, and lets urgent alerts pass the limit and a backlog
+// (docs/reference/notifications.md#urgent-mail).
+
+const (
+	highLevel     = 12
+	criticalLevel = 15
+
+	// urgentPerHour is the number of deliveries beyond Destination.PerHour for critical alerts.
+	urgentPerHour = 6
+
+	scoutAfter   = 5 * time.Second // how late a delivery must be before urgent alerts overtake it
+	maxSentAhead = 10_000          // no further alerts overtake while scout.sent has this many
+)
+
+// startHour resets the counts if a new clock hour has begun, and returns the end of the hour.
+func (f *Forwarder) startHour() (end time.Time) {
+	hour := time.Now().Truncate(time.Hour)
+	if f.state.Hour != hour.Unix() {
+		f.state.Hour = hour.Unix()
+		f.state.Sent = 0
+		f.state.Level = 0
+		f.scout.at = position{} // alerts that it has passed may be urgent now
+	}
+	return hour.Add(time.Hour)
+}
+
+// countDelivery counts a successful delivery towards the hourly limit.
+func (f *Forwarder) countDelivery(alerts []*Alert) {
+	f.state.Sent++
+	for _, a := range alerts {
+		f.state.Level = max(f.state.Level, a.Level)
+	}
+}
+
+// isUrgent reports whether a may exceed the hourly limit. The first alert of a higher level always
+// may, so that a flood can't use up the deliveries that a worse alert needs.
+func (f *Forwarder) isUrgent(a *Alert) bool {
+	if a.Level >= highLevel && a.Level > f.state.Level {
+		return true
+	}
+	hasSpare := f.d.PerHour == 0 || f.state.Sent < f.d.PerHour+urgentPerHour
+	return hasSpare && (a.Level >= criticalLevel || a.HealthField("severity") == status.Critical.String())
+}
+
+// waitForQuota waits until the hourly limit allows another delivery. It returns alerts, and the
+// alerts that have arrived meanwhile.
+func (f *Forwarder) waitForQuota(ctx, sending context.Context, alerts []*Alert) []*Alert {
+	if f.d.PerHour == 0 {
+		return alerts
+	}
+	condition := alertsHeld.For(f.d.Name)
+	defer f.o.Health.Clear(condition)
+	for logged := false; ctx.Err() == nil; logged = true {
+		end := f.startHour()
+		if f.state.Sent < f.d.PerHour {
+			break
+		}
+		if !logged {
+			f.log.Info("The hourly limit is reached; further alerts are sent together in the next hour.", "limit", f.d.PerHour)
+		}
+		f.held = true
+		alerts = f.extend(ctx, alerts)
+		if slices.ContainsFunc(alerts, f.isUrgent) {
+			break
+		}
+		f.sendUrgent(ctx, sending, alerts)
+		if !areEchoes(alerts) {
+			f.o.Health.Raise(condition, "Alerts for "+f.d.Name+" wait for the next hour, because the hourly limit is reached.",
+				"If that is too late, raise <email_maxperhour> or <email_alert_level>.")
+		}
+		f.wait(ctx, min(time.Until(end), time.Second)) // an urgent alert may arrive, or the system clock may change
+	}
+	return alerts
+}
+
+// scout records how far a backlog was searched for urgent alerts. It isn't saved, so a restart
+// repeats the alerts that were sent ahead.
+type scout struct {
+	at      position
+	sent    map[position]bool // the starts of the alerts to skip in their turn
+	retryAt time.Time
+}
+
+// sendUrgent makes one delivery of the urgent alerts that wait behind the alerts inTurn, if there
+// are any. Refused alerts keep their turn.
+func (f *Forwarder) sendUrgent(ctx, sending context.Context, inTurn []*Alert) {
+	if !f.d.UrgentFirst || f.atEnd || len(f.scout.sent) >= maxSentAhead || time.Now().Before(f.scout.retryAt) {
+		return
+	}
+	f.startHour()
+	if slices.ContainsFunc(inTurn, f.isUrgent) {
+		return
+	}
+	alerts, end := f.findUrgent(ctx)
+	if len(alerts) == 0 {
+		f.scout.at = end
+		return
+	}
+	err := f.d.Send(sending, alerts)
+	f.reportAttempt(alerts, err)
+	if _, isDown := errors.AsType[*unavailableError](err); isDown {
+		f.scout.retryAt = time.Now().Add(maxPause)
+		return
+	}
+	f.scout.at = end
+	if err != nil {
+		return
+	}
+	f.reportCuts(alerts)
+	f.countDelivery(alerts)
+	if f.scout.sent == nil {
+		f.scout.sent = map[position]bool{}
+	}
+	for _, a := range alerts {
+		f.scout.sent[a.start] = true
+	}
+}
+
+// findUrgent continues the search with a reader of its own. It returns the urgent alerts for one
+// delivery, and where the search has ended.
+func (f *Forwarder) findUrgent(ctx context.Context) (alerts []*Alert, end position) {
+	// The search is silent, because f reports damaged and old records in their turn.
+	search := newForwarder(Options{Home: f.o.Home, MaxAge: f.o.MaxAge, Log: slog.New(slog.DiscardHandler)}, f.d)
+	defer search.in.close()
+	search.d.Wants = func(a *Alert) bool { return f.isUrgent(a) && f.d.Wants(a) && !f.scout.sent[search.in.began] }
+	search.held = f.held
+	search.in.at = f.in.at
+	if f.in.at.isBefore(f.scout.at) {
+		search.in.at = f.scout.at
+	}
+	for len(alerts) == 0 && !search.atEnd && ctx.Err() == nil {
+		if first := search.next(ctx); first != nil {
+			alerts = search.extend(ctx, []*Alert{first})
+		}
+	}
+	return alerts, search.in.at
+}
+
+func (p position) isBefore(other position) bool {
+	if p.File == other.File {
+		return p.Offset < other.Offset
+	}
+	return compareFiles(p.File, other.File) < 0
+}
