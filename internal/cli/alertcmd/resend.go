@@ -20,11 +20,12 @@ import (
 // alertsResendCmd implements "testudo alerts resend".
 type alertsResendCmd struct {
 	senderFlags
-	Since    string `required:"" placeholder:"TIME" help:"How far back, such as 7d; the first day in UTC, such as 2026-05-01; or a time such as 2026-05-01T08:00:00+02:00."`
-	Until    string `placeholder:"TIME" help:"The last day, or the time before which to stop. Default: now."`
-	Archives bool   `help:"Send the archives in place of the alerts."`
-	Force    bool   `help:"Don't look for indices of another period or for Filebeat's alerts. Alerts may then be added twice."`
-	JSON     bool   `name:"json" help:"Write JSON."`
+	Destination []string `arg:"" optional:"" help:"A destination's name, or words of it, such as slack. Default: the indexer."`
+	Since       string   `required:"" placeholder:"TIME" help:"How far back, such as 7d; the first day in UTC, such as 2026-05-01; or a time such as 2026-05-01T08:00:00+02:00."`
+	Until       string   `placeholder:"TIME" help:"The last day, or the time before which to stop. Default: now."`
+	Archives    bool     `help:"Send the archives in place of the alerts."`
+	Force       bool     `help:"Don't look for indices of another period or for Filebeat's alerts. Alerts may then be added twice."`
+	JSON        bool     `name:"json" help:"Write JSON."`
 
 	since, until time.Time
 }
@@ -49,7 +50,8 @@ func (c *alertsResendCmd) Run(e *command.Env) error {
 	}
 	defer s.Close()
 	o := delivery.ResendOptions{
-		Since: c.since, Until: c.until, Archives: c.Archives, Force: c.Force, Log: slog.New(logging.NewHandler(e.Err, slog.LevelInfo, false)),
+		Destination: strings.Join(c.Destination, " "),
+		Since:       c.since, Until: c.until, Archives: c.Archives, Force: c.Force, Log: slog.New(logging.NewHandler(e.Err, slog.LevelInfo, false)),
 	}
 	report, err := s.Resend(e.Ctx, o)
 	if err != nil {
@@ -60,10 +62,14 @@ func (c *alertsResendCmd) Run(e *command.Env) error {
 
 func resendText(r *delivery.ResendReport, noun string) string {
 	if r.OK && r.Added+r.Known == 0 {
-		return "This node has no " + noun + " of that time.\n"
+		return "This node has no " + noun + " of that time for " + screen.Printable(r.Destination) + ".\n"
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "Added to the index: %d. Already there: %d.\n", r.Added, r.Known)
+	if r.IsIndexer() {
+		fmt.Fprintf(&b, "Added to the index: %d. Already there: %d.\n", r.Added, r.Known)
+	} else {
+		fmt.Fprintf(&b, "Sent to %s: %d.\n", screen.Printable(r.Destination), r.Added)
+	}
 	for _, field := range slices.Sorted(maps.Keys(r.Fallbacks)) {
 		fmt.Fprintf(&b, "Added in a reduced form because of %s: %d.\n", screen.Printable(field), r.Fallbacks[field])
 	}

@@ -2,19 +2,23 @@ package delivery
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/analysis/notify/indexer"
 	"testudo/internal/installation/layout"
+	"testudo/internal/node"
 	"testudo/internal/platform/opensearch"
 )
 
 // ResendOptions select the records that [Sender.Resend] sends.
 type ResendOptions struct {
+	Destination  string // a name, or words of it; "" means the indexer
 	Since, Until time.Time
 	Archives     bool // archived events instead of alerts
 	Force        bool // even if the indexer could then have them twice
@@ -31,41 +35,84 @@ func (o ResendOptions) Noun() string {
 
 // ResendReport counts the records by their outcome.
 type ResendReport struct {
-	OK         bool              `json:"ok"`
-	Added      uint64            `json:"added"`
-	Known      uint64            `json:"known"` // the indexer had these already
-	Failed     uint64            `json:"failed"`
-	Unreadable uint64            `json:"unreadable"`
-	Fallbacks  map[string]uint64 `json:"fallbacks,omitempty"`
+	OK          bool              `json:"ok"`
+	Destination string            `json:"destination"`
+	Added       uint64            `json:"added"`
+	Known       uint64            `json:"known"` // the indexer had these already
+	Failed      uint64            `json:"failed"`
+	Unreadable  uint64            `json:"unreadable"`
+	Fallbacks   map[string]uint64 `json:"fallbacks,omitempty"`
 }
 
-// Resend sends the node's stored records of a period to the indexer.
+// IsIndexer reports whether the records went to the indexer.
+func (r *ResendReport) IsIndexer() bool {
+	return r.Destination == indexer.AlertsName || r.Destination == indexer.ArchivesName
+}
+
+// Resend sends the node's stored records of a period to one destination.
 func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, error) {
-	name, noun := indexer.AlertsName, o.Noun()
-	if o.Archives {
-		name = indexer.ArchivesName
-	}
+	o.Archives = o.Archives || o.Destination == indexer.ArchivesName || o.Destination == "archives"
+	noun := o.Noun()
 	index := indexer.Options{Settings: &s.cfg.Indexer, Node: s.cfg.Cluster.NodeName, Log: o.Log}
-	all := indexer.Destinations(index)
-	at := slices.IndexFunc(all, func(d forward.Destination) bool { return d.Name == name })
-	if at < 0 {
-		return nil, fmt.Errorf("the node sends no %s to an indexer; set indexer.%s to true in %s", noun, noun, layout.Settings)
+	d, err := s.findDestination(o, index)
+	if err != nil {
+		return nil, err
 	}
-	if !o.Force {
+	if d.Bulk != nil && !o.Force {
 		if sign, err := indexer.FindCopies(ctx, index, noun, o.Since, o.Until); err != nil {
 			return nil, fmt.Errorf("check the indexer as user %s: %w. %s", s.user, err, opensearch.Remedy(err))
 		} else if sign != "" {
 			return nil, fmt.Errorf("nothing was sent, because %s could be added twice: %s. To send them anyway, add --force", noun, sign)
 		}
 	}
-	got, err := forward.Resend(ctx, forward.Options{Home: s.home, Log: o.Log}, all[at], o.Since, o.Until)
-	if ctx.Err() != nil {
+	got, err := forward.Resend(ctx, forward.Options{Home: s.home, Log: o.Log}, *d, o.Since, o.Until)
+	if stop, ok := errors.AsType[*forward.StoppedError](err); ok {
+		return nil, fmt.Errorf("stopped after %d alerts to %s: %w. To send the rest, repeat the command with --since %s",
+			got.Delivered, d.Name, err, stop.Oldest.UTC().Format(time.RFC3339Nano))
+	} else if ctx.Err() != nil {
 		return nil, fmt.Errorf("stopped after %d %s; repeat the command to send the rest", got.Delivered, noun)
 	} else if err != nil {
 		return nil, fmt.Errorf("send the %s as user %s: %w. %s", noun, s.user, err, forward.Remedy(err))
 	}
 	return &ResendReport{
-		OK: got.Failed+got.Unreadable == 0, Added: got.Delivered - got.Known, Known: got.Known,
+		OK: got.Failed+got.Unreadable == 0, Destination: d.Name, Added: got.Delivered - got.Known, Known: got.Known,
 		Failed: got.Failed, Unreadable: got.Unreadable, Fallbacks: got.Fallbacks,
 	}, nil
+}
+
+// findDestination returns the one destination that o names.
+func (s *Sender) findDestination(o ResendOptions, index indexer.Options) (*forward.Destination, error) {
+	if slices.Contains([]string{"", indexer.AlertsName, indexer.ArchivesName, "archives"}, o.Destination) {
+		return findIndexer(o, index)
+	}
+	if o.Archives {
+		return nil, errors.New("only the indexer takes archives; leave out --archives or the destination")
+	}
+	all, err := node.Destinations(s.cfg, s.home)
+	if err != nil {
+		return nil, err
+	}
+	chosen, names := choose(o.Destination, forward.Numbered(all))
+	switch {
+	case len(chosen) == 1:
+		return &chosen[0], nil
+	case len(all) == 0:
+		return nil, errors.New("the node has no destination of alerts; 'testudo node -t' shows mistakes in their settings")
+	case len(chosen) == 0:
+		return nil, fmt.Errorf("no destination is named %q; the names are: %s", o.Destination, strings.Join(names, ", "))
+	}
+	return nil, fmt.Errorf("%q fits %d destinations; give one of these names: %s", o.Destination, len(chosen), strings.Join(names, ", "))
+}
+
+func findIndexer(o ResendOptions, index indexer.Options) (*forward.Destination, error) {
+	name, alternative := indexer.AlertsName, ", or name another destination"
+	if o.Archives {
+		name, alternative = indexer.ArchivesName, ""
+	}
+	all := indexer.Destinations(index)
+	at := slices.IndexFunc(all, func(d forward.Destination) bool { return d.Name == name })
+	if at < 0 {
+		return nil, fmt.Errorf("the node sends no %s to an indexer; set indexer.%s to true in %s%s", o.Noun(), o.Noun(), layout.Settings, alternative)
+	}
+	return &all[at], nil
 }
