@@ -42,6 +42,8 @@ type truth struct {
 	hasLied   bool // see lie
 	hasLost   bool // a disk was lost
 
+	collector truthCollector
+
 	isInStep atomic.Bool // the hosts write log lines
 
 	mu sync.Mutex // guards the hosts' records, and a machine's isKilled, isCutOff, rule and refusals
@@ -108,6 +110,7 @@ func (w *truth) prepare(n *fleet.Node) error {
 		check.Must(w.t, os.Rename(path+".xml", path+"-base.xml")) // so that the sample has it
 	}
 	long.SampleRuleset(w.t, n.Home)
+	w.addCollector(n)
 	put(w.t, n, saleRulePath, saleRule(0))
 	put(w.t, n, config.APIConfPath, readFile(n, config.APIConfPath)+"experimental_features: yes\naccess:\n  max_request_per_minute: 0\n")
 	return editConf(n, ">10m</agents_disconnection_time>", fmt.Sprintf(">%v</agents_disconnection_time>", silenceTime))

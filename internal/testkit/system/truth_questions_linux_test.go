@@ -20,6 +20,7 @@ var truthQuestions = []func(*truth, *machine) string{
 	(*truth).askStatus,
 	(*truth).askAgents,
 	(*truth).askAlerts,
+	(*truth).askCollector,
 	(*truth).askSilences,
 	(*truth).askPackages,
 	(*truth).askAsScript,

@@ -26,7 +26,7 @@ type truthStep struct {
 // steps lists all steps. Whether one is possible follows from the earlier steps alone, so a
 // seed always gives the same sequence.
 func (w *truth) steps() []truthStep {
-	steps := []truthStep{{"change-rule", w.hasMaster(), w.changeRule}}
+	steps := []truthStep{{"change-rule", w.hasMaster(), w.changeRule}, {"refuse-alerts", w.hasMaster(), w.refuseAlerts}}
 	for i, m := range w.machines {
 		for _, s := range slices.Concat(w.machineSteps(m), w.hostSteps(w.hosts[i])) {
 			s.name += fmt.Sprint(" ", i+1)
