@@ -19,7 +19,7 @@ func TestDaily_Options(t *testing.T) {
 	if want := (DailyOptions{DayWait: 20 * time.Second, KeepLogDays: 90, RotateMiB: 2, DailyRotations: 3}); c.Daily != want {
 		t.Errorf("got %+v, want %+v", c.Daily, want)
 	}
-	if want := (RetentionSettings{365, 30, 7}); c.Testudo.Retention != want {
+	if want := (RetentionSettings{AlertDays: 365, ArchiveDays: 30, FirewallDays: 7}); c.Testudo.Retention != want {
 		t.Errorf("got %+v, want %+v", c.Testudo.Retention, want)
 	}
 	if got := lines(home, problems); Error(problems) != nil || !strings.Contains(got, "0 is not between 1 and 256; the line is ignored") {

@@ -22,13 +22,15 @@ import (
 // Spec holds the settings for a new installation. Empty fields get the defaults given
 // here.
 type Spec struct {
-	Role    string // "master" or "worker"; required
-	Name    string // name of the node; required
-	Cluster string // name of the cluster; default "wazuh"
-	Key     string // 32 letters and digits; required on a worker, generated on a master
-	Master  string // address of the master; required on a worker
-	Port    int    // port for cluster traffic; default 1516
-	Bind    string // address on which a master listens; default "0.0.0.0"
+	Role      string // "master" or "worker"; required
+	Name      string // name of the node; required
+	Cluster   string // name of the cluster; default "wazuh"
+	Key       string // 32 letters and digits; required on a worker, generated on a master
+	Master    string // address of the master; required on a worker
+	Port      int    // port for cluster traffic; default 1516
+	Bind      string // address on which a master listens; default "0.0.0.0"
+	Retention config.RetentionSettings
+
 	Metrics string // host:port that serves metrics, or "off"; empty for the default address
 	Version string // the version that the node presents; default "auto"
 
@@ -255,6 +257,9 @@ func (s Spec) settings() ([]byte, error) {
 	}
 	if s.EnrolBind != "" {
 		set["enrolment.address"] = strconv.Quote(s.EnrolBind)
+	}
+	for _, limit := range s.Retention.Limits() {
+		set[limit.Setting] = limit.Value
 	}
 	set[config.MastersSetting] = config.FormatMasters(s.Masters)
 	text := []byte(config.Reference(set))

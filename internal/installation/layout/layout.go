@@ -76,6 +76,8 @@ const (
 	ClusterOutline    = "queue/db/testudo-outline.json"     // on a worker: the other nodes, and the gaps in their alerts
 	LastRestore       = "queue/db/testudo-restore.json"     // when the home was restored on a new disk, and from which backup
 	RetentionNotices  = "queue/db/testudo-retention.json"   // announced times of deletion, which a restart must not move
+	RetentionWaits    = "queue/db/testudo-grace.json"       // limits of retention that wait for a day
+	Reserve           = "queue/testudo-reserve"             // disk space that the node frees when another program has filled the disk
 	LogPositions      = "queue/db/testudo-localfile.json"   // how far this machine's log files have been read
 	JournaldCursor    = "queue/db/testudo-journald.json"    // how far systemd's journal has been read
 	ResponsesDir      = "queue/alerts/testudo-responses"    // active responses that have to be undone

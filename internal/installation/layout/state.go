@@ -106,6 +106,7 @@ var rows = []Row{
 	{JournaldCursor, History, ToNode},
 	{SentReports, History, ToNode},
 	{RetentionNotices, History, ToNode},
+	{RetentionWaits, LeftOut, ToNode},
 	{"logs/*/.index", LeftOut, Stays},
 	{AlertsDir + "/alerts.*", LeftOut, Stays}, // hard links to today's files, like the next two
 	{ArchivesDir + "/archives.*", LeftOut, Stays},
@@ -118,6 +119,7 @@ var rows = []Row{
 	{SpoolDir, LeftOut, TreeToNode},
 	{EventSpoolDir, LeftOut, TreeToNode},
 	{EventSpoolMark, LeftOut, ToNode},
+	{Reserve, LeftOut, ToNode},
 	{UpgradesDir, LeftOut, TreeToNode},
 	{UnpackedLogs, LeftOut, ToNode},
 	{DatabaseDir + "/testudo-rewrite-*", LeftOut, ToNode}, // of package atomicfile, which can't import this one

@@ -1,0 +1,152 @@
+package config
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// The settings that make a node delete old logs.
+const (
+	AlertDaysSetting    = "retention.alert_days"
+	ArchiveDaysSetting  = "retention.archive_days"
+	FirewallDaysSetting = "retention.firewall_days"
+	MaxSizeSetting      = "retention.max_size"
+	KeepLogDaysOption   = "monitord.keep_log_days"
+)
+
+// MaxRetentionDays is the highest number of days that a retention can name.
+const MaxRetentionDays = 36500
+
+// RetentionSettings is the "retention" section of testudo.yaml. The zero value keeps everything.
+type RetentionSettings struct {
+	AlertDays, ArchiveDays, FirewallDays int // past days whose files are kept
+
+	MaxSize SizeLimit // of all these files on one disk
+}
+
+// SizeLimit is a size such as "50GiB", or a share of a disk such as "70%". "" and "0" are no limit.
+type SizeLimit string
+
+const (
+	minSizeLimit = 1 << 20 // a smaller number probably lacks its unit
+	maxPercent   = 95
+)
+
+// Check returns an error that says how to write a valid limit.
+func (l SizeLimit) Check() error {
+	_, _, err := l.parse()
+	return err
+}
+
+// IsSet reports whether l is a limit.
+func (l SizeLimit) IsSet() bool { return l != "" && l != "0" }
+
+// On returns the limit in bytes on a disk of the given size, or 0 for no limit.
+func (l SizeLimit) On(diskBytes int64) int64 {
+	size, percent, _ := l.parse() // an invalid limit is none
+	return int64(size) + int64(float64(diskBytes)*percent/100)
+}
+
+func (l SizeLimit) parse() (size ByteSize, percent float64, err error) {
+	if !l.IsSet() {
+		return 0, 0, nil
+	}
+	if number, isShare := strings.CutSuffix(string(l), "%"); isShare {
+		percent, err = strconv.ParseFloat(strings.TrimRight(number, " "), 64)
+		if isValid := err == nil && percent >= 1 && percent <= maxPercent; !isValid {
+			return 0, 0, fmt.Errorf("%.40q is not a share between 1%% and %d%%", l, maxPercent)
+		}
+		return 0, percent, nil
+	}
+	size, err = ParseByteSize(string(l))
+	if err != nil || size < minSizeLimit {
+		return 0, 0, fmt.Errorf("%.40q is not a limit; write a size of at least 1MiB with MiB, GiB or TiB, or a share of the disk such as 70%%", l)
+	}
+	return size, 0, nil
+}
+
+// ParseRetention reads limits such as "90d", "50GiB" and "70%". Days apply to all kinds of files.
+func ParseRetention(limits []string) (r RetentionSettings, err error) {
+	for _, text := range limits {
+		number, isDays := strings.CutSuffix(text, "d")
+		days, _ := strconv.Atoi(number) // an error gives a number outside the range
+		switch {
+		case isDays && r.AlertDays > 0, !isDays && r.MaxSize.IsSet():
+			return r, fmt.Errorf("%.40q is a second limit of its kind; give at most one number of days and one size", text)
+		case isDays && days > 0 && days <= MaxRetentionDays:
+			r.AlertDays, r.ArchiveDays, r.FirewallDays = days, days, days
+		case SizeLimit(text).IsSet() && SizeLimit(text).Check() == nil:
+			r.MaxSize = SizeLimit(text)
+		default:
+			return r, fmt.Errorf("%.40q is not a limit; give days such as 90d, a size such as 500MiB or 50GiB, or a share of the disk from 1%% to %d%%", text, maxPercent)
+		}
+	}
+	return r, nil
+}
+
+// Limit is a setting that deletes old logs, with its value.
+type Limit struct {
+	Setting string `json:"setting"`
+	Value   string `json:"value"`
+}
+
+// String returns the limit as a line of its file has it.
+func (l Limit) String() string { return l.Setting + ": " + l.Value }
+
+// JoinLimits lists limits for a message.
+func JoinLimits(limits []Limit) string {
+	texts := make([]string, len(limits))
+	for i, l := range limits {
+		texts[i] = l.String()
+	}
+	return strings.Join(texts, ", ")
+}
+
+// DaysLimit returns the Limit of a setting that counts days.
+func DaysLimit(setting string, days int) Limit { return Limit{setting, strconv.Itoa(days)} }
+
+// Limit returns the size limit with the name of its setting.
+func (l SizeLimit) Limit() Limit { return Limit{MaxSizeSetting, string(l)} }
+
+// Limits returns the limits that are set.
+func (r RetentionSettings) Limits() (set []Limit) {
+	for _, l := range []Limit{
+		DaysLimit(AlertDaysSetting, r.AlertDays), DaysLimit(ArchiveDaysSetting, r.ArchiveDays), DaysLimit(FirewallDaysSetting, r.FirewallDays), r.MaxSize.Limit(),
+	} {
+		if l.Value != "" && l.Value != "0" {
+			set = append(set, l)
+		}
+	}
+	return set
+}
+
+// RetentionLimits returns all settings by which a node deletes old logs.
+func (c *Config) RetentionLimits() []Limit {
+	return append(c.Testudo.Retention.Limits(), DaysLimit(KeepLogDaysOption, c.Daily.KeepLogDays))
+}
+
+func retentionFields() []field {
+	return []field{
+		{path: AlertDaysSetting, max: MaxRetentionDays, at: func(c *Config) any { return &c.Testudo.Retention.AlertDays },
+			doc: "Past days whose files in logs/alerts are kept. Older ones are deleted; 0 keeps all."},
+		{path: ArchiveDaysSetting, max: MaxRetentionDays, at: func(c *Config) any { return &c.Testudo.Retention.ArchiveDays },
+			doc: "The same for logs/archives."},
+		{path: FirewallDaysSetting, max: MaxRetentionDays, at: func(c *Config) any { return &c.Testudo.Retention.FirewallDays },
+			doc: "The same for logs/firewall."},
+		{path: MaxSizeSetting, at: func(c *Config) any { return (*string)(&c.Testudo.Retention.MaxSize) },
+			check: func(text string) error { return SizeLimit(text).Check() },
+			doc:   "Space that these three may take on a node: a size such as 50GiB, or a share of the\ndisk such as 70%. The oldest files are deleted first; empty is no limit."},
+	}
+}
+
+// retentionRelations warns about retention settings that have no effect.
+func (c *Config) retentionRelations() []Problem {
+	if c.Runs(MonitorService) || c.Testudo.Retention.Limits() == nil {
+		return nil
+	}
+	r, line := c.place(0, AlertDaysSetting, ArchiveDaysSetting, FirewallDaysSetting, MaxSizeSetting)
+	r.warnf(line, "retention", "nothing is deleted, because old logs are left to %s; stop it and set %s to embedded",
+		MonitorService.Daemon(), MonitorService.Setting())
+	return r.problems
+}

@@ -1,0 +1,158 @@
+// Package grace delays a retention that nobody has typed: one that arrives with a restore, a
+// rollback or a join (docs/reference/disk.md#a-retention-that-waits).
+//
+// The code that brings such a limit into a home records it here before it writes the settings.
+// While the node has that setting with that value, the limit deletes nothing for a day.
+package grace
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/statefile"
+)
+
+const (
+	period  = 24 * time.Hour
+	version = 1
+)
+
+// Wait is a limit that isn't in force yet.
+type Wait struct {
+	config.Limit
+	Until time.Time `json:"until,omitzero"` // zero until a running node has seen the limit
+}
+
+// Waits lists the waiting limits of a home.
+type Waits []Wait
+
+// Find returns the wait of a limit.
+func (waits Waits) Find(l config.Limit) (Wait, bool) {
+	if i := slices.IndexFunc(waits, func(w Wait) bool { return w.Limit == l }); i >= 0 {
+		return waits[i], true
+	}
+	return Wait{}, false
+}
+
+// Has reports whether a limit waits.
+func (waits Waits) Has(l config.Limit) bool {
+	_, found := waits.Find(l)
+	return found
+}
+
+func (waits Waits) without(limits []config.Limit) Waits {
+	return slices.DeleteFunc(waits, func(w Wait) bool { return slices.Contains(limits, w.Limit) })
+}
+
+type saved struct {
+	Version int   `json:"version"`
+	Waits   Waits `json:"waits"`
+}
+
+var file = statefile.File[saved]{Name: layout.RetentionWaits, Mode: 0o640, Version: version}
+
+// changing orders the writers in a process. The home's lock keeps other processes out.
+var changing sync.Mutex
+
+// Load returns the limits that wait in the home dir. After an error, delete nothing.
+func Load(dir string) (Waits, error) {
+	s, err := file.LoadFrom(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w; 'testudo alerts prune' replaces the file", err)
+	}
+	now := time.Now()
+	return slices.DeleteFunc(s.Waits, func(w Wait) bool { return !w.Until.IsZero() && !now.Before(w.Until) }), nil
+}
+
+// DaysInForce returns the number of past days for which a node keeps its alerts or archives. It
+// returns 0 if the node keeps all, or if the limit waits.
+func DaysInForce(cfg *config.Config, archives bool) int {
+	setting, days := config.AlertDaysSetting, cfg.Testudo.Retention.AlertDays
+	if archives {
+		setting, days = config.ArchiveDaysSetting, cfg.Testudo.Retention.ArchiveDays
+	}
+	if days == 0 {
+		return 0
+	}
+	if waits, err := Load(cfg.Home); err != nil || waits.Has(config.DaysLimit(setting, days)) {
+		return 0
+	}
+	return days
+}
+
+// Add makes limits wait.
+func Add(dir string, limits []config.Limit) error {
+	if len(limits) == 0 {
+		return nil
+	}
+	changing.Lock()
+	defer changing.Unlock()
+	waits, _ := Load(dir) // replace a damaged file
+	waits = waits.without(limits)
+	for _, l := range limits {
+		if !waits.Has(l) {
+			waits = append(waits, Wait{Limit: l})
+		}
+	}
+	return save(dir, waits)
+}
+
+// Begin is like Load, but also starts the day of each new limit.
+func Begin(dir string) (Waits, error) {
+	changing.Lock()
+	defer changing.Unlock()
+	waits, err := Load(dir)
+	until := time.Now().Add(period)
+	isChanged := false
+	for i, w := range waits {
+		if w.Until.IsZero() || w.Until.After(until) { // the latter if the clock was set back
+			waits[i].Until = until
+			isChanged = true
+		}
+	}
+	if isChanged {
+		_ = save(dir, waits) // the next call tries again, so the day only begins later
+	}
+	return waits, err
+}
+
+// Confirm puts limits into force.
+func Confirm(dir string, limits []config.Limit) error {
+	changing.Lock()
+	defer changing.Unlock()
+	waits, err := Load(dir)
+	if err == nil && !slices.ContainsFunc(limits, waits.Has) {
+		return nil
+	}
+	return save(dir, waits.without(limits))
+}
+
+func save(dir string, waits Waits) error {
+	root, err := home.Open(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	if err := atomicfile.MakeDirs(root, path.Dir(file.Name), 0o750); err != nil {
+		return err
+	}
+	return file.Save(root, saved{version, waits})
+}
+
+// Notice returns the sentences with which a command announces waiting limits, or "" for none.
+func Notice(limits []config.Limit) string {
+	if len(limits) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("These settings have a retention (%s). It waits a day before it deletes old alerts or logs. "+
+		"Raise it by then, or confirm it with 'testudo alerts prune'.", config.JoinLimits(limits))
+}
