@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/settings"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/grace"
 	"testudo/internal/installation/layout"
 )
 
@@ -72,6 +74,10 @@ func (q query) rollback(ctx context.Context) (r Report, err error) {
 	}
 	r = Report{Summary: "This rollback " + step + ".", Files: filesOf(changesIn(revisions)), Plan: fmt.Sprintf("%x", plan.Sum(nil))}
 	r.Notes = groupNotes(q.snapshots[FilesSource], edits[FilesSource])
+	limits := q.newLimits(edits[SettingsSource])
+	if len(limits) > 0 {
+		r.Notes = append(r.Notes, grace.Notice(limits))
+	}
 	if q.Op == OpPlan {
 		r.Diff, r.Held = unifiedDiff(revisions), q.heldByPath()
 		return r, nil
@@ -79,7 +85,18 @@ func (q query) rollback(ctx context.Context) (r Report, err error) {
 	if q.ID != "" && q.ID != r.Plan {
 		return Report{}, errors.New("nothing was changed, because the files have changed since the question; repeat the command")
 	}
+	if err := grace.Add(q.cfg.Home.Name(), limits); err != nil {
+		return Report{}, fmt.Errorf("nothing was changed, because the earlier retention can't be delayed: %w", err)
+	}
 	return r, q.install(ctx, &r, revisions, edits, step)
+}
+
+// newLimits returns the limits of retention that edits of the settings would bring.
+func (q query) newLimits(edits Edits) []config.Limit {
+	if source, ok := q.cfg.Sources[SettingsSource].(*Settings); ok {
+		return source.NewLimits(settings.Set(edits))
+	}
+	return nil
 }
 
 // install writes a checked rollback, records it, and completes its report.

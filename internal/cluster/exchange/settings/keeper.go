@@ -265,14 +265,17 @@ func (k *Keeper) findEdits(local, next Set) (files, names []string) {
 }
 
 // install writes an edition of the named master into the home, and saves the edits that this
-// undoes.
-func (k *Keeper) install(e *edition, master string) error {
+// undoes. mustWait selects the new limits of retention that wait for a day.
+func (k *Keeper) install(e *edition, master string, mustWait func(config.Limit) bool) error {
 	local, err := k.read(secretFiles(k.installedFiles(), e.files))
 	if err != nil {
 		return err
 	}
 	next, err := k.plan(e.files, local)
 	if err != nil {
+		return err
+	}
+	if err := k.delayLimits(local, next, mustWait); err != nil {
 		return err
 	}
 	edited, names := k.findEdits(local, next)

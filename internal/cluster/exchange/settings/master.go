@@ -116,7 +116,7 @@ func (m *Master) adopt(ctx context.Context) (err error) {
 		}
 	}
 	if !isInstalled {
-		if err := m.install(start, "which is now this node"); err != nil {
+		if err := m.install(start, "which is now this node", anyLimit); err != nil { // the ledger may come from a backup
 			return fmt.Errorf("this node can't use the cluster's settings, so its edits don't spread: %w", err)
 		}
 		_ = m.apply(ctx, m.lastGood) // the node reports and retries failed changes

@@ -45,6 +45,9 @@ func Join(dir string, snapshot []byte, save bool) (savedIn string, err error) {
 		var changed []string
 		if save {
 			changed = local.changesTo(next).paths()
+			if err := k.delayLimits(local, next, anyLimit); err != nil { // the home may have old alerts
+				return err
+			}
 		}
 		savedIn, err = k.replace(local, next, changed)
 		return err

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/grace"
 	"testudo/internal/installation/splice"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -48,6 +49,8 @@ type offer struct {
 	Master  string  `json:"master"`
 	Digests digests `json:"digests"`          // empty if the master has no settings to offer
 	Faults  int     `json:"faults,omitempty"` // how many faults the settings have on the master, with or without its overrides
+
+	Waits grace.Waits `json:"waits,omitempty"` // the limits of retention that wait on the master
 }
 
 // publish makes e the edition that followers get.
@@ -110,6 +113,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		if e := m.current(isPlain(s)); e != nil {
 			reply.Digests = e.id
 		}
+		reply.Waits, _ = grace.Load(m.options.Home) // the daily work reports the error
 		text, err := json.Marshal(reply)
 		return session.OK(text), err
 	})

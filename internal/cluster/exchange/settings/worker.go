@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/grace"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -51,6 +52,8 @@ type Worker struct {
 	follows    bool   // the last result of Follows
 	problem    string // why the offer isn't in force
 	problemLog logging.Recurring
+
+	masterWaits grace.Waits // of the offer
 }
 
 // NewWorker returns the Worker of one role.
@@ -110,7 +113,7 @@ func (w *Worker) sync(ctx context.Context) {
 		if local, err = w.read(secretFiles(w.installedFiles())); err == nil {
 			_, err = w.check(local, w.lastGood)
 		}
-	} else if err = w.install(w.offered, w.masterName()); err == nil {
+	} else if err = w.install(w.offered, w.masterName(), w.mustWait); err == nil {
 		local = w.lastGood
 	}
 	w.watch.credentials = secretFiles(w.installedFiles())
@@ -229,6 +232,7 @@ func (w *Worker) fetch(ctx context.Context, s *session.Session, r report, known 
 	w.master.Store(new(logging.Quote(o.Master[:min(len(o.Master), maxProblem)])))
 	w.mu.Lock()
 	w.masterFaults = o.Faults
+	w.masterWaits = o.Waits
 	w.mu.Unlock()
 	switch {
 	case o.Digests == digests{}:
