@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
+	"testudo/internal/analysis/daily"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
@@ -38,6 +39,8 @@ type base struct {
 	live     reloadState       // for Reload and NeedsRestart
 	restarts *restart.Restarter
 	checks   *checkup.Checker // set by newHealth
+
+	oldLogs atomic.Pointer[daily.Keeper] // set by newDaily, and replaced when its settings change
 
 	balancers export.Checks
 

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/node/failover"
 	"testudo/internal/node/history"
 	"testudo/internal/node/holdings"
+	"testudo/internal/node/pruning"
 )
 
 // operatorCommands lists the commands that a node takes from operators, on its local socket and
@@ -28,6 +29,7 @@ var operatorCommands = []operator.Spec{
 	failover.Command.Spec(),
 	history.Command.Spec(),
 	holdings.Command.Spec(),
+	pruning.Command.Spec(),
 	rollout.Command.Spec(),
 	sharedkey.Command.Spec(),
 	why.Command.Spec(),
@@ -42,6 +44,7 @@ func (m *masterRole) handlers() operator.Handlers {
 		drops.Command.Name:     drops.Command.Handler(m.drops.Handle),
 		history.Command.Name:   history.Command.Handler(m.history.Handle),
 		holdings.Command.Name:  holdings.Command.Handler(m.holdings.Handle),
+		pruning.Command.Name:   pruning.Command.Handler(m.pruning.Handle),
 		rollout.Command.Name:   rollout.Command.Handler(m.restarts.Handle),
 		sharedkey.Command.Name: sharedkey.Command.Handler(m.sharedKey.Handle),
 		why.Command.Name:       m.reasons.Ask,
@@ -78,6 +81,7 @@ func (n *Node) handlers() operator.Handlers {
 			return n.http.alerts.Handle(ctx, request) // Late: n.http is built later
 		},
 		failover.Command.Name: failover.Command.Handler(n.election.controller.Handle),
+		pruning.Command.Name:  n.pruner().Handler(n.roles.handler(pruning.Command.Name)),
 		rollout.Command.Name:  rollout.ServeLocal(n.cfg.Cluster.NodeName, n.restarts, n.roles.handler(rollout.Command.Name)),
 	}
 	h := operator.Handlers{}

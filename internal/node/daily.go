@@ -7,8 +7,8 @@ import (
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/analysis/notify/mail"
 	"testudo/internal/installation/config"
+	"testudo/internal/node/pruning"
 	"testudo/internal/platform/jsontext"
-	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
 
@@ -30,31 +30,38 @@ func newDaily(b *base, deliveries daily.Deliveries) *service {
 		reads:    func(c *config.Config) []any { return []any{&c.Analysis.JSONAlerts, &c.Analysis.JSONArchives} },
 		unusable: func(c *config.Config) []config.Problem { return c.Reports.Unusable },
 		build: func(s *service, cfg *config.Config, health *status.Board) {
+			keeper := newDailyKeeper(b, cfg, health, deliveries)
+			b.oldLogs.Store(keeper)
 			if b.plan.Embeds(config.MonitorService) {
-				s.addDailyWork(b, cfg, health, deliveries)
+				s.addDailyWork(b, cfg, health, keeper)
 			}
 		},
 	}.service(b)
 }
 
-func (s *service) addDailyWork(b *base, cfg *config.Config, health *status.Board, deliveries daily.Deliveries) {
+func newDailyKeeper(b *base, cfg *config.Config, health *status.Board, deliveries daily.Deliveries) *daily.Keeper {
+	o := daily.OptionsOf(cfg)
+	o.Log = b.taskLog("Old logs")
+	o.Health = health
+	o.Metrics = b.metrics
+	o.Deliveries = deliveries
+	o.Mail = func(ctx context.Context, to, subject, body string) error {
+		return mail.Send(ctx, &cfg.Reports.Mail, cfg.Home, to, subject, body)
+	}
+	return daily.NewKeeper(o)
+}
+
+// pruner returns this node's end of "testudo alerts prune". Late: b.oldLogs is set by newDaily.
+func (b *base) pruner() pruning.Node {
+	return pruning.Node{Name: b.cfg.Cluster.NodeName, Keeper: b.oldLogs.Load}
+}
+
+// sizeLimit returns retention.max_size, if the node enforces it.
+func (b *base) sizeLimit() config.SizeLimit { return daily.OptionsOf(b.current()).Retention.MaxSize }
+
+func (s *service) addDailyWork(b *base, cfg *config.Config, health *status.Board, keeper *daily.Keeper) {
 	warnOfUnusable(health, reportsUnusable, "A daily report isn't sent", cfg.Reports.Unusable)
-	options := daily.Options{
-		Home: cfg.Home, Settings: cfg.Daily, Retention: cfg.Testudo.Retention,
-		Log: b.log.With(logging.Task("Old logs")), Health: health, Metrics: b.metrics,
-		Deliveries: deliveries, Reports: cfg.Reports.List,
-		Mail: func(ctx context.Context, to, subject, body string) error {
-			return mail.Send(ctx, &cfg.Reports.Mail, cfg.Home, to, subject, body)
-		},
-	}
-	analyses := b.plan.Embeds(config.AnalysisService)
-	if analyses && !cfg.Analysis.JSONAlerts {
-		options.Unused = append(options.Unused, "alerts.json")
-	}
-	if analyses && !cfg.Analysis.JSONArchives {
-		options.Unused = append(options.Unused, "archives.json")
-	}
-	s.provide(config.MonitorService, func(ctx context.Context) error { return daily.Run(ctx, options) })
+	s.provide(config.MonitorService, keeper.Run)
 	sections := forward.Sections(func(name string) *jsontext.Object {
 		withRole := *cfg
 		withRole.Cluster.Role = b.roleName()

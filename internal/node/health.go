@@ -6,6 +6,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/reserve"
 	"testudo/internal/node/alarm"
 	"testudo/internal/node/checkup"
 	"testudo/internal/node/preflight"
@@ -21,6 +22,8 @@ func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() str
 		WhyNotReady: whyNotReady, Obstacles: preflight.Obstacles, Identity: b.identity, Health: b.health,
 	})
 	s.show(snapshotOf("", func() report.Exposure { return report.Exposure{Settings: b.current()} }))
+	s.show(snapshotOf("", b.checks.Forecast))
+	s.run("reserve of disk space", func(ctx context.Context) error { return reserve.Keep(ctx, b.cfg.Home, b.taskLog("Health")) })
 	s.run("checks", b.checks.Run)
 	s.run("own alerts", func(ctx context.Context) error {
 		return alarm.WatchNode(ctx, b.alarmConfig(events.Submit), func(ctx context.Context) (why.Assessment, why.Duty) {

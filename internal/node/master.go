@@ -37,6 +37,7 @@ import (
 	"testudo/internal/node/haproxy"
 	"testudo/internal/node/history"
 	"testudo/internal/node/holdings"
+	"testudo/internal/node/pruning"
 )
 
 // masterRole holds the parts that only a master has. workerRole holds their counterparts.
@@ -65,6 +66,7 @@ type masterRole struct {
 	sharedKey *sharedkey.Master
 	history   *history.History
 	holdings  *holdings.Master
+	pruning   *pruning.Master
 	member    *member.Master
 	lease     ledger.Lease // nil on a fixed master
 	listener  net.Listener // accepts the workers
@@ -263,6 +265,9 @@ func (s *roleRunner) masterUsers(ctx context.Context, r *role, lease ledger.Leas
 		})
 	}
 	s.tokens.SetUsers(m.users, m.hasher)
+	if lease == nil && s.plan.Embeds(config.APIService) { // an elected master hands over if it can't write
+		s.tokens.PrepareKey()
+	}
 	return nil
 }
 

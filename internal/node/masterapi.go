@@ -30,6 +30,7 @@ import (
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/history"
+	"testudo/internal/node/pruning"
 )
 
 // The names under which workers address the master's daemons.
@@ -53,6 +54,7 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 		Name: cfg.Cluster.NodeName, Node: s.agentPort, HasHAProxy: cfg.Cluster.HAProxy.Enabled(), Log: s.taskLog("Agents"),
 		Recalls: func() bool { return s.current().Testudo.AutoRebalance },
 	})
+	m.pruning = &pruning.Master{Own: s.pruner(), Expected: func() []string { return s.expectedNodes(m) }}
 	m.reasons = s.masterWhy(r)
 	r.survey = s.functions.surveyOf(r, &survey.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: m.reasons.All}, nil)
 	alerts := alertapi.Functions{Store: s.functions.alerts, Nodes: func() []alertapi.Node { return s.alertNodes(m) }, Losses: m.holdings.Losses}
@@ -78,7 +80,7 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 		},
 	}
 	return []member.Exchange{
-		m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, m.reasons, m.authority, m.restarts, m.balance, m.drops, m.holdings,
+		m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, m.reasons, m.authority, m.restarts, m.balance, m.drops, m.holdings, m.pruning,
 		relayedTo(r.commands.Operator), // last, because it takes the commands that the others leave
 	}, nil
 }
@@ -239,14 +241,18 @@ func nodeNames(master string, workers []member.Member) []string {
 // nodes that have never been this master's workers, such as the previous master.
 // Otherwise a search would leave out their alerts without saying so.
 func (s *roleRunner) alertNodes(m *masterRole) []alertapi.Node {
-	var expected []string
+	return listAlertNodes(s.cfg.Cluster.NodeName, m.members(), s.expectedNodes(m))
+}
+
+// expectedNodes returns the absent workers, and all master-eligible nodes.
+func (s *roleRunner) expectedNodes(m *masterRole) (expected []string) {
 	for _, d := range m.absent() {
 		expected = append(expected, d.Name)
 	}
 	if e := s.election.view(); e != nil {
 		expected = append(expected, e.Eligible...)
 	}
-	return listAlertNodes(s.cfg.Cluster.NodeName, m.members(), expected)
+	return expected
 }
 
 // listAlertNodes returns the master, its connected workers, and the expected nodes that

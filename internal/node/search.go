@@ -10,6 +10,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/grace"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/holdings"
 	"testudo/internal/platform/logging"
@@ -34,15 +35,10 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 			}
 			return analysis().Pending(since, until, visible)
 		},
-		RetentionDays: func(archives bool) int {
-			if archives {
-				return b.current().Testudo.Retention.ArchiveDays
-			}
-			return b.current().Testudo.Retention.AlertDays
-		},
+		RetentionDays: func(archives bool) int { return grace.DaysInForce(b.current(), archives) },
 	})
 	s.onClose(s.alerts.Close)
-	s.shelf = holdings.NewShelf(b.cfg.Home, b.cfg.Cluster.NodeName, func() int { return b.current().Testudo.Retention.AlertDays })
+	s.shelf = holdings.NewShelf(b.cfg.Home, b.cfg.Cluster.NodeName, func() int { return grace.DaysInForce(b.current(), false) })
 	if analyses {
 		s.shelf.Spool = func() (time.Duration, time.Time) { return analysis().Backlog(), analysis().Spool().DamagedAt() }
 	}

@@ -87,6 +87,7 @@ func (n *Node) receivedEvents() uint64 { return n.analysis.analyser.Statistics()
 // vitals returns the data about this node that the operators' page shows.
 func (n *Node) vitals() survey.Vitals {
 	v := survey.Vitals{Conditions: n.health.All(), Election: n.election.view(), Eligible: n.election.knownEligible()}
+	v.DiskDays = n.checks.Forecast().Days
 	v.Destinations = n.notify.pool.Status()
 	if port := n.listen.portStatus(); port != nil {
 		v.Agents = port.Agents

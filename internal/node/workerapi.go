@@ -54,7 +54,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 			return fault.New(fault.NotConnected, nil)
 		},
 	}
-	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, &sharedkey.Worker{Holder: s.key}, w.reasons, w.identities, restarts, w.balance, w.drops, w.holdings, &w.relay}, nil
+	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, &sharedkey.Worker{Holder: s.key}, w.reasons, w.identities, restarts, w.balance, w.drops, w.holdings, s.pruner(), &w.relay}, nil
 }
 
 // nameMaster returns the handler of a command that only the master answers.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
+	"testudo/internal/installation/reserve"
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/openfile"
 )
@@ -44,7 +45,7 @@ func (w *worker) compress(ctx context.Context, s series, name string) error {
 		return err
 	}
 	defer file.Close()
-	if err := w.write(name+".gz", blockgzip.Compress(w.pacer.reader(ctx, file))); err != nil {
+	if err := w.write(name+".gz", sparing(file, blockgzip.Compress(w.pacer.reader(ctx, file)))); err != nil {
 		return err
 	}
 	after, err := os.Stat(w.path(name))
@@ -58,6 +59,16 @@ func (w *worker) compress(ctx context.Context, s series, name string) error {
 		return errStillOpen
 	}
 	return w.remove(name)
+}
+
+// sparing wraps r in a reader that fails before its content takes the reserve of a file's disk.
+func sparing(beside *os.File, r io.Reader) io.Reader {
+	return readerFunc(func(buffer []byte) (int, error) {
+		if !reserve.Of(beside).AllowsUpkeep() {
+			return 0, reserve.ErrReached
+		}
+		return r.Read(buffer)
+	})
 }
 
 // cutIntoBlocks compresses the large JSON files of days again that were compressed as a whole,
@@ -95,7 +106,7 @@ func (w *worker) recompress(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := w.write(name, blockgzip.Compress(w.pacer.reader(ctx, text))); err != nil {
+	if err := w.write(name, sparing(file, blockgzip.Compress(w.pacer.reader(ctx, text)))); err != nil {
 		return err
 	}
 	return errors.Join(os.Chmod(w.path(name), info.Mode()), os.Chtimes(w.path(name), time.Time{}, info.ModTime()))

@@ -25,7 +25,7 @@ var Metrics = new(status.MetricSet)
 var filesTotal = Metrics.Counter("old_log_files_total",
 	"Old log files that the daily work has dealt with, by action: signed, compressed, rotated or deleted.", status.By("action"))
 
-// Options configures Run.
+// Options configures a Keeper.
 type Options struct {
 	Home       string
 	Settings   config.DailyOptions
@@ -35,6 +35,9 @@ type Options struct {
 	// "archives.json". For all others, the day file that the name is hard-linked to is
 	// treated as still being written.
 	Unused []string
+	// OwnsFiles says that the node's own analysis writes the files. Only then may the finished files of
+	// today go: after a restart, wazuh-analysisd would use their numbers again.
+	OwnsFiles bool
 
 	Reports []config.Report
 	Mail    func(ctx context.Context, to, subject, body string) error // sends a report
@@ -44,10 +47,28 @@ type Options struct {
 	Metrics *status.Registry // may be nil
 }
 
+// OptionsOf returns the options that follow from a node's settings.
+func OptionsOf(cfg *config.Config) Options {
+	o := Options{Home: cfg.Home, Settings: cfg.Daily, OwnsFiles: cfg.Runs(config.AnalysisService), Reports: cfg.Reports.List}
+	if cfg.Runs(config.MonitorService) {
+		o.Retention = cfg.Testudo.Retention
+	}
+	if o.OwnsFiles && !cfg.Analysis.JSONAlerts {
+		o.Unused = append(o.Unused, "alerts.json")
+	}
+	if o.OwnsFiles && !cfg.Analysis.JSONArchives {
+		o.Unused = append(o.Unused, "archives.json")
+	}
+	return o
+}
+
 const (
+	oneDay = 24 * time.Hour
+
+	sizeInterval  = time.Second      // replaces checkInterval if there is a limit of size
 	checkInterval = 5 * time.Second  // how often the date and the size of ossec.log are checked
 	openInterval  = time.Minute      // retry interval while the analysis is still writing a past day's file
-	retryInterval = 10 * time.Minute // pause after a failure; long, because each attempt can briefly fill the disk
+	retryInterval = 10 * time.Minute // pause after a failure
 )
 
 // worker holds the state of one job.
@@ -55,6 +76,9 @@ type worker struct {
 	Options
 	pacer     pacer
 	retention retention
+	turns     turns
+	blocksCut time.Time // the last day on which cutIntoBlocks has run
+	openState []int64   // see hasGrown
 }
 
 // job is work that is due once a day.
@@ -62,12 +86,14 @@ type job struct {
 	round    func(w *worker, ctx context.Context, today time.Time) error
 	isUrgent func(w *worker) bool // if true, run the job again although it has already run today; may be nil
 
+	freesSpace bool // the node may be waiting for it, so it doesn't pause for long
+
 	condition                 status.Declaration // raised by a failure
 	failure, remedy, recovery string             // texts for the log and the condition
 }
 
 // unfinishedCondition means that the daily work on old alerts and archives fails; the node
-// retries every ten minutes (docs/reference/alerts.md#old-files).
+// retries within ten minutes (docs/reference/alerts.md#old-files).
 var unfinishedCondition = status.Declaration{
 	Name:     "old-alerts-unfinished",
 	Severity: status.Warning,
@@ -95,7 +121,7 @@ const checkDisk = "Free disk space, or make the files and directories writable f
 
 var (
 	finishJob = job{
-		round: (*worker).finishDays, isUrgent: (*worker).hasNotices, condition: unfinishedCondition, remedy: checkDisk,
+		round: (*worker).finishDays, isUrgent: (*worker).needsRound, freesSpace: true, condition: unfinishedCondition, remedy: checkDisk,
 		failure: "Can't sign, compress or delete old alerts or archives", recovery: "The work on old alerts and archives succeeds again.",
 	}
 	rotateJob = job{
@@ -108,13 +134,23 @@ var (
 	}
 )
 
+// Keeper does the daily work of one home.
+type Keeper struct {
+	options  Options
+	finisher *worker // of finishJob
+}
+
+// NewKeeper returns a Keeper. It changes no file.
+func NewKeeper(o Options) *Keeper { return &Keeper{o, &worker{Options: o}} }
+
 // Run runs the enabled daily jobs until ctx ends. They run concurrently, because catching
 // up on old alerts can take hours.
-func Run(ctx context.Context, o Options) error {
+func (k *Keeper) Run(ctx context.Context) error {
 	var running sync.WaitGroup
-	for j, isOn := range map[*job]bool{&finishJob: true, &rotateJob: o.Settings.Rotate, &reportJob: len(o.Reports) > 0} {
+	running.Go(func() { k.finisher.repeat(ctx, &finishJob) })
+	for j, isOn := range map[*job]bool{&rotateJob: k.options.Settings.Rotate, &reportJob: len(k.options.Reports) > 0} {
 		if isOn {
-			running.Go(func() { (&worker{Options: o}).repeat(ctx, j) })
+			running.Go(func() { (&worker{Options: k.options}).repeat(ctx, j) })
 		}
 	}
 	running.Wait()
@@ -129,26 +165,41 @@ var errStillOpen = errors.New("a past day's file is still open")
 // day changes.
 func (w *worker) repeat(ctx context.Context, j *job) {
 	var (
-		done    time.Time
-		failing logging.Recurring
+		done, retryAt time.Time
+		failing       logging.Recurring
 	)
-	for pause := checkInterval; lifecycle.Sleep(ctx, pause); {
-		pause = checkInterval
-		today := dateOf(time.Now())
-		isWaiting := !today.Equal(dateOf(time.Now().Add(-w.Settings.DayWait)))
-		if isWaiting || today.Equal(done) && (j.isUrgent == nil || !j.isUrgent(w)) {
+	interval := checkInterval
+	isLimited := j.freesSpace && w.Retention.MaxSize.IsSet()
+	if isLimited {
+		interval = sizeInterval
+	}
+	for lifecycle.Sleep(ctx, interval) {
+		start := time.Now()
+		today := dateOf(start)
+		switch {
+		case !today.Equal(dateOf(start.Add(-w.Settings.DayWait))):
+			continue
+		case w.turns.isRoundOwed():
+		case start.Before(retryAt), today.Equal(done) && (j.isUrgent == nil || !j.isUrgent(w)):
 			continue
 		}
-		switch err := j.round(w, ctx, today); {
-		case ctx.Err() != nil:
-			return
+		done, retryAt = time.Time{}, time.Time{}
+		switch err := w.turns.take(ctx, func(ctx context.Context) error { return j.round(w, ctx, today) }); {
+		case errors.Is(err, context.Canceled):
+			continue
 		case err == nil:
 			done = today
 		case errors.Is(err, errStillOpen):
-			pause = openInterval
+			if !isLimited {
+				retryAt = time.Now().Add(openInterval)
+			}
 		default:
-			pause = retryInterval
-			failing.Fail(w.Log, slog.LevelError, j.failure+"; retrying every ten minutes. "+j.remedy, slog.Any("err", err))
+			pause := retryInterval
+			if isLimited || j.freesSpace && isDiskFull(err) {
+				pause = min(pause, max(checkInterval, 10*time.Since(start)))
+			}
+			retryAt = time.Now().Add(pause)
+			failing.Fail(w.Log, slog.LevelError, j.failure+"; retrying within ten minutes. "+j.remedy, slog.Any("err", err))
 			w.Health.Raise(j.condition, j.failure+": "+err.Error(), j.remedy)
 			continue
 		}
@@ -162,4 +213,9 @@ func (w *worker) repeat(ctx context.Context, j *job) {
 func dateOf(t time.Time) time.Time {
 	year, month, day := t.Date()
 	return time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
+}
+
+// midnight returns the local time at which a day begins, some days after date.
+func midnight(date time.Time, later int) time.Time {
+	return time.Date(date.Year(), date.Month(), date.Day()+later, 0, 0, 0, 0, time.Local)
 }

@@ -9,8 +9,12 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"time"
 
+	"testudo/internal/analysis/dayfile"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/grace"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/lifecycle"
@@ -88,16 +92,25 @@ func (w *worker) list(s series) ([]*day, error) {
 
 // expire deletes the files of the days before firstKept, and returns the remaining days.
 func (w *worker) expire(ctx context.Context, days []*day, firstKept time.Time) ([]*day, error) {
+	limit := config.DaysLimit(config.KeepLogDaysOption, w.Settings.KeepLogDays)
+	if len(days) == 0 || !days[0].date.Before(firstKept) {
+		return days, nil
+	}
+	if waits, err := grace.Load(w.Home); err != nil || waits.Has(limit) {
+		w.Log.Warn("A retention that has come with earlier settings waits a day, and then deletes old logs.", "limit", limit.String())
+		return days, err
+	}
 	var failed failures
 	for ; len(days) > 0 && days[0].date.Before(firstKept) && ctx.Err() == nil; days = days[1:] {
-		failed.add(w.removeDay(days[0]))
+		failed.add(w.removeDay(days[0], limit.String()))
 	}
 	return days, failed.first
 }
 
 // removeDay deletes a day's files. It deletes the checksum file first, so that a crash
-// can't leave a checksum file without its logs, which would fail verification.
-func (w *worker) removeDay(d *day) error {
+// can't leave a checksum file without its logs, which would fail verification. cause is for the log.
+func (w *worker) removeDay(d *day, cause string) error {
+	markErr := w.markPruned(d)
 	if err := w.remove(d.sumName(d.date)); err != nil {
 		return err
 	}
@@ -109,8 +122,37 @@ func (w *worker) removeDay(d *day) error {
 		}
 		w.reportDeleted(name, waiting)
 	}
-	w.Log.Info("Deleted the logs of a day that is too old.", "path", d.name(d.date, 0))
-	return nil
+	w.removeIndexes(d)
+	w.Log.Info("Deleted the logs of a day that is too old.", "path", d.name(d.date, d.lastID().Number), "by", cause)
+	if markErr != nil { // the deletion may have made room
+		markErr = w.markPruned(d)
+	}
+	if isDiskFull(markErr) {
+		return nil // go on making room; the next file's mark covers this one
+	}
+	return markErr
+}
+
+// markPruned tells searches and the master that d's files go on purpose.
+func (w *worker) markPruned(d *day) error {
+	index, isSearched := w.indexOf(d.series)
+	if !isSearched || bytesOf(d) == 0 {
+		return nil
+	}
+	if last := index.Pruned(); last.File.Compare(d.lastID()) > 0 && last.Until.Before(time.Now()) { // d has come back from a backup
+		return nil
+	}
+	written := d.parts[len(d.parts)-1].changed.Truncate(time.Second).Add(time.Second)
+	until := slices.MinFunc([]time.Time{written, midnight(d.date, 1)}, time.Time.Compare)
+	return saveState(w.Home, dayfile.Series(d.series).PrunedFile(), dayfile.Pruned{Version: dayfile.PrunedVersion, File: d.lastID(), Until: until})
+}
+
+func (w *worker) removeIndexes(d *day) {
+	if index, exists := w.indexOf(d.series); exists {
+		for _, p := range d.parts {
+			index.RemoveIndex(d.id(p))
+		}
+	}
 }
 
 func (w *worker) removePart(d *day, p part) error {
@@ -135,13 +177,16 @@ const (
 )
 
 // pacer limits the work on files to about a quarter of one processor.
-type pacer struct{ rested time.Time }
+type pacer struct {
+	rested time.Time
+	isOff  bool // the files exceed their limit
+}
 
 // reader wraps r in a reader that pauses regularly, and fails when ctx ends. A nil pacer
 // never pauses.
 func (p *pacer) reader(ctx context.Context, r io.Reader) io.Reader {
 	return readerFunc(func(buffer []byte) (int, error) {
-		if p != nil {
+		if p != nil && !p.isOff {
 			p.rest(ctx)
 		}
 		if err := ctx.Err(); err != nil {

@@ -10,58 +10,47 @@ import (
 	"slices"
 	"syscall"
 	"time"
-
-	"testudo/internal/installation/layout"
 )
 
 // finishDays deletes, signs and compresses the past days of the journal's files. It
 // deletes first, because that may free the space that the other steps need.
 func (w *worker) finishDays(ctx context.Context, today time.Time) error {
-	var (
-		failed  failures
-		waiting error
-	)
-	w.beginNotices(ctx)
+	var failed failures
+	failed.add(w.beginNotices(ctx))
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	finished := make([][]*day, 0, len(journalSeries))
 	for _, s := range journalSeries {
-		days, err := w.list(s)
+		_, err := w.list(s) // it deletes temporary files
 		failed.add(err)
-		end := today
-		if open, ok := w.openDay(s, days); ok && open.Before(today) {
-			end, waiting = open, errStillOpen
-		}
-		days = slices.DeleteFunc(days, func(d *day) bool { return !d.date.Before(end) })
-		// If yesterday has no log file, add an empty day, so that it still gets a checksum
-		// file, as in Wazuh.
-		if yesterday := today.AddDate(0, 0, -1); end.Equal(today) && len(days) > 0 && days[len(days)-1].date.Before(yesterday) {
-			days = append(days, &day{series: s, date: yesterday})
-		}
-		if keep := w.keepDays(s); keep > 0 && len(days) > 0 {
-			days, err = w.retain(ctx, days, today, keep)
-			failed.add(err)
-		}
-		finished = append(finished, days)
+	}
+	st, _ := w.takeStock(today) // finishAndFit returns the error
+	w.reportWaiting(st, today)
+	_, err := w.retain(ctx, st.ageing(w.Retention, today, !w.Settings.Sign), today, false)
+	failed.add(err)
+	w.publishNotices() // the compression may take hours
+	st, err = w.finishAndFit(ctx, today)
+	failed.add(err)
+	if ctx.Err() != nil {
+		return ctx.Err()
 	}
 	failed.add(w.endNotices())
-	for _, days := range finished {
-		failed.add(w.finishSeries(ctx, days))
-	}
-	for _, days := range finished {
-		if w.Settings.Compress && failed.first == nil {
-			w.cutIntoBlocks(ctx, days)
+	if w.Settings.Compress && failed.first == nil && !w.blocksCut.Equal(today) {
+		for _, sh := range st {
+			w.cutIntoBlocks(ctx, sh.past)
 		}
+		w.blocksCut = today
 	}
-	failed.add(waiting)
+	if slices.ContainsFunc(st, func(sh *shelf) bool { return sh.isLate }) {
+		failed.add(errStillOpen)
+	}
 	return failed.first
 }
 
-func (w *worker) keepDays(s series) int {
-	return map[string]int{
-		layout.AlertsDir: w.Retention.AlertDays, layout.ArchivesDir: w.Retention.ArchiveDays, layout.FirewallDir: w.Retention.FirewallDays,
-	}[s.Dir]
+// needsRound reports whether finishDays must run again on the same day. While a warning is raised,
+// rounds follow each other closely, so that it ends with its cause.
+func (w *worker) needsRound() bool {
+	return w.hasGrown() || len(w.retention.last.files) > 0 || w.retention.isWaiting
 }
 
 // linked returns the day file that the analysis is writing, by way of the hard link

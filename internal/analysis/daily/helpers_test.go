@@ -75,7 +75,7 @@ func wantFiles(t *testing.T, w *worker, want files) {
 	t.Helper()
 	got := files{}
 	check.Must(t, fs.WalkDir(os.DirFS(w.Home), ".", func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && !entry.IsDir() {
+		if err == nil && !entry.IsDir() && entry.Name() != ".pruned" {
 			got[name] = ""
 			if !strings.HasSuffix(name, ".sum") {
 				got[name] = read(t, w, name)
@@ -110,7 +110,7 @@ func problems(t *testing.T, w *worker) (all []string) {
 func start(t *testing.T, w *worker) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
-	go func() { done <- Run(ctx, w.Options) }()
+	go func() { done <- NewKeeper(w.Options).Run(ctx) }()
 	return func() {
 		cancel()
 		check.Must(t, <-done)

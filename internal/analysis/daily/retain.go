@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/grace"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/statefile"
@@ -28,7 +30,7 @@ const (
 )
 
 // expiringCondition means that retention will delete a file that the destination hasn't finished
-// (docs/alerts.md#delete-old-days).
+// (docs/disk.md#set-a-retention).
 var expiringCondition = status.Declaration{
 	Name:     "alerts-expiring:",
 	Subject:  "DESTINATION",
@@ -38,7 +40,7 @@ var expiringCondition = status.Declaration{
 }
 
 // deletedCondition means that retention has deleted a file that the destination hadn't finished
-// (docs/alerts.md#delete-old-days).
+// (docs/disk.md#set-a-retention).
 var deletedCondition = status.Declaration{
 	Name:     "alerts-deleted:",
 	Subject:  "DESTINATION",
@@ -77,26 +79,42 @@ type retention struct {
 	last, next notices              // of the previous round, and of the running one
 	saved      map[string]time.Time // what layout.RetentionNotices holds
 	lostAt     map[string]time.Time // the latest deletion of an unfinished file, by destination
+	warned     []string             // the destinations for which expiringCondition may be raised
+	isLoaded   bool
+
+	waits     grace.Waits
+	waitsErr  error // why the waits are unknown
+	isWaiting bool  // waitingCondition is raised
 }
 
-// hasNotices reports whether a warning is raised. Rounds then follow each other closely, so
-// that the warning ends when the destination catches up.
-func (w *worker) hasNotices() bool { return len(w.retention.last.files) > 0 }
-
 // beginNotices prepares a round. The first call reads layout.RetentionNotices, and waits until the
-// destinations know which files they need.
-func (w *worker) beginNotices(ctx context.Context) {
+// destinations know which files they need. After an error, the round deletes nothing.
+func (w *worker) beginNotices(ctx context.Context) error {
 	r := &w.retention
 	r.next = notices{map[string]time.Time{}, map[string][]string{}}
-	if r.lostAt != nil {
-		return
+	if !r.isLoaded && w.awaitDeliveries(ctx) {
+		w.loadNotices()
 	}
-	r.lostAt = map[string]time.Time{}
+	r.waits, r.waitsErr = grace.Begin(w.Home)
+	if w.Retention.Limits() == nil {
+		return nil
+	}
+	return r.waitsErr
+}
+
+// awaitDeliveries returns false if ctx has ended.
+func (w *worker) awaitDeliveries(ctx context.Context) bool {
 	for end := time.Now().Add(maxSettleTime); w.Deliveries != nil && !w.Deliveries.IsSettled() && time.Now().Before(end); {
 		if !lifecycle.Sleep(ctx, time.Second) {
-			break
+			return false
 		}
 	}
+	return true
+}
+
+func (w *worker) loadNotices() {
+	r := &w.retention
+	r.isLoaded = true
 	switch saved, err := noticeFile.LoadFrom(w.Home); {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
@@ -106,28 +124,30 @@ func (w *worker) beginNotices(ctx context.Context) {
 	}
 }
 
-// retain deletes the expired days of one series, and returns the others. A file that a
-// destination hasn't finished stays until the time that a warning has announced.
-func (w *worker) retain(ctx context.Context, days []*day, today time.Time, keep int) (kept []*day, err error) {
+// retain deletes the files that have expired, unless their limit waits. A file that a destination
+// hasn't finished stays until the time that a warning has announced. With onlySome, retain stops
+// once it has doubled the free space.
+func (w *worker) retain(ctx context.Context, all []surplus, today time.Time, onlySome bool) (hasDeleted bool, err error) {
 	var failed failures
-	for i, d := range days {
-		// With checksums, every day on which the node ran has a file. Counting these days
-		// means that a clock that jumps far ahead deletes only one day, not all of them.
-		age := len(days) - i
-		if !w.Settings.Sign {
-			age = int(today.Sub(d.date) / (24 * time.Hour))
+	var freed int64
+	stays := map[series]bool{} // a gap would break the chain of checksums
+	for _, s := range all {
+		if w.retention.waitsErr != nil || w.retention.waits.Has(s.limit) {
+			continue
 		}
-		left, isHeld := keep+1-age, false
-		if left <= min(maxNoticeDays, (keep+1)/2) { // a short retention must leave time for ordinary deliveries
-			isHeld = w.announce(d, time.Date(today.Year(), today.Month(), today.Day()+left, 0, 0, 0, 0, time.Local))
+		if isHeld := w.announce(s.day, midnight(today, s.daysLeft)); isHeld || s.daysLeft > 0 || stays[s.series] || ctx.Err() != nil {
+			stays[s.series] = true
+			continue
 		}
-		if left > 0 || isHeld || len(kept) > 0 || ctx.Err() != nil { // a gap would break the chain of checksums
-			kept = append(kept, d)
-		} else {
-			failed.add(w.removeDay(d))
+		err := w.removeDay(s.day, s.limit.String())
+		failed.add(err)
+		hasDeleted = hasDeleted || err == nil
+		freed += bytesOf(s.day)
+		if onlySome && hasDeleted && 2*freed > w.spaceOf(s.series).Free {
+			break
 		}
 	}
-	return kept, failed.first
+	return hasDeleted, failed.first
 }
 
 func (w *worker) waitingFor(name string) []string {
@@ -142,6 +162,10 @@ func (w *worker) waitingFor(name string) []string {
 func (w *worker) announce(d *day, expiry time.Time) (isHeld bool) {
 	r, now := &w.retention, time.Now()
 	for _, name := range d.names() {
+		if due, isAnnounced := r.next.due[name]; isAnnounced { // for another limit
+			isHeld = isHeld || now.Before(due)
+			continue
+		}
 		due, isKnown := r.last.due[name]
 		if !isKnown || due.After(now.AddDate(0, 0, maxNoticeDays+1)) { // the latter if the clock was set back
 			due = now.Add(minNotice)
@@ -151,7 +175,7 @@ func (w *worker) announce(d *day, expiry time.Time) (isHeld bool) {
 		}
 		for _, destination := range w.waitingFor(name) {
 			if r.last.files == nil || !due.Equal(r.last.due[name]) {
-				w.Log.Warn("Retention will delete a file that a destination hasn't finished. "+keepRemedy(name),
+				w.Log.Warn("Retention will delete a file that a destination hasn't finished. "+w.keepRemedy(name),
 					"path", name, "destination", destination, "due", due.Local().Format(dueFormat))
 			}
 			r.next.due[name], r.next.files[destination] = due, append(r.next.files[destination], name)
@@ -161,12 +185,15 @@ func (w *worker) announce(d *day, expiry time.Time) (isHeld bool) {
 	return isHeld
 }
 
-func keepRemedy(name string) string {
-	setting := "retention.alert_days"
-	if strings.HasPrefix(name, layout.ArchivesDir) {
-		setting = "retention.archive_days"
+func (w *worker) keepRemedy(name string) string {
+	setting := config.AlertDaysSetting
+	if w.Retention.MaxSize.IsSet() {
+		setting = "the retention"
+	} else if strings.HasPrefix(name, layout.ArchivesDir) {
+		setting = config.ArchiveDaysSetting
 	}
-	return fmt.Sprintf("Repair the destination before then, or raise %s in %s and run 'testudo reload'.", setting, layout.Settings)
+	return fmt.Sprintf("Repair the destination before then, or raise %s in %s and run 'testudo reload'. "+
+		"If the disk is full, 'testudo alerts prune' deletes overdue files now.", setting, layout.Settings)
 }
 
 // reportDeleted reports the loss of a file that the given destinations hadn't finished.
@@ -177,6 +204,9 @@ func (w *worker) reportDeleted(name string, waiting []string) {
 	r := &w.retention
 	w.Deliveries.CountDeleted(waiting)
 	delete(r.next.due, name)
+	if r.lostAt == nil {
+		r.lostAt = map[string]time.Time{}
+	}
 	for _, destination := range waiting {
 		remedy := "Repair the destination; it continues with the oldest file that is left."
 		w.Log.Error("Retention has deleted a file that a destination hadn't finished; its undelivered alerts count as lost. "+remedy,
@@ -187,27 +217,36 @@ func (w *worker) reportDeleted(name string, waiting []string) {
 	}
 }
 
-// endNotices updates the conditions and layout.RetentionNotices with the result of a round.
-func (w *worker) endNotices() error {
+// publishNotices raises the conditions for the files that the running round has announced.
+func (w *worker) publishNotices() {
 	r := &w.retention
 	for destination, files := range r.next.files {
 		if files = slices.DeleteFunc(files, func(name string) bool { return r.next.due[name].IsZero() }); len(files) == 0 {
 			delete(r.next.files, destination) // this round has deleted them all
 			continue
 		}
+		r.next.files[destination] = files
+		r.warned = append(r.warned, destination)
 		later := ""
 		if len(files) > 1 {
 			later = fmt.Sprintf(" Later files that go soon: %d.", len(files)-1)
 		}
 		w.Health.Raise(expiringCondition.For(destination),
 			fmt.Sprintf("Retention will delete undelivered alerts: %s goes on %s, and %s hasn't finished it.%s",
-				files[0], r.next.due[files[0]].Local().Format(dueFormat), destination, later), keepRemedy(files[0]))
+				files[0], r.next.due[files[0]].Local().Format(dueFormat), destination, later), w.keepRemedy(files[0]))
 	}
-	for destination := range r.last.files {
+}
+
+// endNotices updates the conditions and layout.RetentionNotices with the result of a round.
+func (w *worker) endNotices() error {
+	r := &w.retention
+	w.publishNotices()
+	for _, destination := range r.warned {
 		if r.next.files[destination] == nil {
 			w.Health.Clear(expiringCondition.For(destination))
 		}
 	}
+	r.warned = slices.Collect(maps.Keys(r.next.files))
 	for destination, at := range r.lostAt {
 		if time.Since(at) >= lossShownFor {
 			w.Health.Clear(deletedCondition.For(destination))

@@ -47,6 +47,10 @@ type day struct {
 type part struct {
 	number            int
 	plain, compressed bool
+
+	// Set by worker.measure.
+	bytes   int64 // with the search index
+	changed time.Time
 }
 
 func (d *day) hasPlain() bool {

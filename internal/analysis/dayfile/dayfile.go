@@ -38,8 +38,8 @@ var (
 
 // ID identifies a file of a Series, whether it is compressed or not.
 type ID struct {
-	Day    int // such as 20260514, in the node's time zone
-	Number int // the file's sequence number within its day, from 0
+	Day    int `json:"day"`    // such as 20260514, in the node's time zone
+	Number int `json:"number"` // the file's sequence number within its day, from 0
 }
 
 // DayOf returns the date of t as a number such as 20260514.

@@ -2,8 +2,10 @@ package service
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
+	"syscall"
 
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/journal"
@@ -75,7 +77,7 @@ func (s *Service) outputOptions(a *config.Analysis, labels output.Labels) output
 		Journal: journal.Options{
 			Dir: filepath.Join(s.c.Home, "logs"), RotateInterval: a.RotateInterval, MaxSize: int64(a.MaxOutputSize),
 			MinRotateInterval: a.Options.MinRotate, Log: s.log, Report: s.reportFolder, Metrics: s.c.Metrics, Blocked: &s.behind,
-			Commit: s.spool.Commit,
+			Commit: s.spool.Commit, SizeLimit: s.c.SizeLimit,
 		},
 		Statistics: statistics.Options{
 			Dir: filepath.Join(s.c.Home, "stats"), MaxDiff: a.Options.StatsMaxDiff, MinDiff: a.Options.StatsMinDiff,
@@ -120,6 +122,9 @@ func (s *Service) reportFolder(folder string, err error) {
 		return
 	}
 	remedy := "Free disk space, or make the directory writable for the node's account. Events wait until then"
+	if errors.Is(err, syscall.ENOSPC) {
+		remedy = "Free disk space: set " + config.MaxSizeSetting + ", or run 'testudo alerts prune --keep LIMIT'. Events wait until then"
+	}
 	if folder != "alerts" {
 		remedy += " if the disk of the alerts is full. Otherwise they are left out of these files after 30 seconds"
 	}

@@ -63,6 +63,8 @@ type Config struct {
 
 	// SpoolBytes limits the disk space for waiting events.
 	SpoolBytes int64
+	// SizeLimit returns retention.max_size. It may be nil.
+	SizeLimit func() config.SizeLimit
 	// StartsPaused leaves all events in the spool until Resume is called.
 	StartsPaused bool
 	// Stalled is called with true when alerts can no longer be written, and with false when

@@ -64,7 +64,7 @@ func (m *mark) write(file *os.File) error {
 func (s *Spool) createMark() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	segments := bytes.Repeat([]byte{noSegment}, len(s.segments))
+	segments := bytes.Repeat([]byte{noSegment}, len(s.segments)+1) // never empty, so that the list has its block before the disk fills
 	for number, g := range s.segments {
 		if g != nil {
 			segments[number] = hasSegment

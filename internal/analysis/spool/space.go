@@ -1,6 +1,7 @@
 package spool
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"os"
@@ -8,8 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"testudo/internal/installation/reserve"
 	"testudo/internal/platform/status"
 )
 
@@ -243,9 +243,7 @@ func (s *Spool) trim(isDeleted bool) (deleted []*segment) {
 // filled the disk could never be emptied, because no alert could be written.
 func (s *Spool) setLimit() {
 	s.limit = s.o.MaxBytes
-	var disk unix.Statfs_t
-	if (unix.Statfs(s.dir, &disk) == nil || unix.Statfs(filepath.Dir(s.dir), &disk) == nil) && disk.Blocks > 0 {
-		free := int64(disk.Bavail) * int64(disk.Bsize) //nolint:unconvert // the type of Bsize varies
-		s.limit = min(s.limit, max((free+s.total)/2, s.total, minSegment))
+	if disk := cmp.Or(reserve.At(s.dir), reserve.At(filepath.Dir(s.dir))); disk.Total > 0 {
+		s.limit = min(s.limit, max((disk.Room()+s.total)/2, s.total, minSegment))
 	}
 }

@@ -26,6 +26,8 @@ type Init struct {
 	Verbose bool   `short:"v" help:"List the directories and files."`
 	JSON    bool   `name:"json" help:"Write JSON."`
 
+	Retention []string `placeholder:"LIMIT" help:"Delete the oldest alerts and archives beyond this limit: days (90d), a size (50GiB) or a share of the disk (70%). Default: nothing is deleted."`
+
 	Unattended bool `help:"For services and containers: create the home only if there is none, and print no secrets."`
 
 	initSecretFlags
@@ -81,8 +83,12 @@ func (c *Init) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
+	retention, err := config.ParseRetention(c.Retention)
+	if err != nil {
+		return command.UsageError{Text: "--retention: " + err.Error()}
+	}
 	o := setup.Init{
-		Role: c.Role, Name: c.Name, Cluster: c.Cluster, Master: c.Master, Version: c.Version, Logs: c.Logs, Force: c.Force,
+		Role: c.Role, Name: c.Name, Cluster: c.Cluster, Master: c.Master, Version: c.Version, Logs: c.Logs, Force: c.Force, Retention: retention,
 		Masters: masters, MastersKeyFile: c.MastersKeyFile, Ports: setup.Ports(c.initPortFlags), Secrets: setup.Secrets(c.initSecretFlags),
 	}
 	dir, _ := home.Locate(c.Home)

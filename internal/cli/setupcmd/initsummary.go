@@ -29,7 +29,7 @@ type madeHome struct {
 func (m madeHome) summary(verbose bool) string {
 	title := fmt.Sprintf("Home of %s %s: %s", ctl.ConfiguredRole(m.Config), m.Config.Cluster.NodeName, m.Config.Home)
 	paragraphs := []string{
-		lines(title, m.files(verbose)) + m.ports() + lines(m.localLogs(), mastersSummary(m.Config)),
+		lines(title, m.files(verbose)) + m.ports() + lines(m.localLogs(), m.retention(), mastersSummary(m.Config)),
 		m.secrets(),
 		m.next(),
 	}
@@ -166,6 +166,18 @@ func (m madeHome) localLogs() string {
 		text += "This machine has no journal and no syslog file, so its logins raise no alerts (docs/get-logs-in.md)."
 	}
 	return strings.TrimSpace(text)
+}
+
+// retention returns the line that says when a new node deletes alerts.
+func (m madeHome) retention() string {
+	limits := m.Config.Testudo.Retention.Limits()
+	switch {
+	case !m.IsNew:
+		return ""
+	case limits == nil:
+		return "Alerts are kept until the disk is full. To limit them, set " + config.MaxSizeSetting + " in " + layout.Settings + ", such as to 70%."
+	}
+	return "The oldest alerts are deleted beyond " + config.JoinLimits(limits) + "."
 }
 
 // secrets returns the summary text with the newly generated secrets. Scripts parse its

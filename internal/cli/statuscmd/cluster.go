@@ -82,6 +82,7 @@ func (r *statusReport) text(width int) string {
 	if counts != nil {
 		text += "Agents: " + strings.Join(counts, ", ") + ".\n"
 	}
+	text += r.DiskText()
 	for _, note := range r.Notes {
 		text += screen.Printable(note) + "\n"
 	}

@@ -77,7 +77,7 @@ func (n *Node) joinArguments() []string {
 	if n.published != "" && (n.Eligible || n.Role == roleWitness) {
 		args = append(args, "--address", n.published)
 	}
-	if _, err := os.Stat(n.Home); err == nil {
+	if entries, _ := os.ReadDir(n.Home); len(entries) > 0 { // an empty home may be a mount point
 		return append(args, "--again")
 	}
 	args = append(args, "--name", n.Name, "--listen", "127.0.0.1", "--port", strconv.Itoa(n.ElectionPort), "--metrics", n.Metrics)

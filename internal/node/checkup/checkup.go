@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/installation/config"
@@ -49,6 +50,8 @@ type Checker struct {
 	cfg   Config
 	board *status.Board // holds only the Checker's conditions
 
+	forecast atomic.Pointer[Forecast] // nil before the first check
+
 	mu        sync.Mutex
 	files     restart.Files // as they were at the time read
 	read      time.Time
@@ -57,6 +60,7 @@ type Checker struct {
 	unread    []string
 	loaded    []Certificate // as they were at the start or the last reload
 	wasReady  time.Time
+	forecasts forecaster
 }
 
 // New returns the Checker of a node that has just loaded its settings and certificates.
@@ -74,6 +78,14 @@ func (c *Checker) Run(ctx context.Context) error {
 
 // Check runs all checks now.
 func (c *Checker) Check() { c.check(0) }
+
+// Forecast returns the result of the last check of the disks.
+func (c *Checker) Forecast() Forecast {
+	if f := c.forecast.Load(); f != nil {
+		return *f
+	}
+	return forecastOf(Disks(c.cfg.Settings()))
+}
 
 // Reloaded tells the Checker that the node has loaded its certificates again.
 func (c *Checker) Reloaded() {
@@ -93,7 +105,9 @@ func (c *Checker) check(maxAge time.Duration) {
 	found := settingsConditions(c.problems, c.unread, raised)
 	found = append(found, startConditions(c.obstacles, c.cfg.Identity, running.Home)...)
 	found = append(found, Unprotected(running.Home)...)
-	for _, disk := range Disks(running.Home) {
+	disks := c.forecasts.disks(running, maxAge)
+	c.forecast.Store(new(forecastOf(disks)))
+	for _, disk := range disks {
 		found = append(found, disk.Conditions()...)
 	}
 	// A renewed file doesn't help until it is loaded.

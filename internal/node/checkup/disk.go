@@ -6,6 +6,7 @@ import (
 	"syscall"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/reserve"
 	"testudo/internal/platform/screen"
 	"testudo/internal/platform/status"
 )
@@ -17,6 +18,8 @@ var (
 	// inodesLow means that the file system has less than 5 % of its inodes free, or less than both 10 % and 10,000.
 	inodesLow = status.Declaration{Name: "inodes-low:", Subject: "DIRECTORY", Severity: status.Warning, Title: "The disk has room for few more files"}
 )
+
+const freeSpace = "Free disk space, starting with old files below logs/ and backup/."
 
 // The free amounts below which a file system is short, or nearly full, if their share is small too.
 const (
@@ -39,13 +42,18 @@ func (r Room) isNearlyFull(few, last int64) bool {
 type Disk struct {
 	Dir           string // its first directory, relative to the home
 	Bytes, Inodes Room
+	Stored        int64         // the size of the alerts, archives and firewall logs on it
+	Lasts         *reserve.Days // nil if unknown
+
+	device uint64
 }
 
-// Disks returns each file system of a home once.
-func Disks(home string) (disks []Disk) {
+// listDisks is like Disks, without the forecasts.
+func listDisks(home string) (disks []Disk) {
 	seen := map[uint64]bool{}
 	for _, dir := range []string{
-		".", "etc", "queue", layout.DatabaseDir, layout.ClusterDir, layout.EventSpoolDir, "logs", layout.AlertsDir, layout.ArchivesDir, layout.DatabaseBackupDir,
+		".", "etc", "queue", layout.DatabaseDir, layout.ClusterDir, layout.EventSpoolDir, "logs", layout.AlertsDir, layout.ArchivesDir, layout.FirewallDir,
+		layout.DatabaseBackupDir,
 	} {
 		path := filepath.Join(home, dir)
 		var file syscall.Stat_t
@@ -55,14 +63,23 @@ func Disks(home string) (disks []Disk) {
 		}
 		seen[file.Dev] = true
 		size := uint64(fs.Bsize)
-		disks = append(disks, Disk{dir, Room{int64(fs.Bavail * size), int64(fs.Blocks * size)}, Room{int64(fs.Ffree), int64(fs.Files)}})
+		disks = append(disks, Disk{
+			Dir: dir, device: file.Dev, Bytes: Room{int64(fs.Bavail * size), int64(fs.Blocks * size)}, Inodes: Room{int64(fs.Ffree), int64(fs.Files)},
+		})
 	}
 	return disks
 }
 
-// String says how much space is left.
+// String says how much space is left, and for how long.
 func (d Disk) String() string {
-	return fmt.Sprintf("%s has %s of %s left.", d.name(), screen.Size(d.Bytes.Free), screen.Size(d.Bytes.Total))
+	text := fmt.Sprintf("%s has %s of %s left.", d.name(), screen.Size(d.Bytes.Free), screen.Size(d.Bytes.Total))
+	switch {
+	case d.Lasts == nil:
+		return text
+	case reserve.Space(d.Bytes).Room() <= 0:
+		return text + " That is only the node's reserve."
+	}
+	return fmt.Sprintf("%s It lasts %s.", text, *d.Lasts)
 }
 
 func (d Disk) name() string {
@@ -74,17 +91,18 @@ func (d Disk) name() string {
 
 // Conditions returns the warnings about a disk that is short of space or inodes.
 func (d Disk) Conditions() (found status.Conditions) {
-	const remedy = "Free disk space, starting with old files below logs/ and backup/."
 	subject := d.Dir
 	if subject == "." {
 		subject = "home"
 	}
 	if d.Bytes.isShort(fewBytes) {
-		found = append(found, diskLow.For(subject).With(d.String(), remedy))
+		found = append(found, diskLow.For(subject).With(d.String(), d.remedy()))
+	} else if d.Lasts != nil && *d.Lasts < fewDays {
+		found = append(found, diskFilling.For(subject).With(d.String(), d.remedy()))
 	}
 	if d.Inodes.isShort(fewInodes) {
 		text := fmt.Sprintf("%s has room for %d more files of %d.", d.name(), d.Inodes.Free, d.Inodes.Total)
-		found = append(found, inodesLow.For(subject).With(text, remedy))
+		found = append(found, inodesLow.For(subject).With(text, freeSpace))
 	}
 	return found
 }

@@ -185,6 +185,19 @@ func TestMaster_GrowthCompressionAndRetentionLoseNothing(t *testing.T) {
 	})
 }
 
+func TestMaster_PrunedFilesAreNoLoss(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.raise(1, 25, 49)
+		w.want()
+		mark := dayfile.AlertsJSON.PrunedFile()
+		text, err := mark.Encode(dayfile.Pruned{Version: dayfile.PrunedVersion, File: dayfile.ID{Day: dayfile.DayOf(w.start)}})
+		check.Must(w, err, os.WriteFile(filepath.Join(w.home, mark.Name), text, 0o600), os.Remove(w.path(0)))
+		w.want()
+		check.Must(w, os.Remove(w.path(1)))
+		w.want("w vanished 25-25")
+	})
+}
+
 func TestMaster_ForgottenNode(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.want()

@@ -74,6 +74,12 @@ func (n *findings) keptOf(earlier file) int64 {
 	return n.kept[earlier]
 }
 
+// hasPruned reports whether the node has deleted a file on purpose.
+func (n *findings) hasPruned(f file) bool {
+	isNoLater := func(left file) bool { return left.Key == f.Key || left.Day == f.Day && left.First < f.First }
+	return f.Day < n.Pruned || f.Day == n.Pruned && !slices.ContainsFunc(n.Files, isNoLater)
+}
+
 // regains reports whether the node is known to have all records of a lost file.
 func (n *findings) regains(l loss) bool {
 	return n.byKey[l.File.Key].isEndKnown() && n.keptOf(l.File) == allKept
@@ -97,7 +103,7 @@ func (r *record) updated(n *findings) *record {
 		}
 	}
 	for i, f := range r.Files {
-		isOutOfSight := f.Day < n.Horizon || len(n.Files) == maxFiles && f.Day <= n.Files[0].Day
+		isOutOfSight := f.Day < n.Horizon || n.hasPruned(f) || len(n.Files) == maxFiles && f.Day <= n.Files[0].Day
 		if kept := n.keptOf(f); kept != allKept && !isOutOfSight {
 			l := r.lossOf(i, alertapi.Vanished, r.endOfLoss(n))
 			l.From = min(max(l.From, kept+1), l.Until)

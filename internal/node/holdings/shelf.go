@@ -61,6 +61,9 @@ type report struct {
 
 	Spool spoolState `json:"spool,omitzero"`
 
+	// Pruned is the day of the last file that was deleted on purpose. Later files of that day may be left.
+	Pruned int `json:"pruned,omitempty"`
+
 	// Kept has an element for each of question.Verify: allKept, or the time of the last of its
 	// records that is left.
 	Kept []int64 `json:"kept,omitempty"`
@@ -156,6 +159,7 @@ func (s *Shelf) answer(ctx context.Context, q question) (r report, err error) {
 	r.Started, r.Now = s.started.UnixMilli(), time.Now().UnixMilli()
 	r.KeepDays = s.keepDays()
 	r.Horizon = horizon(r.KeepDays)
+	r.Pruned = s.dir.Pruned().File.Day // after the listing, because it is written before a file goes
 	r.Restore = s.restore
 	r.Spool = s.Spool.state()
 	return r, nil

@@ -24,6 +24,7 @@ import (
 	"testudo/internal/node/failover"
 	"testudo/internal/node/history"
 	"testudo/internal/node/holdings"
+	"testudo/internal/node/pruning"
 )
 
 // slow is the timeout of the commands that read or change much.
@@ -184,6 +185,12 @@ var table = map[string]row{
 			return read(nodes)
 		}
 		return change(admin)
+	}),
+	pruning.Command.Name: typed(pruning.Command, "", func(r pruning.Request) rule {
+		if r.Consent == nil {
+			return read(agents)
+		}
+		return change(slices.Concat(admin, agents))
 	}),
 	history.Command.Name: typed(history.Command, "", func(r history.Request) rule {
 		return map[string]rule{

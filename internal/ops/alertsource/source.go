@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/grace"
 	"testudo/internal/node/holdings"
 	"testudo/internal/ops/agentadmin"
 	"testudo/internal/ops/ctl"
@@ -99,12 +100,7 @@ func homeStore(dir string, cfg *config.Config) *alertapi.Store {
 		Pending: func(_, _ time.Time, _ func(agent.ID) bool) (isBehind, isUnwritten bool) {
 			return spool.IsLeftWaiting(dir), false
 		},
-		RetentionDays: func(archives bool) int {
-			if archives {
-				return cfg.Testudo.Retention.ArchiveDays
-			}
-			return cfg.Testudo.Retention.AlertDays
-		},
+		RetentionDays: func(archives bool) int { return grace.DaysInForce(cfg, archives) },
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/installation/reserve"
 	"testudo/internal/node/failover"
 	"testudo/internal/platform/screen"
 )
@@ -33,6 +34,8 @@ type NodeState struct {
 	Address string       `json:"address,omitempty"`
 	Version string       `json:"version,omitempty"`
 	Agents  *int         `json:"agents,omitempty"` // active agents
+
+	DiskDays *reserve.Days `json:"disk_days,omitempty"` // how long its disks last
 }
 
 // Overview asks the node about all nodes. own is its answer to [Client.Status].
@@ -47,6 +50,9 @@ func (c *Client) Overview(ctx context.Context, own Status) (Overview, error) {
 		o.node(name).State = standing
 	}
 	for _, r := range reports {
+		if r.DiskDays != nil {
+			o.node(r.Node).DiskDays = r.DiskDays
+		}
 		if r.Node == own.Node && r.ToldBy == own.Node {
 			o.addNotes(r)
 		}
@@ -167,6 +173,23 @@ func (o Overview) NodesText(width int) string {
 		fmt.Fprintf(&b, "Further workers that are well: %d; 'testudo ctl nodes' lists them.\n", hidden)
 	}
 	return b.String()
+}
+
+// DiskText returns a line about the disk that fills first, or "" if no node has a forecast.
+func (o Overview) DiskText() string {
+	known := slices.DeleteFunc(slices.Clone(o.Nodes), func(n NodeState) bool { return n.DiskDays == nil })
+	if len(known) == 0 {
+		return ""
+	}
+	first := slices.MinFunc(known, func(a, b NodeState) int { return cmp.Compare(*a.DiskDays, *b.DiskDays) })
+	text := fmt.Sprintf("The disk of %s lasts %s", printable(first.Node), *first.DiskDays)
+	switch {
+	case slices.ContainsFunc(o.Nodes, func(n NodeState) bool { return n.DiskDays == nil && n.Role != "witness" }):
+		text += "; not all nodes have told theirs"
+	case len(known) > 1:
+		text += ", and the others at least as long"
+	}
+	return text + ".\n"
 }
 
 // ProblemsText formats problems, one on each line.

@@ -114,7 +114,7 @@ func (x *exam) file(name string) {
 
 // disk checks the free space of each file system that the node uses.
 func (x *exam) disk(context.Context) {
-	for _, d := range checkup.Disks(x.Home) {
+	for _, d := range checkup.Disks(x.cfg) {
 		x.space(d)
 	}
 }

@@ -8,15 +8,21 @@ import (
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/node/pruning"
 	"testudo/internal/platform/atomicfile"
 )
 
 // Recover repairs the files that a crash left half-written. Call it before reading any
 // file of the home. It completes interrupted writes even for a configuration test, because
-// start scripts run that test first.
+// start scripts run that test first. Before a start, it makes room on a full disk.
 func Recover(o config.LoadOptions, starts bool) (warnings []config.Problem, err error) {
 	dir := o.Home
-	notes, err := atomicfile.Recover(dir)
+	var notes []string
+	if starts {
+		notes = pruning.MakeRoom(o)
+	}
+	recovered, err := atomicfile.Recover(dir)
+	notes = append(notes, recovered...)
 	if err == nil && starts {
 		warnings, err = endTrial(dir)
 	}

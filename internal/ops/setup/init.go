@@ -24,6 +24,8 @@ type Init struct {
 	Logs    bool   // read this machine's logs
 	Force   bool   // add missing files to a directory that isn't empty
 
+	Retention config.RetentionSettings
+
 	Masters        []config.MasterEntry // the members of the election, if there is one
 	MastersKeyFile string
 
@@ -67,10 +69,12 @@ func (o *Init) Create(ctx context.Context, dir string) (*Home, error) {
 // create creates the home directory as the options specify.
 func (o *Init) create(dir string, force bool) (made *Home, err error) {
 	made = &Home{IsNew: !localnode.HasConf(dir)}
-	spec := home.Spec{Role: o.Role, Cluster: o.Cluster, Master: o.Master, Version: o.Version}
+	spec := home.Spec{Role: o.Role, Cluster: o.Cluster, Master: o.Master, Version: o.Version, Retention: o.Retention}
 	switch flag := o.newHomeFlag(); {
 	case made.IsNew:
 		err = o.identify(&spec, dir)
+	case force && o.Retention.Limits() != nil:
+		err = fmt.Errorf("--retention is only for a new home; edit %s instead", filepath.Join(dir, layout.Settings))
 	case force && flag != "":
 		err = fmt.Errorf("%s is only for a new home; edit %s instead", flag, filepath.Join(dir, config.ConfPath))
 	}

@@ -16,6 +16,7 @@ import (
 
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/long"
@@ -213,6 +214,8 @@ func mustReadFile(t *testing.T, n *fleet.Node, path string) string {
 func (f *fullNode) runFull(t *testing.T) {
 	t.Helper()
 	master, worker := f.Master(), f.Workers()[0]
+	fillDisk(t, f.dir)
+	check.Must(t, os.RemoveAll(filepath.Join(f.node.Home, layout.Reserve))) // or the node would free it
 	fillDisk(t, f.dir)
 	writeAll(t, f.node, f.clients, 0, 25)
 	f.read(t) // refused writes must have had no effect

@@ -77,7 +77,9 @@ func (c *chat) expect(t *testing.T, want ...string) {
 	})
 }
 
-func isAboutMachine(condition string) bool { return strings.Contains(condition, "-low:home") }
+func isAboutMachine(condition string) bool {
+	return strings.Contains(condition, "-low:home") || strings.Contains(condition, "disk-filling:home")
+}
 
 func TestHealthAlerts_JoinedCluster(t *testing.T) {
 	t.Parallel()

@@ -60,6 +60,8 @@ type machine struct {
 	rule     int // the oldest version of the rule that the node may use
 	refusals int // attempts of agents that found its port closed
 	backup   *machineBackup
+
+	oldestDay string // a file that only a waiting retention keeps, or ""
 }
 
 // machineBackup is an archive, and what a restore must bring back.

@@ -21,6 +21,7 @@ var truthQuestions = []func(*truth, *machine) string{
 	(*truth).askAgents,
 	(*truth).askAlerts,
 	(*truth).askCollector,
+	(*truth).askOldDays,
 	(*truth).askSilences,
 	(*truth).askPackages,
 	(*truth).askAsScript,

@@ -27,6 +27,7 @@ type truthStep struct {
 // seed always gives the same sequence.
 func (w *truth) steps() []truthStep {
 	steps := []truthStep{{"change-rule", w.hasMaster(), w.changeRule}, {"refuse-alerts", w.hasMaster(), w.refuseAlerts}}
+	steps = append(steps, w.retentionSteps()...)
 	for i, m := range w.machines {
 		for _, s := range slices.Concat(w.machineSteps(m), w.hostSteps(w.hosts[i])) {
 			s.name += fmt.Sprint(" ", i+1)

@@ -51,6 +51,29 @@ func (d Dir) StoredName(f dayfile.ID) string {
 
 func (d Dir) path(name string) string { return filepath.Join(d.Home, name) }
 
+// IndexBytes returns the size of a file's index.
+func (d Dir) IndexBytes(f dayfile.ID) (size int64) {
+	for _, isCompressed := range []bool{true, false} {
+		if info, err := os.Stat(d.indexPath(f, isCompressed)); err == nil {
+			return info.Size()
+		}
+	}
+	return 0
+}
+
+// RemoveIndex deletes a file's index.
+func (d Dir) RemoveIndex(f dayfile.ID) {
+	for _, isCompressed := range []bool{true, false} {
+		_ = os.Remove(d.indexPath(f, isCompressed)) // the Indexer deletes an unused index too
+	}
+}
+
+// Pruned returns the last file that was deleted on purpose, or the zero value.
+func (d Dir) Pruned() dayfile.Pruned {
+	pruned, _ := d.series().PrunedFile().LoadFrom(d.Home) // without it, the deleted files count as lost
+	return pruned
+}
+
 // Listing holds the files of a Dir.
 type Listing struct {
 	Files []dayfile.ID // the oldest first

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/dayfile"
+	"testudo/internal/installation/reserve"
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -147,6 +148,9 @@ func (x *Indexer) index(ctx context.Context, d Dir, id dayfile.ID, isNewest bool
 	if f.IsIndexed() || isGrowing && f.Stored-f.Indexed() < blockgzip.BlockSize {
 		return name, nil
 	}
+	if !reserve.At(d.path(d.String())).AllowsUpkeep() {
+		return name, nil // the node reports its full disk
+	}
 	out, err := f.openIndex()
 	if err != nil {
 		return name, err
@@ -187,18 +191,18 @@ var errUnreadable = errors.New("the file can't be read in blocks")
 
 // write appends the records that f's index lacks. A compressed file takes them from the index
 // of its plain form where it can.
-func (x *Indexer) write(ctx context.Context, f *File, out io.Writer, isGrowing bool) error {
+func (x *Indexer) write(ctx context.Context, f *File, out *os.File, isGrowing bool) error {
 	r, plain := &x.reader, &File{}
 	if f.Compressed {
 		plain.readIndex(f.dir.indexPath(f.ID, false))
 		defer plain.Close()
 	}
 	since := time.Now()
-	for i, stream := 0, f.Rest(isGrowing); ctx.Err() == nil; i++ {
+	for i, stream := 0, f.Rest(isGrowing); ctx.Err() == nil && reserve.Of(out).AllowsUpkeep(); i++ {
 		e, err := stream.Next(r)
 		switch {
 		case errors.Is(err, io.EOF) && f.Compressed:
-			_, err = io.WriteString(out, endMark)
+			_, err = out.WriteString(endMark)
 			return err
 		case errors.Is(err, io.EOF), err == nil && isGrowing && e.Size < blockgzip.BlockSize:
 			return nil

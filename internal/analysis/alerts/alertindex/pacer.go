@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// reserve is the factor by which the processor time kept free for the analysis exceeds its
+	// spared is the factor by which the processor time kept free for the analysis exceeds its
 	// current use. It covers the receiving of events, and lets their rate rise. A backlog would be
 	// too late a sign: a search also slows the stages before it.
-	reserve = 5
+	spared = 5
 	// leastShare of the processors always goes to searches and indexing together.
 	leastShare = 0.02
 
@@ -62,7 +62,7 @@ func (p *Pacer) pay(now time.Time, work time.Duration) time.Duration {
 		p.load = max(p.load*0.8, float64(worked-p.worked)/float64(age)/processors) // it rises at once, and falls slowly
 		p.watched, p.worked = now, worked
 	}
-	share := max(1-reserve*p.load, leastShare)
+	share := max(1-spared*p.load, leastShare)
 	if share > 0.9 {
 		return 0
 	}

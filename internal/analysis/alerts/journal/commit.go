@@ -47,6 +47,9 @@ func (j *Journal) stage() {
 // commit passes the staged events and all unwritten data to Options.Commit. The caller holds j.io.
 func (j *Journal) commit() error {
 	if j.staged.isDue && j.o.Commit != nil {
+		if err := j.checkRoomForCommit(); err != nil {
+			return err
+		}
 		var outputs []spool.Output
 		for _, f := range j.files {
 			if f.written == len(f.writing) {
@@ -125,12 +128,6 @@ func (j *Journal) Failure() error {
 		return fmt.Errorf("a write has been hanging for over %v", j.o.DropAfter)
 	}
 	return j.commitErr
-}
-
-// isDiskOfAlertsFull reports whether err, from writing f, means that alerts have no room either.
-func (j *Journal) isDiskOfAlertsFull(f *file, err error) bool {
-	device := func(f *file) any { return f.id.Sys().(*syscall.Stat_t).Dev }
-	return (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)) && device(f) == device(j.files[0])
 }
 
 // Sync writes the files to disk, so that their records survive a power failure.

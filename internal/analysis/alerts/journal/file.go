@@ -60,7 +60,13 @@ type file struct {
 	size    int64 // file size in bytes, including data that is still buffered
 	waiting []byte
 	queued  records // summary of the records in f.waiting
+	// cutBytes is the size of the day's files that were cut for Options.SizeLimit. Positions go on
+	// counting across such cuts, because the alerts of one second can fill several files.
+	cutBytes int64
 }
+
+// unwritten returns the size of the buffered data.
+func (f *file) unwritten() int64 { return int64(len(f.writing) - f.written + len(f.waiting)) }
 
 // records summarises the records in one buffer.
 type records struct {
@@ -123,10 +129,7 @@ func (j *Journal) arrange(use Files) []*file {
 // highest-numbered file. It starts a new file if the existing one exceeds Options.MaxSize,
 // or is already signed or compressed, as happens after the clock was set back.
 func (j *Journal) openDay(f *file, now time.Time) error {
-	number := 0
-	for exists(j.path(f, now, number+1)) || exists(j.path(f, now, number+1)+".gz") {
-		number++
-	}
+	number := j.lastNumber(f, now)
 	path := j.path(f, now, number)
 	info, err := os.Lstat(path)
 	isTooLarge := err == nil && j.o.MaxSize > 0 && info.Size() > j.o.MaxSize
@@ -135,6 +138,19 @@ func (j *Journal) openDay(f *file, now time.Time) error {
 		number++
 	}
 	return j.openFile(f, now, number)
+}
+
+// lastNumber returns the highest number among a day's files. A retention may have deleted the first ones.
+func (j *Journal) lastNumber(f *file, now time.Time) (number int) {
+	today := dayfile.ID{Day: dayfile.DayOf(now.In(j.o.Zone))}
+	month := filepath.Dir(f.series.Name(today))
+	entries, _ := os.ReadDir(filepath.Dir(j.path(f, now, 0))) // opening the file reports the error
+	for _, entry := range entries {
+		if id, _, ok := f.series.Parse(month + "/" + entry.Name()); ok && id.Day == today.Day {
+			number = max(number, id.Number)
+		}
+	}
+	return number
 }
 
 func exists(path string) bool {

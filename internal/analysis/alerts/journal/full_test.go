@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,6 +9,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/analysis/spool"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/reserve"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
@@ -34,4 +38,35 @@ func TestFlush_DeletedOnAFullDisk(t *testing.T) {
 	}
 	closeJournal(t, j)
 	checkFiles(t, dir, map[string]string{"alerts/alerts.json": torn + "later\n"})
+}
+
+// The journal commits nothing at the reserve, and still closes its file for a limit of size.
+func TestRotate_CutsAFileAtTheReserve(t *testing.T) {
+	need.Mount.Require(t)
+	dir := t.TempDir()
+	check.Must(t, unix.Mount("none", dir, "tmpfs", 0, "size=2m"))
+	defer func() { check.Must(t, unix.Unmount(dir, unix.MNT_DETACH)) }()
+	o := Options{
+		Dir: dir, Use: AlertsLog, SizeLimit: func() config.SizeLimit { return "50%" },
+		Commit: func([]spool.Ticket, []byte, []spool.Output) error { return nil },
+	}
+	j := open(t, o, evening)
+	write := func(text string) {
+		var b Batch
+		alert(&b, text)
+		j.Append(&b)
+		j.flush()
+	}
+	write(strings.Repeat("a", 2_000_000-len("<0>\n\n")))
+	write("waits")
+	if err := j.Failure(); !errors.Is(err, reserve.ErrReached) {
+		t.Fatalf("the failure is %v", err)
+	}
+	j.Rotate(evening)
+	check.Must(t, os.Remove(filepath.Join(dir, "alerts/2026/Dec/ossec-alerts-18.log")))
+	j.flush()
+	write("next")
+	closeJournal(t, j)
+	closeJournal(t, open(t, o, evening)) // it must not return to the deleted number
+	checkFiles(t, dir, map[string]string{"alerts/alerts.log": "<2000000>waits\n\n<2000016>next\n\n"})
 }

@@ -21,6 +21,8 @@ import (
 	"time"
 
 	"testudo/internal/analysis/spool"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/reserve"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
@@ -37,9 +39,12 @@ type Options struct {
 	MaxSize           int64         // max_output_size; 0 for none
 	MinRotateInterval time.Duration // minimum file age for rotation by size (analysisd.min_rotate_interval)
 
+	// SizeLimit returns retention.max_size, which makes the files rotate too. It may be nil.
+	SizeLimit func() config.SizeLimit
+
 	Zone *time.Location // time zone in which days begin; nil means local time
 
-	Buffer    int           // bytes buffered per log folder (such as logs/alerts) before Append blocks; 0 means 4 MiB
+	Buffer    int           // bytes buffered per log folder (such as logs/alerts) before Append blocks; 0 means up to 4 MiB
 	DropAfter time.Duration // how long writes to a folder may fail before Append drops its records; 0 means 30 s
 
 	// Commit is called before data is appended to the files, with the events and changes of
@@ -105,7 +110,7 @@ func Open(o Options, now time.Time) (*Journal, error) {
 		o.Zone = time.Local
 	}
 	if o.Buffer == 0 {
-		o.Buffer = defaultBuffer
+		o.Buffer = bufferFor(reserve.At(o.Dir))
 	}
 	if o.DropAfter == 0 {
 		o.DropAfter = defaultDropAfter
@@ -251,7 +256,7 @@ func (j *Journal) take(text []byte, start int, r record, full Files) {
 		}
 		f.queued.count++
 		if f.givesPosition {
-			j.position = f.size
+			j.position = f.cutBytes + f.size
 		}
 		before := len(f.waiting)
 		if r.gap < 0 {

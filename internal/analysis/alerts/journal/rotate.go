@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"testudo/internal/analysis/dayfile"
+	"testudo/internal/analysis/spool"
+	"testudo/internal/installation/reserve"
 )
 
-// Rotate switches to new files when the day changes, or when rotate_interval or
-// max_output_size requires it. Call it once a second with the arrival time of the
+// Rotate switches to new files when the day changes, or when rotate_interval, max_output_size or
+// Options.SizeLimit requires it. Call it once a second with the arrival time of the
 // latest event, or a later time. Because it runs only once a second, events from the
 // first second of a day can end up in the previous day's files, as they do in Wazuh.
 //
@@ -31,6 +33,8 @@ func (j *Journal) Rotate(now time.Time) {
 			err = j.rotate(f, now, newDay, &reports)
 		} else if deleted[i] {
 			err = j.reopen(f)
+		} else if j.isPartFull(f) {
+			err = j.cut(f, now, &reports)
 		} else {
 			continue
 		}
@@ -88,7 +92,7 @@ func (j *Journal) reopen(f *file) error {
 		f.folder.waiting += f.written - whole
 		f.written, j.staged.isDue = whole, true // the last commit has an offset in the old file
 	}
-	f.size += int64(len(f.writing) - f.written + len(f.waiting))
+	f.size += f.unwritten()
 	return nil
 }
 
@@ -110,23 +114,55 @@ func (j *Journal) isDue(f *file, now time.Time) (due, newDay bool) {
 // rotate writes f's buffered data and opens the next file. The caller must run the
 // functions appended to reports after releasing the locks.
 func (j *Journal) rotate(f *file, now time.Time, newDay bool, reports *[]func()) error {
-	j.stage()
-	if err := j.commit(); err != nil {
+	err := j.complete(f, reports)
+	if err != nil {
 		return err
 	}
-	if f.written < len(f.writing) {
+	old, carried := f.path, f.unwritten()
+	// A day is signed only if it has an uncompressed file, so the last one of a cut day must stay.
+	isSpare := newDay && f.size == carried && (f.number == 0 || j.partSize(f) == 0)
+	if newDay {
+		err = j.openDay(f, now)
+	} else {
+		err = j.openFile(f, now, f.number+1)
+	}
+	if err != nil {
+		return err
+	}
+	f.size += carried
+	f.cutBytes = 0
+	if isSpare {
+		return os.Remove(old)
+	}
+	return nil
+}
+
+// complete writes and syncs a file that is about to be closed. On a full disk, it leaves the
+// uncommitted records for the next file: only a closed file can be compressed or deleted.
+func (j *Journal) complete(f *file, reports *[]func()) error {
+	j.stage()
+	err := j.commit()
+	switch {
+	case errors.Is(err, reserve.ErrReached) && f.folder.failing == nil:
+	case err != nil:
+		return err
+	case f.written < len(f.writing):
 		n, err := f.write()
 		*reports = append(*reports, j.account(f, n, err))
 		if err != nil {
 			return err
 		}
 	}
-	if !newDay {
-		return j.openFile(f, now, f.number+1)
+	if f.isDirty {
+		_ = spool.SyncFile(f.open) // a failing disk must not keep the file in use
 	}
-	old, empty := f.path, f.size == 0
-	if err := j.openDay(f, now); err != nil || !empty {
-		return err
-	}
-	return os.Remove(old)
+	return nil
+}
+
+// cut is like rotate, for Options.SizeLimit.
+func (j *Journal) cut(f *file, now time.Time, reports *[]func()) error {
+	position := f.cutBytes + f.size
+	err := j.rotate(f, now, false, reports)
+	f.cutBytes = position - f.size
+	return err
 }

@@ -67,7 +67,7 @@ func (j *Journal) flush() (waiting, ok bool) {
 		if f.written == len(f.writing) {
 			continue
 		}
-		n, err := f.write()
+		n, err := j.write(f)
 		j.mu.Lock()
 		report := j.account(f, n, err)
 		j.mu.Unlock()
@@ -81,6 +81,16 @@ func (j *Journal) flush() (waiting, ok bool) {
 		waiting = waiting || folder.waiting > 0
 	}
 	return waiting, ok
+}
+
+// write is like file.write, but spares the reserve of a disk that the commit hasn't checked.
+func (j *Journal) write(f *file) (n int, err error) {
+	if !j.isOnDiskOfAlerts(f) {
+		if err := f.checkRoom(f.folder.failing != nil); err != nil {
+			return 0, err
+		}
+	}
+	return f.write()
 }
 
 // write writes the rest of f.writing. Any unwritten part is kept for the next attempt.

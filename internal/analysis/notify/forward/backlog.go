@@ -48,8 +48,12 @@ func plainSize(path string) int64 {
 
 // WaitingFor returns the names of the destinations that haven't finished a day file. path
 // is below the home, and may end in ".gz".
-func (p *Pool) WaitingFor(path string) (names []string) {
+func (p *Pool) WaitingFor(path string) []string {
 	_, all := p.current()
+	return all.waitingFor(path)
+}
+
+func (all forwarders) waitingFor(path string) (names []string) {
 	for _, f := range all {
 		if f.needs(path) {
 			names = append(names, f.d.Name)

@@ -294,6 +294,7 @@ func (f *Forwarder) wait(ctx context.Context, d time.Duration) {
 		f.stopResendIfStuck()
 		f.save()
 		f.warnOfLosses()
+		f.in.releaseDeleted()
 		lifecycle.Sleep(ctx, d)
 	}
 }

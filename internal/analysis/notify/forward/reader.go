@@ -14,6 +14,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
+	"testudo/internal/installation/reserve"
 	"testudo/internal/platform/openfile"
 )
 
@@ -160,6 +161,17 @@ func (r *reader) close() {
 		_ = r.file.Close() // the file is read-only, so the error doesn't matter
 	}
 	r.file = nil
+}
+
+// releaseDeleted closes a file that was compressed or deleted, if its disk is short of space. The
+// file takes its space for as long as it is open.
+func (r *reader) releaseDeleted() {
+	if r.file == nil || openfile.HasName(r.file, r.file.Name()) {
+		return
+	}
+	if space := reserve.Of(r.file); space.Room() < 2*space.Floor() {
+		r.close()
+	}
 }
 
 // next returns the next record without its final newline, or nil if there is none yet.

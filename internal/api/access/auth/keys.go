@@ -49,6 +49,15 @@ type keyFiles struct {
 	key  *signingKey
 }
 
+// PrepareKey creates a missing key for tokens, so that the first login needs no disk space.
+func (s *Service) PrepareKey() {
+	s.keys.mu.Lock()
+	defer s.keys.mu.Unlock()
+	if _, err := s.keys.home.Lstat(privateKeyFile); errors.Is(err, fs.ErrNotExist) {
+		_ = s.keys.create() // the first login tries again, and reports the error
+	}
+}
+
 // current returns the key, and creates one if there is none. It fails with error 6003.
 func (k *keyFiles) current() (*signingKey, error) {
 	k.mu.Lock()

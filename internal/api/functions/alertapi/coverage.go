@@ -45,6 +45,9 @@ func (s *Store) start(d alertindex.Dir, listing *alertindex.Listing, since time.
 	if since.After(midnight.Add(2 * day)) {
 		return midnight, false
 	}
+	if pruned := d.Pruned(); !pruned.Until.IsZero() && pruned.File.Compare(first) < 0 {
+		return slices.MaxFunc([]time.Time{midnight, pruned.Until.UTC()}, time.Time.Compare), true
+	}
 	if keep := s.cfg.RetentionDays(d.Archives); listing.IsPruned() || keep > 0 && time.Since(midnight) >= time.Duration(keep)*day {
 		return midnight, true
 	}
@@ -115,5 +118,21 @@ func (s *Store) checkDays(sc *scan, lost []Loss) (oldest time.Time, pruned bool)
 	} else if len(days) > 1 {
 		sc.report("The files of %d days from %s to %s in %s were deleted.", len(days), days[0].Format(time.DateOnly), days[len(days)-1].Format(time.DateOnly), f.dir)
 	}
+	checkPrunedSince(sc)
 	return oldest, pruned
+}
+
+// checkPrunedSince reports the pruned files between older ones, which have come back from a
+// backup, and the rest.
+func checkPrunedSince(sc *scan) {
+	f := sc.filter
+	pruned := f.dir.Pruned()
+	older, isBack := slices.BinarySearchFunc(sc.listing.Files, pruned.File, dayfile.ID.Compare)
+	if isBack || older == 0 || f.since.After(pruned.Until) {
+		return
+	}
+	last := sc.listing.Files[older-1]
+	if f.until.IsZero() || dayfile.DayOf(f.until.Local()) >= last.Day {
+		sc.report("The files in %s after those of %s were deleted, up to %s.", f.dir, last.Date().Format(time.DateOnly), minute(pruned.Until))
+	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/installation/reserve"
 	"testudo/internal/platform/buildinfo"
 	"testudo/internal/platform/status"
 )
@@ -32,6 +33,8 @@ type Vitals struct {
 	Eligible    []string          `json:"eligible,omitempty"`   // on a worker that isn't master-eligible: the eligible nodes that it knows
 
 	Destinations forward.Statuses `json:"destinations,omitempty"` // of alerts; also from Config.Own
+
+	DiskDays *reserve.Days `json:"disk_days,omitempty"` // also from Config.Own; nil if unknown
 
 	Version   string    `json:"version"` // the Testudo version
 	Started   time.Time `json:"started"`
@@ -58,10 +61,8 @@ type Ruleset struct {
 func (s *Service) vitals() *Vitals {
 	v := s.cfg.Own()
 	v.Version, v.Started = buildinfo.Version(), s.started
-	var disk syscall.Statfs_t
-	if syscall.Statfs(s.cfg.Home.Name()+"/logs", &disk) == nil {
-		v.DiskFree, v.DiskTotal = int64(disk.Bavail*uint64(disk.Bsize)), int64(disk.Blocks*uint64(disk.Bsize))
-	}
+	disk := reserve.At(s.cfg.Home.Name() + "/logs")
+	v.DiskFree, v.DiskTotal = disk.Free, disk.Total
 	s.meter.read(&v)
 	return &v
 }

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/reserve"
 	"testudo/internal/platform/status"
 )
 
@@ -42,6 +43,7 @@ type workerConditions struct {
 	Total    int               `json:"total"`
 	Checked  bool              `json:"checked,omitempty"` // see Report.Checked
 	UptimeMS int64             `json:"uptime_ms,omitempty"`
+	DiskDays *reserve.Days     `json:"disk_days,omitempty"`
 }
 
 // conditions answers protocol.NodeCommand with the problems in the worker's own report.
@@ -57,13 +59,14 @@ func (w *Worker) conditions(payload []byte) ([]byte, error) {
 		w.cfg.Recheck()
 	}
 	var all status.Conditions
-	for _, f := range w.Report().Findings {
+	own := w.Report()
+	for _, f := range own.Findings {
 		if f.Severity != Note && f.Name != FilesBehind.Name { // the master knows more about the files
 			all = append(all, f.condition())
 		}
 	}
 	for n := min(len(all), maxConditions); ; n /= 2 {
-		text, err := json.Marshal(workerConditions{Worst: all[:n], Total: len(all), Checked: true, UptimeMS: w.cfg.Health.Age().Milliseconds()})
+		text, err := json.Marshal(workerConditions{Worst: all[:n], Total: len(all), Checked: true, UptimeMS: w.cfg.Health.Age().Milliseconds(), DiskDays: own.DiskDays})
 		if len(text) <= rollcall.MaxState {
 			return text, err
 		}
@@ -100,6 +103,7 @@ func (r *Report) askWorker(ctx context.Context, s *session.Session, request cond
 	}
 	c.Worst = c.Worst[:min(len(c.Worst), maxConditions)]
 	r.Checked = c.Checked
+	r.DiskDays = c.DiskDays
 	r.Uptime = time.Duration(c.UptimeMS) * time.Millisecond
 	r.Abridged = c.Total > len(c.Worst)
 	r.addConditions(c.Worst, onNode(r.Node))

@@ -18,6 +18,7 @@ import (
 
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/reserve"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -77,6 +78,8 @@ type Report struct {
 	Witnesses []string `json:"witnesses,omitempty"` // set in a master's report on itself; they have no reports
 
 	Uptime time.Duration `json:"-"` // how long the node has run, or 0 if unknown; only the rounds need it
+
+	DiskDays *reserve.Days `json:"disk_days,omitempty"` // how long the node's disks last; nil if unknown
 
 	// Remark is a sentence of the master that goes with the verdict, but is no problem.
 	Remark string `json:"remark,omitempty"`
@@ -159,6 +162,11 @@ type Explainer interface {
 	Explain() Finding
 }
 
+// Forecaster is implemented by the status snapshot that knows how long the node's disks last.
+type Forecaster interface {
+	DiskDays() *reserve.Days
+}
+
 // addComponents adds the findings about the election and the version, and those of each Explainer.
 func (r *Report) addComponents(registry *status.Registry) {
 	for _, f := range FindElection(registry).Findings() {
@@ -168,6 +176,9 @@ func (r *Report) addComponents(registry *status.Registry) {
 		for _, f := range s.findings() {
 			r.add(f)
 		}
+	}
+	for _, s := range status.Snapshots[Forecaster](registry) {
+		r.DiskDays = s.DiskDays()
 	}
 	for _, s := range status.Snapshots[Explainer](registry) {
 		if f := s.Explain(); f.Text != "" {

@@ -1,0 +1,102 @@
+package daily
+
+import (
+	"context"
+	"slices"
+	"syscall"
+	"time"
+
+	"testudo/internal/analysis/dayfile"
+	"testudo/internal/installation/reserve"
+)
+
+// This file keeps the dated files within retention.max_size (docs/reference/disk.md#the-limit-of-size).
+
+// stepsPerLimit says how often a round is due while an open file grows by the whole limit.
+const stepsPerLimit = 128
+
+// finishAndFit signs and compresses the finished files, and only then deletes the oldest that
+// exceed the limit. If the disk has no room for a compression, it deletes a few and tries again.
+func (w *worker) finishAndFit(ctx context.Context, today time.Time) (stock, error) {
+	limit := w.Retention.MaxSize
+	for {
+		var failed failures
+		st, err := w.takeStock(today)
+		failed.add(err)
+		w.pacer.isOff = w.oversize(st, limit, nil) != nil
+		isFull := false
+		for _, sh := range st {
+			err := w.finishShelf(ctx, sh)
+			failed.add(err)
+			isFull = isFull || isDiskFull(err)
+		}
+		w.pacer.isOff = false
+		if !limit.IsSet() {
+			return st, failed.first
+		}
+		w.measureAgain(st)
+		hasDeleted, err := w.retain(ctx, w.oversize(st, limit, nil), today, isFull)
+		failed.add(err)
+		if !isFull || !hasDeleted {
+			return st, failed.first
+		}
+	}
+}
+
+// finishShelf signs and compresses past days. With a limit of size, it also compresses the
+// finished files of today.
+func (w *worker) finishShelf(ctx context.Context, sh *shelf) error {
+	if err := w.finishSeries(ctx, sh.past); err != nil {
+		return err
+	}
+	if sh.cut == nil || !w.Settings.Compress || !w.Retention.MaxSize.IsSet() {
+		return nil
+	}
+	for i, p := range sh.cut.parts {
+		if p.plain && p.compressed {
+			// Leave a real conflict until the day is over, because the next number is in use.
+			if isCopy, err := w.isCopy(ctx, sh.name(sh.cut.date, p.number)); !isCopy {
+				return err
+			}
+		}
+		if err := w.compressDay(ctx, sh.cut.with(sh.cut.parts[i:i+1]...)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// measureAgain updates the sizes after a compression. An open file counts with at most the size at
+// which the journal cuts it, because a larger one is about to be compressed.
+func (w *worker) measureAgain(st stock) {
+	for _, sh := range st {
+		for _, d := range sh.all {
+			w.measure(d)
+		}
+		if sh.open != nil {
+			sh.open.bytes = min(sh.open.bytes, w.sizeLimit(sh.series)/dayfile.PartsPerLimit)
+		}
+	}
+}
+
+// sizeLimit returns retention.max_size in bytes on the disk of a series, or 0 for none.
+func (w *worker) sizeLimit(s series) int64 { return w.Retention.MaxSize.On(w.spaceOf(s).Total) }
+
+func (w *worker) spaceOf(s series) reserve.Space { return reserve.At(w.path(s.Dir)) }
+
+// hasGrown reports whether a limit of size needs a round: since the last call, an open file was
+// cut or has grown by a step, or a minute has begun.
+func (w *worker) hasGrown() bool {
+	if !w.Retention.MaxSize.IsSet() {
+		return false
+	}
+	state := []int64{time.Now().Unix() / 60}
+	for _, s := range journalSeries {
+		if open := w.linked(s); open != nil {
+			state = append(state, int64(open.Sys().(*syscall.Stat_t).Ino), open.Size()/max(w.sizeLimit(s)/stepsPerLimit, 1))
+		}
+	}
+	hasGrown := !slices.Equal(state, w.openState)
+	w.openState = state
+	return hasGrown
+}

@@ -1,0 +1,234 @@
+package daily
+
+import (
+	"crypto/rand"
+	"os"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/dayfile"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/grace"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/reserve"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
+)
+
+// noise returns a text that doesn't compress.
+func noise(kib int) string {
+	data := make([]byte, kib<<10)
+	_, _ = rand.Read(data)
+	return string(data)
+}
+
+// writing makes the worker's own analysis write alerts.json to the named file.
+func writing(t *testing.T, w *worker, name string) {
+	t.Helper()
+	w.OwnsFiles, w.Unused = true, nil
+	check.Must(t, os.Link(w.path(name), w.path(layout.AlertsJSON)))
+}
+
+func onSmallDisk(t *testing.T, size string) *worker {
+	t.Helper()
+	need.Mount.Require(t)
+	w := newWorker(t, nil)
+	check.Must(t, unix.Mount("none", w.Home, "tmpfs", 0, "size="+size))
+	t.Cleanup(func() { check.Must(t, unix.Unmount(w.Home, unix.MNT_DETACH)) })
+	return w
+}
+
+func TestFit_DeletesTheOldestAndSearchableAlertsLast(t *testing.T) {
+	const d, archive = december, "logs/archives/2026/Dec/ossec-archive-16.json"
+	w := newWorker(t, files{
+		d + "15.json.gz": noise(300), d + "16.json.gz": noise(300), d + "16.log.gz": noise(300), archive + ".gz": noise(300), d + "17.json.gz": noise(300),
+	})
+	w.Retention.MaxSize = "1MiB"
+	check.Must(t, runRound(t, w.finishDays, today))
+	for name, isKept := range map[string]bool{d + "15.json": false, archive: false, d + "16.log": true, d + "16.json": true, d + "17.json": true} {
+		wantKept(t, w, name, isKept)
+	}
+	if got := (alertindex.Dir{Home: w.Home}).Pruned().File; got != (dayfile.ID{Day: 20261215}) {
+		t.Errorf("the mark names %v", got)
+	}
+}
+
+func TestFit_CompressesBeforeItDeletes(t *testing.T) {
+	const d = december
+	large := strings.Repeat("an alert\n", 150<<10)
+	w := newWorker(t, files{d + "16.json.gz": noise(500), d + "17.json": large, d + "18.json": large, d + "18-001.json": large})
+	writing(t, w, d+"18-001.json")
+	w.Retention.MaxSize = "1MiB"
+	check.Must(t, runRound(t, w.finishDays, today))
+	for name, isCompressed := range map[string]bool{d + "16.json": true, d + "17.json": true, d + "18.json": true, d + "18-001.json": false} {
+		wantKept(t, w, name, isCompressed)
+	}
+}
+
+func TestFit_DeletesTodaysFirstFilesAndSignsTheRest(t *testing.T) {
+	const d = december
+	w := newWorker(t, files{d + "18.json": noise(600), d + "18-001.json": noise(600), d + "18-002.json": "open"})
+	writing(t, w, d+"18-002.json")
+	w.Retention.MaxSize = "1MiB"
+	check.Must(t, runRound(t, w.finishDays, today))
+	wantKept(t, w, d+"18.json", false)
+	wantKept(t, w, d+"18-001.json", true)
+
+	w.Unused = []string{"alerts.json"}
+	check.Must(t, runRound(t, w.finishDays, today.AddDate(0, 0, 1)))
+	if found := problems(t, w); found != nil || read(t, w, d+"18.json.sum") == "" {
+		t.Errorf("verification: %q", found)
+	}
+}
+
+func TestFit_DeletesOnlyEnoughForACompressionOnAFullDisk(t *testing.T) {
+	const d = december
+	w := onSmallDisk(t, "4m")
+	put(t, w, files{
+		d + "15.json.gz": noise(500), d + "16.json.gz": noise(500), d + "18.json": noise(300) + strings.Repeat("an alert\n", 290<<10), d + "18-001.json": "",
+	})
+	writing(t, w, d+"18-001.json")
+	w.Retention.MaxSize = "50%"
+	check.Must(t, runRound(t, w.finishDays, today))
+	wantKept(t, w, d+"15.json", false)
+	wantKept(t, w, d+"16.json", true)
+	wantKept(t, w, d+"18.json", true)
+}
+
+func TestFit_WarnsBeforeItDeletesUndeliveredAlerts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, _, names := lagging(t, journalSeries[0], 2, 2)
+		put(t, w, files{names[0] + ".gz": noise(1100)})
+		w.Retention.MaxSize = "1MiB"
+		wantText(t, roundNow(t, w), "alerts-expiring:indexer", names[0])
+		wantKept(t, w, names[0], true)
+		advance(minNotice)
+		wantText(t, roundNow(t, w), "alerts-deleted:indexer")
+		wantKept(t, w, names[0], false)
+		wantKept(t, w, names[1], true)
+	})
+}
+
+func TestRun_RestoredRetentionWaitsADayFromTheStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, _, names := lagging(t, journalSeries[0], 10, 0)
+		check.Must(t, grace.Add(w.Home, w.Retention.Limits()))
+		advance(2 * oneDay)
+		for range 2 { // a restart doesn't move the time
+			wantText(t, roundNow(t, w), "retention-waiting", `"retention.alert_days: 7" will delete the files of`, "!archive_days")
+			advance(12*time.Hour - time.Minute)
+		}
+		defer start(t, w)()
+		advance(time.Minute)
+		wantKept(t, w, names[0], true)
+		advance(2 * time.Minute)
+		wantKept(t, w, names[0], false)
+		wantText(t, conditions(w), "!retention-waiting")
+	})
+}
+
+func TestRetain_AnotherValueDoesNotWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, _, names := lagging(t, journalSeries[0], 10, 0)
+		check.Must(t, grace.Add(w.Home, w.Retention.Limits()))
+		w.Retention.AlertDays = 9
+		wantText(t, roundNow(t, w), "!retention-waiting")
+		wantKept(t, w, names[0], false)
+		wantKept(t, w, names[1], true)
+	})
+}
+
+func TestPrune_ConfirmsOnlyWhatWasShown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, l, names := lagging(t, journalSeries[0], 9, 8)
+		put(t, w, files{layout.RetentionWaits: "damaged"})
+		if err := w.finishDays(t.Context(), dateOf(time.Now())); err == nil {
+			t.Error("the damaged file isn't reported")
+		}
+		k := NewKeeper(w.Options)
+		plan, err := k.Prune(t.Context(), Order{})
+		check.Must(t, err)
+		if len(plan.Heaps) != 1 || plan.Heaps[0].Days != 2 || len(plan.Heaps[0].Undelivered) != 1 || len(plan.Waiting) != 2 {
+			t.Fatalf("the plan is %+v", plan)
+		}
+		if _, err := k.Prune(t.Context(), Order{Keep: []string{"1d"}, Consent: plan.Consent()}); err == nil {
+			t.Error("the consent covers another retention")
+		}
+		wantKept(t, w, names[0], true)
+
+		advance(oneDay)
+		_, err = k.Prune(t.Context(), Order{Consent: plan.Consent()})
+		check.Must(t, err)
+		wantKept(t, w, names[1], false)
+		wantKept(t, w, names[2], true)
+		if waits, err := grace.Load(w.Home); len(waits) > 0 || err != nil || len(l.deleted) != 1 {
+			t.Errorf("still waiting: %v, %v; counted as lost: %v", waits, err, l.deleted)
+		}
+	})
+}
+
+func TestPrune_InterruptsARound(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, l, names := lagging(t, journalSeries[0], 3, 0)
+		l.settled = time.Now().Add(time.Hour) // the round waits for it
+		k := NewKeeper(w.Options)
+		go func() { _ = k.Run(t.Context()) }()
+		advance(time.Minute)
+		order := Order{Keep: []string{"2d"}}
+		plan, err := k.Prune(t.Context(), order)
+		check.Must(t, err)
+		order.Consent = plan.Consent()
+		_, err = k.Prune(t.Context(), order)
+		check.Must(t, err)
+		wantKept(t, w, names[0], false)
+		wantKept(t, w, names[1], true)
+	})
+}
+
+func TestMakeRoom_DeletesOnlyExpiredFilesAndOnlyEnough(t *testing.T) {
+	w := onSmallDisk(t, "2m")
+	var names []string
+	for age := 9; age > 5; age-- {
+		names = append(names, journalSeries[0].name(dateOf(time.Now()).AddDate(0, 0, -age), 0))
+		put(t, w, files{names[len(names)-1] + ".gz": noise(505)})
+	}
+	for _, days := range []int{0, 1} {
+		w.Retention.AlertDays = days
+		_, err := NewKeeper(w.Options).MakeRoom()
+		check.Must(t, err)
+		wantKept(t, w, names[0], days == 0)
+		wantKept(t, w, names[1], true)
+	}
+	if space := reserve.At(w.Home); space.IsExhausted() {
+		t.Errorf("the disk has %+v", space)
+	}
+}
+
+func TestMeasureGrowth(t *testing.T) {
+	const d, dayKiB = december, 200
+	w := newWorker(t, files{d + "15.json.gz": noise(dayKiB), d + "16.json.gz": noise(dayKiB), d + "17.json.gz": noise(dayKiB)})
+	for _, tc := range []struct {
+		retention config.RetentionSettings
+		kib       int64
+	}{
+		{config.RetentionSettings{}, 10 * dayKiB},
+		{config.RetentionSettings{AlertDays: 5}, 3 * dayKiB},
+		{config.RetentionSettings{ArchiveDays: 5}, 10 * dayKiB},
+		{config.RetentionSettings{MaxSize: "1MiB"}, 1024 - 3*dayKiB},
+	} {
+		cfg, _ := config.Load(config.LoadOptions{Home: w.Home})
+		cfg.Testudo.Retention = tc.retention
+		var got int64
+		for _, g := range MeasureGrowth(cfg, today) {
+			got += g.After(10) >> 10
+		}
+		if got < tc.kib-2 || got > tc.kib+2 {
+			t.Errorf("with %+v, ten days add %d KiB, want %d", tc.retention, got, tc.kib)
+		}
+	}
+}

@@ -1,0 +1,237 @@
+package daily
+
+import (
+	"os"
+	"slices"
+	"syscall"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/dayfile"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+)
+
+// This file lists a home's dated files, and decides which of them a retention doesn't keep.
+
+// shelf holds the days of one series, the oldest first.
+type shelf struct {
+	series
+	all    []*day
+	past   []*day // the days that are over
+	isLate bool   // the analysis may still write to a past day
+
+	// With Options.OwnsFiles; each may be nil.
+	open *part // the file that is being written
+	cut  *day  // the earlier files of its day
+}
+
+// stock holds the shelves in the order of journalSeries.
+type stock []*shelf
+
+// takeStock lists the journal's files. After an error, the unreadable series are empty.
+func (w *worker) takeStock(today time.Time) (stock, error) {
+	var failed failures
+	shelves := make(stock, len(journalSeries))
+	for i, s := range journalSeries {
+		days, _, err := s.list(w.Home)
+		failed.add(err)
+		for _, d := range days {
+			w.measure(d)
+		}
+		shelves[i] = w.shelve(s, days, today)
+	}
+	return shelves, failed.first
+}
+
+func (w *worker) shelve(s series, days []*day, today time.Time) *shelf {
+	sh := &shelf{series: s, all: days}
+	end := today
+	if open, ok := w.openDay(s, days); ok && open.Before(today) {
+		end = open
+		sh.isLate = true
+	}
+	for _, d := range days {
+		if d.date.Before(end) {
+			sh.past = append(sh.past, d)
+		} else if d.date.Equal(end) && w.OwnsFiles {
+			w.findOpen(sh, d)
+		}
+	}
+	// If yesterday has no log file, add an empty day, so that it still gets a checksum
+	// file, as in Wazuh.
+	yesterday := today.AddDate(0, 0, -1)
+	if !sh.isLate && len(sh.past) > 0 && sh.past[len(sh.past)-1].date.Before(yesterday) {
+		sh.past = append(sh.past, &day{series: s, date: yesterday})
+	}
+	return sh
+}
+
+// findOpen sets sh.open and sh.cut, which share the parts of d.
+func (w *worker) findOpen(sh *shelf, d *day) {
+	link := w.linked(d.series)
+	open := slices.IndexFunc(d.names(), func(name string) bool {
+		info, err := os.Stat(w.path(name))
+		return err == nil && os.SameFile(link, info)
+	})
+	if open >= 0 {
+		sh.open = &d.parts[open]
+	}
+	if open > 0 {
+		sh.cut = d.with(d.parts[:open:open]...)
+	}
+}
+
+// with returns a day that has only some of d's files.
+func (d *day) with(parts ...part) *day { return &day{series: d.series, date: d.date, parts: parts} }
+
+// measure sets the sizes and times of a day's files.
+func (w *worker) measure(d *day) {
+	for i := range d.parts {
+		p := &d.parts[i]
+		p.bytes = 0
+		for _, suffix := range p.suffixes() {
+			if info, err := os.Stat(w.path(d.name(d.date, p.number) + suffix)); err == nil {
+				p.bytes += info.Size()
+				p.changed = info.ModTime()
+			}
+		}
+		if index, exists := w.indexOf(d.series); exists {
+			p.bytes += index.IndexBytes(d.id(*p))
+		}
+	}
+}
+
+// indexOf returns the search index of a series, if it has one.
+func (w *worker) indexOf(s series) (_ alertindex.Dir, exists bool) {
+	isArchives := s == series(dayfile.ArchivesJSON)
+	return alertindex.Dir{Home: w.Home, Archives: isArchives}, isArchives || s == series(dayfile.AlertsJSON)
+}
+
+func (d *day) id(p part) dayfile.ID { return dayfile.ID{Day: dayfile.DayOf(d.date), Number: p.number} }
+
+// lastID identifies the day's last file.
+func (d *day) lastID() dayfile.ID {
+	if len(d.parts) == 0 {
+		return d.id(part{})
+	}
+	return d.id(d.parts[len(d.parts)-1])
+}
+
+func bytesOf(days ...*day) (sum int64) {
+	for _, d := range days {
+		for _, p := range d.parts {
+			sum += p.bytes
+		}
+	}
+	return sum
+}
+
+// keepDays returns the number of past days that r keeps of a series, and the setting for it.
+func keepDays(r config.RetentionSettings, s series) (int, config.Limit) {
+	switch s.Dir {
+	case layout.ArchivesDir:
+		return r.ArchiveDays, config.DaysLimit(config.ArchiveDaysSetting, r.ArchiveDays)
+	case layout.FirewallDir:
+		return r.FirewallDays, config.DaysLimit(config.FirewallDaysSetting, r.FirewallDays)
+	}
+	return r.AlertDays, config.DaysLimit(config.AlertDaysSetting, r.AlertDays)
+}
+
+// surplus is a day, or a part of one, that a limit doesn't keep.
+type surplus struct {
+	*day
+	limit    config.Limit
+	daysLeft int // until it expires; 0 or less if it has
+}
+
+// ageing returns the days that have expired, or will within the time of a warning. If byDate
+// isn't set, it counts the days that have files.
+func (st stock) ageing(r config.RetentionSettings, today time.Time, byDate bool) (found []surplus) {
+	for _, sh := range st {
+		keep, limit := keepDays(r, sh.series)
+		warning := min(maxNoticeDays, (keep+1)/2) // a short retention must leave time for ordinary deliveries
+		for i, d := range sh.past {
+			// With checksums, every day on which the node ran has a file. Counting these days
+			// means that a clock that jumps far ahead deletes only one day, not all of them.
+			age := len(sh.past) - i
+			if byDate {
+				age = int(today.Sub(d.date) / oneDay)
+			}
+			if left := keep + 1 - age; keep > 0 && left <= warning {
+				found = append(found, surplus{d, limit, left})
+			}
+		}
+	}
+	return found
+}
+
+// byDisk groups the shelves by the devices of their directories.
+func (w *worker) byDisk(st stock) map[uint64]stock {
+	disks := map[uint64]stock{}
+	for _, sh := range st {
+		var dir syscall.Stat_t
+		if syscall.Stat(w.path(sh.Dir), &dir) == nil {
+			disks[dir.Dev] = append(disks[dir.Dev], sh)
+		}
+	}
+	return disks
+}
+
+// oversize returns the files that must go for the others to fit into a limit, the oldest of each
+// disk first. It counts the days in gone as deleted.
+func (w *worker) oversize(st stock, limit config.SizeLimit, gone []surplus) (found []surplus) {
+	isGone := map[*day]bool{}
+	for _, s := range gone {
+		isGone[s.day] = true
+	}
+	for _, disk := range w.byDisk(st) {
+		most := limit.On(w.spaceOf(disk[0].series).Total)
+		files, used := disk.deletable(isGone)
+		for ; most > 0 && used > most && len(files) > 0; files = files[1:] {
+			found = append(found, surplus{day: files[0], limit: limit.Limit()})
+			used -= bytesOf(files[0])
+		}
+	}
+	return found
+}
+
+// deletable returns each finished file as a day of its own, in the order of deletion, and the size
+// of all files. Within one date, alerts.json comes last, because searches read it.
+func (st stock) deletable(isGone map[*day]bool) (files []*day, used int64) {
+	for _, sh := range slices.Backward(st) {
+		used += bytesOf(sh.all...)
+		for _, d := range append(slices.Clip(sh.past), sh.cut) {
+			switch {
+			case d == nil:
+			case isGone[d]:
+				used -= bytesOf(d)
+			case len(d.parts) == 0 && d.signed:
+				files = append(files, d)
+			default:
+				for _, p := range d.parts {
+					files = append(files, d.with(p))
+				}
+			}
+		}
+	}
+	slices.SortStableFunc(files, func(a, b *day) int { return a.date.Compare(b.date) })
+	return files, used
+}
+
+// exceeds reports whether the files that can't be deleted are more than a limit allows.
+func (w *worker) exceeds(st stock, limit config.SizeLimit) bool {
+	for _, disk := range w.byDisk(st) {
+		files, used := disk.deletable(nil)
+		if limit.IsSet() && used-bytesOf(files...) > limit.On(w.spaceOf(disk[0].series).Total) {
+			return true
+		}
+	}
+	return false
+}
+
+// unkept returns the files that r doesn't keep now. Each series has its oldest file first.
+func (w *worker) unkept(st stock, r config.RetentionSettings, today time.Time, byDate bool) []surplus {
+	expired := slices.DeleteFunc(st.ageing(r, today, byDate), func(s surplus) bool { return s.daysLeft > 0 })
+	return append(expired, w.oversize(st, r.MaxSize, expired)...)
+}

@@ -1,0 +1,38 @@
+package forward
+
+import (
+	"cmp"
+	"os"
+	"path"
+	"path/filepath"
+
+	"testudo/internal/installation/layout"
+)
+
+// Positions tells a retention which files the destinations of a stopped node still need.
+type Positions struct{ all forwarders }
+
+// LoadPositions reads the saved positions of a home. A destination whose position is unreadable
+// needs all files.
+func LoadPositions(home string) (p Positions) {
+	entries, _ := os.ReadDir(filepath.Join(home, layout.NotifyPositions)) // without it, no destination has run
+	for _, entry := range entries {
+		if path.Ext(entry.Name()) != stateSuffix {
+			continue
+		}
+		saved, _ := savedState(path.Join(layout.NotifyPositions, entry.Name())).LoadFrom(home)
+		_, source, _ := splitStateFile(entry.Name())
+		d := Destination{Name: cmp.Or(saved.Destination, entry.Name()), Source: source}
+		p.all = append(p.all, &Forwarder{d: d, done: saved.position})
+	}
+	return p
+}
+
+// WaitingFor is like Pool.WaitingFor.
+func (p Positions) WaitingFor(path string) []string { return p.all.waitingFor(path) }
+
+// IsSettled returns true, because saved positions don't move.
+func (Positions) IsSettled() bool { return true }
+
+// CountDeleted does nothing. A destination reports a missing file when its node runs again.
+func (Positions) CountDeleted([]string) {}
