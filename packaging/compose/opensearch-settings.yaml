@@ -5,3 +5,6 @@ mail:
 indexer:
   hosts: [http://opensearch:9200]
   alerts: true
+# Without a retention nothing is deleted, and the disk fills in time (docs/disk.md). The limit is
+# that of each node, and the three share one disk.
+#retention: {max_size: 20%} # of the disk, or a size such as 20GiB; also alert_days: 365

@@ -32,6 +32,8 @@ files: {}
 # The content of etc/testudo.yaml.
 settings:
   mail: {tls: auto}
+  # Without a retention nothing is deleted, and each volume fills in time (docs/disk.md).
+  #retention: {max_size: 70%} # of the volume, or a size such as 7GiB; also alert_days: 365
 # A ConfigMap of your own, in place of files and settings. In its keys, __ stands for a slash.
 existingConfigMap: ""
 

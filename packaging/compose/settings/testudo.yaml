@@ -3,3 +3,6 @@
 trusted_proxies: [172.29.151.10]
 mail:
   tls: auto
+# Without a retention nothing is deleted, and the disk fills in time (docs/disk.md). The limit is
+# that of each node, and the three share one disk.
+#retention: {max_size: 20%} # of the disk, or a size such as 20GiB; also alert_days: 365
