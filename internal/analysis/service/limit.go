@@ -58,8 +58,9 @@ func spread(amount, slot int) int {
 func (l *limiter) reserve(slot int) int { return spread(l.maximum-l.maximum/2, slot) }
 
 // take returns credits for at least one and at most wanted() events, which must be positive.
-// If it has to wait for them, it returns 0 once ctx ends.
-func (l *limiter) take(ctx context.Context, wanted func() int) int {
+// If it has to wait for them, it calls meanwhile for as long as that returns true, and returns 0
+// once ctx ends.
+func (l *limiter) take(ctx context.Context, wanted func() int, meanwhile func() bool) int {
 	if l == nil {
 		return min(wanted(), maxBatch)
 	}
@@ -73,6 +74,9 @@ func (l *limiter) take(ctx context.Context, wanted func() int) int {
 	l.mu.Unlock()
 	l.held.Start()
 	defer l.held.Stop()
+	for hasWork := true; hasWork && len(w.granted) == 0 && ctx.Err() == nil; {
+		hasWork = meanwhile()
+	}
 	select {
 	case n := <-w.granted:
 		return n

@@ -21,7 +21,7 @@ func TestLimiter(t *testing.T) {
 			)
 			began, slots := time.Now(), make([]int, 60*slotsPerSecond)
 			take := func(wanted int) int {
-				n := l.take(ctx, func() int { return wanted })
+				n := l.take(ctx, func() int { return wanted }, noWork)
 				mu.Lock()
 				defer mu.Unlock()
 				slots[min(len(slots)-1, int(time.Since(began)*slotsPerSecond/time.Second))] += n
@@ -66,7 +66,7 @@ func TestLimiter_OneEventASecond(t *testing.T) {
 		tasks.Go(func() { _ = l.run(ctx) })
 		for i := range got {
 			tasks.Go(func() {
-				for l.take(ctx, func() int { return 5 }) > 0 {
+				for l.take(ctx, func() int { return 5 }, noWork) > 0 {
 					got[i]++
 				}
 			})
@@ -79,7 +79,9 @@ func TestLimiter_OneEventASecond(t *testing.T) {
 }
 
 func TestLimiter_NoMaximum(t *testing.T) {
-	if got := newLimiter(0, 0).take(t.Context(), func() int { return 7 }); got != 7 {
+	if got := newLimiter(0, 0).take(t.Context(), func() int { return 7 }, noWork); got != 7 {
 		t.Errorf("got %d of 7", got)
 	}
 }
+
+func noWork() bool { return false }

@@ -31,7 +31,7 @@ func (s *Service) use(rules *ruleset.Ruleset) {
 	s.rules.Store(rules)
 	for _, w := range s.workers {
 		if w.busy.TryLock() { // update idle workers now, so that the old ruleset can be freed
-			w.engine.Update()
+			w.updateRules()
 			w.busy.Unlock()
 		}
 	}

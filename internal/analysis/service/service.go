@@ -52,7 +52,7 @@ type Config struct {
 	Log        *slog.Logger     // nil disables logging
 
 	// Modules creates a decoder for the messages that aren't log lines; each worker gets
-	// its own. If Modules is nil, these messages are only archived.
+	// its own (see forker). If Modules is nil, these messages are only archived.
 	Modules func() module.Decoder
 	// BeforeDiff is engine.Options.BeforeDiff.
 	BeforeDiff func(agentID string)
@@ -192,7 +192,7 @@ func New(c Config) (*Service, error) {
 	}
 	for i := range n {
 		s.workers = append(s.workers, &worker{
-			service: s, index: i, memo: s.spool.Memo(), limit: min(max(1, options.Queues.Event/n), maxBatch),
+			service: s, index: i, limit: min(max(1, options.Queues.Event/n), maxBatch),
 			counter: counter{agents: make(map[string]*agentCounts)},
 		})
 	}

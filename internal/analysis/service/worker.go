@@ -3,9 +3,7 @@ package service
 import (
 	"bytes"
 	"context"
-	"log/slog"
-	"runtime/debug"
-	"strings"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -31,13 +29,16 @@ type worker struct {
 	analysing context.Context // the worker goes on with its backlog
 	storing   context.Context // for database requests
 
-	busy    sync.Mutex // held while a batch is analysed
-	engine  *engine.Worker
-	modules module.Decoder // nil without Config.Modules
+	busy    sync.Mutex     // held while an analyser runs
+	engine  *engine.Worker // each analyser has a fork
+	modules module.Decoder // likewise; nil without Config.Modules
 	output  *output.Worker
-	memo    spool.Memo
-	event   event.Event
 	batch   spool.Batch
+	spare   []*analyser
+
+	size        int         // events in the next batch; below limit after a batch has ended early
+	slow        []slowEvent // oldest first
+	isOldestDue bool        // see nextSlow
 
 	taking   sync.Mutex  // held while batch is filled
 	hasBatch atomic.Bool // batch is being analysed
@@ -74,36 +75,62 @@ func (w *worker) run() {
 	if s.isPaused() && !wakeup.Wait(w.fed, s.resumed) {
 		return
 	}
+	defer w.stopAnalysers()
 	wanted := func() int { return s.spool.Waiting(w.index) }
-	for w.analysing.Err() == nil {
+	w.size = w.limit
+	for credits := 0; w.analysing.Err() == nil; {
 		isFed := w.fed.Err() == nil
-		if wanted() > 0 {
-			if s.limit.isUsedUp() {
-				s.spool.Unthrottle(w.index)
+		switch {
+		case len(w.slow) < maxSlow && wanted() > 0:
+			if credits == 0 {
+				credits = w.takeCredits(wanted)
 			}
-			n := s.limit.take(w.fed, wanted)
-			if n == 0 {
+			if credits == 0 {
 				return
 			}
-			for n > 0 && w.analysing.Err() == nil {
-				n -= w.analyseBatch(min(n, w.limit))
-			}
-			continue
-		}
-		if !isFed {
+			start := time.Now()
+			credits -= w.analyseBatch(min(credits, w.size))
+			w.continueSlow(min(time.Since(start), slowTurn))
+		case len(w.slow) > 0:
+			w.useIdleTime()
+		case isFed:
+			w.rest()
+		default:
 			return
-		}
-		if s.spool.Rest(w.index) {
-			s.output.Journal().NoteIdle()
-		}
-		select {
-		case <-s.spool.Arrived(w.index):
-		case <-w.fed.Done():
 		}
 	}
 }
 
-// analyseBatch takes up to limit events from the spool, and returns how many it took.
+// takeCredits waits until the limit of events allows some. It returns 0 if the service stops first.
+func (w *worker) takeCredits(wanted func() int) int {
+	s := w.service
+	if s.limit.isUsedUp() {
+		s.spool.Unthrottle(w.index)
+	}
+	return s.limit.take(w.fed, wanted, w.useIdleTime)
+}
+
+// useIdleTime gives the slow events a turn, and reports whether any are left.
+func (w *worker) useIdleTime() bool {
+	w.continueSlow(slowTurn)
+	runtime.Gosched() // the readers of events and the writer of alerts may need this processor
+	return len(w.slow) > 0
+}
+
+// rest waits for events.
+func (w *worker) rest() {
+	s := w.service
+	if s.spool.Rest(w.index) {
+		s.output.Journal().NoteIdle()
+	}
+	select {
+	case <-s.spool.Arrived(w.index):
+	case <-w.fed.Done():
+	}
+}
+
+// analyseBatch takes up to limit events from the spool, and returns how many of them it has begun.
+// A batch ends early at a slow event, or after much work. Its other events go back to the spool.
 func (w *worker) analyseBatch(limit int) int {
 	w.taking.Lock()
 	taken := w.service.spool.Take(w.index, limit, &w.batch)
@@ -112,115 +139,40 @@ func (w *worker) analyseBatch(limit int) int {
 	defer w.hasBatch.Store(false)
 	w.busy.Lock()
 	defer w.busy.Unlock()
-	w.engine.Update()
+	w.updateRules()
+	a := w.idleAnalyser()
+	a.events = w.batch.Events
+	w.advance(a)
+	finished := taken - len(a.events)
+	if len(a.events) == 0 {
+		w.size = min(w.size+taken, w.limit)
+		w.retire(a)
+		return taken
+	}
+	w.size = max(finished, 1) // with smaller shares, the next batch reaches more senders
+	if !a.isPaused {
+		w.service.spool.PutBack(a.events)
+		w.retire(a)
+		return finished
+	}
+	w.slow = append(w.slow, slowEvent{analyser: a, release: w.service.spool.Hold(a.events)})
+	a.events = a.events[:1]
+	w.taking.Lock()
+	defer w.taking.Unlock()
+	w.batch = spool.Batch{} // the slow event still uses the old buffer
+	return finished + 1
+}
+
+// advance runs an analyser until it pauses or ends its batch, and passes on its output. The caller
+// holds w.busy.
+func (w *worker) advance(a *analyser) {
 	start := time.Now()
 	w.output.Clock = start
-	for _, e := range w.batch.Events {
-		if w.analysing.Err() != nil {
-			break // the others stay in the spool
-		}
-		w.analyse(w.storing, e)
-	}
+	a.isPaused, _ = a.resume()
 	w.output.Flush()
 	// The master would count an event twice if it were analysed again after a crash.
-	if w.engine.HasSightings() && w.service.output.Journal().Commit() {
-		w.engine.ShareSightings()
+	if a.engine.HasSightings() && w.service.output.Journal().Commit() {
+		a.engine.ShareSightings()
 	}
 	w.service.worked.Add(int64(time.Since(start)))
-	return taken
-}
-
-// finish adds the current event to the output's batch, unless that is done already.
-func (w *worker) finish() {
-	tickets := w.memo.Tickets()
-	if len(tickets) > 0 && w.service.spool.IsReplay(tickets[0]) {
-		w.service.spool.EndReplay(tickets[0])
-	}
-	w.output.Finish(tickets, w.engine.Changes())
-}
-
-func (w *worker) analyse(ctx context.Context, stored spool.Event) {
-	message, received := stored.Message, time.Unix(0, stored.Received)
-	if message != "" && kinds[message[0]].isModule && kinds[message[0]].from != fromEventChannel {
-		message = strings.Clone(message) // these decoders may queue parts of it for the database
-	}
-	w.memo.Begin(stored.Ticket)
-	defer func() {
-		if v := recover(); v != nil { // a panic is a bug, but it should cost only this one event
-			w.output.Cut()
-			w.counter.refuse(len(message))
-			w.service.noteDropped(slog.LevelError, "panic", "Analysing an event caused a panic; the event is skipped.", message,
-				slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
-		}
-		w.finish()
-		if w.event.Cut != 0 {
-			w.service.noteCuts(&w.event, message)
-		}
-	}()
-	e := &w.event
-	if err := e.Parse(message, received, w.service.shortHost); err != nil {
-		w.counter.refuse(len(message))
-		w.service.refuse(err, message)
-		return
-	}
-	e.Memo, e.IsReplay = &w.memo, w.service.spool.IsReplay(stored.Ticket)
-	if e.IsReplay && !w.service.spool.BeginReplay(stored.Ticket) {
-		w.counter.refuse(len(message))
-		w.service.noteDropped(slog.LevelError, "crash", "The node has crashed repeatedly while it analysed one event; the event is skipped.", message)
-		return
-	}
-	o := outcome{from: componentOf(e.Kind, e.Location)}
-	var v event.Verdict
-	switch {
-	case !kinds[e.Kind].isModule:
-		v = w.engine.Process(e)
-		o.processed = !v.Dropped
-		if v.Dropped {
-			w.service.noteFirewall(message)
-		}
-	case w.modules != nil:
-		toRules, err := w.modules.Decode(ctx, e)
-		if o.failed = err != nil; o.failed {
-			w.service.noteUndecoded(e, o.from, err)
-		}
-		if !toRules {
-			w.service.output.CountConsumed(e.Kind)
-			w.counter.count(e, len(message), o)
-			return
-		}
-		v = w.engine.Evaluate(e)
-		o.processed = true
-	}
-	var findings []engine.Finding
-	if o.processed || v.Dropped {
-		findings = w.engine.Sigma(e)
-	}
-	responds := w.service.prepareResponse(stored.Ticket, e, &v)
-	w.finish()
-	var responding []*engine.Finding
-	o.alerts, responding = w.service.addFindings(w.output, stored.Ticket, findings)
-	w.output.Write(e, &v)
-	if responds {
-		w.service.respond(ctx, w.output, w.output.Position(), e, &v, false)
-	}
-	w.service.respondTo(ctx, w.output, responding, false)
-	if e.GaveUp != nil {
-		w.reportGaveUp(e)
-	}
-	w.service.outcome(e, &v, &o)
-	w.counter.count(e, len(message), o)
-}
-
-// outcome records in o whether the event goes to the alerts, the archives and the firewall
-// log.
-func (s *Service) outcome(e *event.Event, v *event.Verdict, o *outcome) {
-	if v.Dropped {
-		return
-	}
-	a := s.settings.Load()
-	if s.output.Renderer().IsAlert(v.Rule) {
-		o.alerts++
-	}
-	o.archived = a.TextArchives || a.JSONArchives
-	o.writtenFirewall = a.Options.LogFirewall && e.IsFirewall() && e.HasFirewallFields()
 }

@@ -26,9 +26,11 @@ type sender struct {
 	name    string
 	queue   *queue
 	entries []entry
+	storage []entry  // starts where the array of entries starts
 	few     [8]entry // storage for the first entries
 	bytes   int
 	since   uint32 // Unix time from which it has had waiting events
+	isHeld  bool   // see Hold
 
 	due       int64            // Unix nanoseconds until which it can be throttled
 	hasWaited bool             // Pace has blocked for it
@@ -38,7 +40,8 @@ type sender struct {
 // queue holds the senders of one worker.
 type queue struct {
 	turns   []*sender // in the order of their next turns
-	waiting int       // events
+	waiting int       // events of these senders
+	held    int       // events of the held senders, which have no turns
 	arrived chan struct{}
 	work    int  // see announce
 	isAwake bool // woken since the last Rest
@@ -50,22 +53,36 @@ type queue struct {
 // has no waiting events.
 func (s *Spool) enqueue(from *sender, name []byte, e entry) *sender {
 	if from == nil {
-		if last := len(s.spareSenders) - 1; last >= 0 {
-			from, s.spareSenders = s.spareSenders[last], s.spareSenders[:last]
-		} else {
-			from = new(sender)
-		}
-		*from = sender{name: string(name), queue: &s.queues[s.o.Worker(name)], since: e.second, entries: from.few[:0]}
-		s.senders[from.name] = from
-		from.queue.turns = append(from.queue.turns, from)
+		from = s.addSender(name, e.second)
 	}
+	isFull := len(from.entries) == cap(from.entries)
 	from.entries = append(from.entries, e)
+	if isFull {
+		from.storage = from.entries
+	}
 	from.bytes += int(e.size)
-	from.queue.waiting++
+	if from.isHeld {
+		from.queue.held++
+	} else {
+		from.queue.waiting++
+	}
 	return from
 }
 
-// Waiting returns the number of events that a worker has yet to take.
+// addSender returns a new sender, which has the last turn.
+func (s *Spool) addSender(name []byte, since uint32) (from *sender) {
+	if last := len(s.spareSenders) - 1; last >= 0 {
+		from, s.spareSenders = s.spareSenders[last], s.spareSenders[:last]
+	} else {
+		from = new(sender)
+	}
+	*from = sender{name: string(name), queue: &s.queues[s.o.Worker(name)], since: since, entries: from.few[:0], storage: from.few[:0]}
+	s.senders[from.name] = from
+	from.queue.turns = append(from.queue.turns, from)
+	return from
+}
+
+// Waiting returns the number of events that a worker can take.
 func (s *Spool) Waiting(worker int) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -151,25 +168,36 @@ func (s *Spool) pick(q *queue, limit int, b *Batch) (bytes int, isAll bool) {
 		from := q.turns[0]
 		share := min(turn, limit-len(b.taken))
 		for ; share > 0 && len(from.entries) > 0 && bytes < maxBatchBytes; share-- {
-			e := from.entries[0]
+			e := from.pop()
 			b.taken = append(b.taken, taken{e, s.segments[e.segment].data})
 			bytes += int(e.size)
-			from.entries = from.entries[1:]
-			from.bytes -= int(e.size)
-			q.waiting--
-		}
-		if from.hasWaited && !s.mustWait(from) {
-			from.resumed.Notify()
 		}
 		q.turns[0] = nil
 		q.turns = q.turns[1:]
-		if len(from.entries) > 0 {
-			q.turns = append(q.turns, from)
-		} else {
-			s.removeSender(from)
-		}
+		s.endTurn(from)
 	}
 	return bytes - len(b.taken)*recordHeader, q.waiting == 0
+}
+
+// pop removes the oldest entry, and returns it.
+func (from *sender) pop() entry {
+	e := from.entries[0]
+	from.entries = from.entries[1:]
+	from.bytes -= int(e.size)
+	from.queue.waiting--
+	return e
+}
+
+// endTurn gives a sender the last turn, or removes it if it has no more events.
+func (s *Spool) endTurn(from *sender) {
+	if from.hasWaited && !s.mustWait(from) {
+		from.resumed.Notify()
+	}
+	if len(from.entries) > 0 {
+		from.queue.turns = append(from.queue.turns, from)
+	} else {
+		s.removeSender(from)
+	}
 }
 
 // maxSpareSenders bounds the senders that are kept for reuse. Most exist for a few events only.
@@ -178,7 +206,7 @@ const maxSpareSenders = 1024
 func (s *Spool) removeSender(from *sender) {
 	delete(s.senders, from.name)
 	if len(s.spareSenders) < maxSpareSenders {
-		from.entries = nil
+		from.entries, from.storage = nil, nil
 		s.spareSenders = append(s.spareSenders, from)
 	}
 }

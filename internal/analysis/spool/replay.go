@@ -16,6 +16,12 @@ func (s *Spool) BeginReplay(event Ticket) bool {
 	return mayTry
 }
 
+// PauseReplay takes back the last BeginReplay, so that a crash during another event doesn't count
+// against this event.
+func (s *Spool) PauseReplay(event Ticket) {
+	s.changeState(event, func(state *byte) { *state-- })
+}
+
 // EndReplay records that the process has survived an event. Call it before the event can be committed.
 func (s *Spool) EndReplay(event Ticket) {
 	s.changeState(event, func(state *byte) { *state = isWaiting })

@@ -131,7 +131,9 @@ func (s *Spool) add(ctx context.Context, message []byte, o origin) error {
 			s.stored++
 			from = s.enqueue(from, name, records[0].entry())
 			from.charge(now)
-			s.announce(from.queue, len(message), now)
+			if !from.isHeld {
+				s.announce(from.queue, len(message), now)
+			}
 			if o.source != "" {
 				s.setPosition(records[1].note())
 			}
@@ -147,7 +149,7 @@ func (s *Spool) add(ctx context.Context, message []byte, o origin) error {
 // Statistics describes a Spool.
 type Statistics struct {
 	Stored      uint64 // events stored since Open
-	Waiting     int    // events that no worker has taken yet
+	Waiting     int    // events that no worker has taken yet, or that are held
 	Unfinished  int    // records that no commit has finished yet, except for positions
 	Used, Limit int64  // bytes
 	Damaged     uint64 // bytes skipped since Open
@@ -159,7 +161,7 @@ func (s *Spool) Statistics() Statistics {
 	defer s.mu.Unlock()
 	st := Statistics{Stored: s.stored, Used: s.used, Limit: s.limit, Damaged: s.damaged, Unfinished: -len(s.positions)}
 	for i := range s.queues {
-		st.Waiting += s.queues[i].waiting
+		st.Waiting += s.queues[i].waiting + s.queues[i].held
 	}
 	for _, g := range s.segments {
 		if g != nil {

@@ -148,7 +148,7 @@ var escaped = regexp.MustCompile(`\\.`)
 func (c *checker) checkCaptures(d *decoder) {
 	p := d.regex.pattern
 	alternatives := patternKey{p.Language(), p.String()}.alternatives()
-	_, captured, _ := p.Find(unrelatedLog, nil)
+	_, captured, _ := p.Find(unrelatedLog, nil, nil)
 	if i := slices.Index(captured, unrelatedLog); i >= 0 && i < len(d.order) && len(alternatives) > 1 {
 		c.report(takesWholeLine, d.place("regex"), "An alternative of the regex matches any text. In logs that the others don't match, field %s gets the whole line, or all of it after the offset.", d.order[i]).
 			advise(`A | splits the whole pattern. Repeat the fixed text in each alternative: key=(\S+) |key=(\S+)$.`)

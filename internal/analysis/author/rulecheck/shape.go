@@ -161,7 +161,7 @@ func (s *shape) beginsWithMatchOf(other *shape) bool {
 	}
 	for _, o := range s.outlines {
 		start := strings.Trim(prefix(o), marks)
-		if end, ok := other.pattern.End(start); !ok || end >= len(start)-1 || !other.pattern.Match(start+"\n") {
+		if end, ok := other.pattern.End(start, nil); !ok || end >= len(start)-1 || !other.pattern.Match(start+"\n") {
 			return false
 		}
 	}

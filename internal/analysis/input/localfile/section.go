@@ -62,7 +62,7 @@ func (s *section) accepts(text string) bool {
 // mayMatch is like p.Match, but also returns true if the search gave up at its limit.
 // Otherwise an attacker could get an event filtered out by padding it.
 func mayMatch(p *match.Pattern, text string) bool {
-	end, ok := p.End(text)
+	end, ok := p.End(text, nil)
 	return ok || end == match.GaveUp
 }
 

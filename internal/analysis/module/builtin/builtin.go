@@ -46,25 +46,40 @@ func (s *Set) Hosts() *hostinfo.Decoder { return s.hosts }
 
 // Worker returns a decoder for all kinds of messages. It is not safe for concurrent use.
 func (s *Set) Worker() module.Decoder {
-	return byKind{
+	return s.worker(fim.New(s.o.Env, s.o.Settings.FileIntegrity), syscollector.New(s.o.Env))
+}
+
+func (s *Set) worker(files *fim.Decoder, inventory *syscollector.Decoder) *byKind {
+	return &byKind{s, files, inventory, map[byte]module.Decoder{
 		'3': s.hosts,
 		'5': dbsync.New(s.o.Env),
-		'8': fim.New(s.o.Env, s.o.Settings.FileIntegrity),
+		'8': files,
 		'9': rootcheck.New(s.o.Env),
-		'd': syscollector.New(s.o.Env),
+		'd': inventory,
 		'e': ciscat.New(s.o.Env),
 		'f': winevent.New(),
 		'p': sca.New(s.o.Env),
 		'u': upgrade.New(s.o.Env),
-	}
+	}}
 }
 
 // byKind maps the first byte of a message to its decoder.
-type byKind map[byte]module.Decoder
+type byKind struct {
+	set       *Set
+	files     *fim.Decoder
+	inventory *syscollector.Decoder
+	decoders  map[byte]module.Decoder
+}
+
+// Fork returns a decoder with buffers of its own, which shares the knowledge of k about agents'
+// scans. The two must not run at the same time.
+func (k *byKind) Fork() module.Decoder {
+	return k.set.worker(k.files.Fork(), k.inventory.Fork())
+}
 
 // Decode implements module.Decoder. It leaves events of other kinds unchanged.
-func (k byKind) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
-	d := k[e.Kind]
+func (k *byKind) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
+	d := k.decoders[e.Kind]
 	switch {
 	case d == nil:
 		return true, nil

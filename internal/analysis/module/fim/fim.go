@@ -51,6 +51,11 @@ func New(env module.Env, settings config.FileIntegrity) *Decoder {
 	return &Decoder{database: env.Database, settings: settings, scanEnds: make(map[string]int64)}
 }
 
+// Fork returns a Decoder with buffers of its own, which shares the state of scans with d.
+func (d *Decoder) Fork() *Decoder {
+	return &Decoder{database: d.database, settings: d.settings, scanEnds: d.scanEnds}
+}
+
 // Decode implements module.Decoder. A change goes on to the rules even if it can't be
 // stored.
 func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {

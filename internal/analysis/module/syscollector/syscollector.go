@@ -35,6 +35,11 @@ func New(env module.Env) *Decoder {
 	return &Decoder{database: env.Database, failed: map[scanKey]int{}}
 }
 
+// Fork returns a Decoder with buffers of its own, which shares the state of scans with d.
+func (d *Decoder) Fork() *Decoder {
+	return &Decoder{database: d.database, failed: d.failed}
+}
+
 // Decode implements module.Decoder.
 func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
 	e.Decoder = identity

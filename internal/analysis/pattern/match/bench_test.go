@@ -96,7 +96,7 @@ func BenchmarkOSRegex(b *testing.B) {
 			b.Fatal(err)
 		}
 		groups := make([]string, 0, 16)
-		b.Run(pattern, func(b *testing.B) { measure(b, func(i int) { p.Find(lines[i%len(lines)], groups) }) })
+		b.Run(pattern, func(b *testing.B) { measure(b, func(i int) { p.Find(lines[i%len(lines)], groups, nil) }) })
 	}
 }
 

@@ -44,7 +44,7 @@ func checkAnswer(t *testing.T, line int, language Language, want answer) {
 		return
 	}
 	if want.Groups != nil || want.Captures {
-		end, groups, ok := p.Find(want.Text, nil)
+		end, groups, ok := p.Find(want.Text, nil, nil)
 		if ok != want.Match || ok && (end != *want.End || !slices.Equal(groups, want.Groups)) {
 			t.Errorf("line %d: Find(%q, %q) = %d, %q, %t", line, want.Pattern, want.Text, end, groups, ok)
 		}
@@ -55,7 +55,7 @@ func checkAnswer(t *testing.T, line int, language Language, want answer) {
 	if got := p.Match(want.Text); got != want.Match {
 		t.Errorf("line %d: Match(%q, %q) = %t", line, want.Pattern, want.Text, got)
 	}
-	if end, ok := p.End(want.Text); ok != want.Match || ok && want.End != nil && end != *want.End {
+	if end, ok := p.End(want.Text, nil); ok != want.Match || ok && want.End != nil && end != *want.End {
 		t.Errorf("line %d: End(%q, %q) = %d, %t", line, want.Pattern, want.Text, end, ok)
 	}
 }

@@ -62,8 +62,8 @@ type Pattern struct {
 type program interface {
 	Needs() [][]string
 	Match(text string) bool
-	End(text string) (end int, ok bool)
-	Find(text string, groups []string) (end int, found []string, ok bool)
+	End(text string, meter *Meter) (end int, ok bool)
+	Find(text string, groups []string, meter *Meter) (end int, found []string, ok bool)
 }
 
 // Compile compiles a pattern. An error describes the problem but doesn't quote the
@@ -95,24 +95,31 @@ func Compile(language Language, pattern string) (*Pattern, error) {
 // search has reached its limit. The text may or may not match.
 const GaveUp = pcre.GaveUp
 
+// Meter adds up the work of searches; see [pcre.Meter]. Every search accepts a nil Meter.
+type Meter = pcre.Meter
+
 // Match reports whether the pattern matches text. Only a long search allocates. Use Try
 // to learn whether the search gave up.
 func (p *Pattern) Match(text string) bool { return p.program.Match(text) }
 
 // Try is like Match, but also reports whether the search gave up. It is faster than End,
 // which has to locate the match.
-func (p *Pattern) Try(text string) (matched, gaveUp bool) {
+func (p *Pattern) Try(text string, meter *Meter) (matched, gaveUp bool) {
+	meter.Add(len(text), 0)
 	if r, ok := p.program.(*pcre.Regexp); ok {
-		matched, _, gaveUp = r.Try(text)
+		matched, _, gaveUp = r.Try(text, meter)
 		return matched, gaveUp
 	}
-	end, matched := p.program.End(text)
+	end, matched := p.program.End(text, meter)
 	return matched, end == GaveUp
 }
 
 // End matches text without capturing and returns the index of the match's last
 // character.
-func (p *Pattern) End(text string) (end int, ok bool) { return p.program.End(text) }
+func (p *Pattern) End(text string, meter *Meter) (end int, ok bool) {
+	meter.Add(len(text), 0)
+	return p.program.End(text, meter)
+}
 
 // Find matches text and captures groups. It returns the index of the match's last
 // character, and the slice groups with the captured strings appended. If there is no
@@ -120,8 +127,9 @@ func (p *Pattern) End(text string) (end int, ok bool) { return p.program.End(tex
 //
 // For an empty match, end is the index before the match, so it can be -1. OS_Match
 // patterns capture nothing, and their end is always the last index of text.
-func (p *Pattern) Find(text string, groups []string) (end int, found []string, ok bool) {
-	return p.program.Find(text, groups)
+func (p *Pattern) Find(text string, groups []string, meter *Meter) (end int, found []string, ok bool) {
+	meter.Add(len(text), 0)
+	return p.program.Find(text, groups, meter)
 }
 
 // Literals returns a list of lower-case strings such that every matching text contains at

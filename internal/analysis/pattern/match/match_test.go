@@ -47,7 +47,7 @@ func TestMatch_DoesNotAllocate(t *testing.T) {
 			t.Fatal(err)
 		}
 		allocations := testing.AllocsPerRun(100, func() {
-			if _, _, ok := p.Find(line, groups[:0]); !ok || !p.Match(line) {
+			if _, _, ok := p.Find(line, groups[:0], nil); !ok || !p.Match(line) {
 				t.Error("no match")
 			}
 			s.Scan(line, &found)

@@ -76,10 +76,10 @@ func (m *osMatch) fits(text string, pieces []int32) bool {
 }
 
 // End implements program.
-func (m *osMatch) End(text string) (end int, ok bool) { return len(text) - 1, m.Match(text) }
+func (m *osMatch) End(text string, _ *Meter) (end int, ok bool) { return len(text) - 1, m.Match(text) }
 
 // Find implements program.
-func (m *osMatch) Find(text string, groups []string) (end int, found []string, ok bool) {
+func (m *osMatch) Find(text string, groups []string, _ *Meter) (end int, found []string, ok bool) {
 	return len(text) - 1, groups, m.Match(text)
 }
 

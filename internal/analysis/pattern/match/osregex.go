@@ -32,29 +32,30 @@ func compileOSRegex(pattern string) (*osRegex, error) {
 
 // Match implements program.
 func (r *osRegex) Match(text string) bool {
-	_, ok := r.End(text)
+	_, ok := r.End(text, nil)
 	return ok
 }
 
 // End implements program.
-func (r *osRegex) End(text string) (end int, ok bool) {
+func (r *osRegex) End(text string, meter *Meter) (end int, ok bool) {
 	if !r.list.pays(text) {
-		return r.end(text, r.list.all)
+		return r.end(text, r.list.all, meter)
 	}
 	candidates := r.list.scan(text)
 	defer r.list.release(candidates)
-	return r.end(text, candidates.members)
+	return r.end(text, candidates.members, meter)
 }
 
 // end is End for some of the alternatives.
-func (r *osRegex) end(text string, alternatives []int32) (end int, ok bool) {
+func (r *osRegex) end(text string, alternatives []int32, meter *Meter) (end int, ok bool) {
 	missed := 0
 	for _, i := range alternatives {
 		a := &r.alternatives[i]
 		if !a.possible(text) {
 			continue
 		}
-		var h history
+		meter.Add(len(text), 0)
+		h := history{meter: meter}
 		if end, ok = a.run(text, false, nil, &h); ok {
 			return end, true
 		}
@@ -69,21 +70,21 @@ func (r *osRegex) end(text string, alternatives []int32) (end int, ok bool) {
 const fewMarks = 64
 
 // Find implements program.
-func (r *osRegex) Find(text string, groups []string) (end int, found []string, ok bool) {
+func (r *osRegex) Find(text string, groups []string, meter *Meter) (end int, found []string, ok bool) {
 	if !r.hasGroups {
-		end, ok = r.End(text)
+		end, ok = r.End(text, meter)
 		return end, groups, ok
 	}
 	if !r.list.pays(text) {
-		return r.find(text, groups, r.list.all)
+		return r.find(text, groups, r.list.all, meter)
 	}
 	candidates := r.list.scan(text)
 	defer r.list.release(candidates)
-	return r.find(text, groups, candidates.members)
+	return r.find(text, groups, candidates.members, meter)
 }
 
 // find is Find for some of the alternatives.
-func (r *osRegex) find(text string, groups []string, alternatives []int32) (end int, found []string, ok bool) {
+func (r *osRegex) find(text string, groups []string, alternatives []int32, meter *Meter) (end int, found []string, ok bool) {
 	var few [fewMarks]int32
 	marks, missed := few[:], 0
 	if r.maxMarks > fewMarks {
@@ -97,7 +98,8 @@ func (r *osRegex) find(text string, groups []string, alternatives []int32) (end 
 		for i := range a.marks {
 			marks[i] = unset
 		}
-		var h history
+		meter.Add(len(text), 0)
+		h := history{meter: meter}
 		if end, ok = a.run(text, true, marks[:a.marks], &h); ok {
 			if found, ok = appendGroups(groups, text, marks[:a.marks]); !ok {
 				return 0, groups, false

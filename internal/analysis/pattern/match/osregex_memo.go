@@ -7,6 +7,9 @@ const (
 	maxReread  = 20_000_000 // above this, the search gives up
 )
 
+// The work of a long search for each failed attempt and each reread character; see [Meter].
+const failureWork, rereadWork = 32, 4
+
 // deadEnds memoises the text positions at which a repetition (* or +) has already failed,
 // so that the search can skip them. This is valid because, until its next failure, the
 // search depends only on the step, the position and the number of backtrack points.
@@ -15,6 +18,7 @@ type deadEnds struct {
 	failures []failure                // shared by all visits that ended in the same failure
 	pending  [maxBacktracks + 1]int32 // indexed by number of backtrack points: the next failure, encoded as in visits
 	known    failure                  // the result of the last successful call of has
+	bytes    int                      // size of visits
 }
 
 // level is a step of the pattern together with the number of backtrack points.
@@ -32,6 +36,7 @@ type failure struct {
 func (d *deadEnds) has(a *alternative, l level, text string, s int, restarts bool) bool {
 	if d.visits[l] == nil {
 		d.visits[l] = make([]int32, len(text))
+		d.bytes += 4 * len(text)
 	}
 	visits := d.visits[l]
 	if visits[s] != 0 {

@@ -24,6 +24,8 @@ type history struct {
 	backtracks [maxBacktracks]backtrack
 	reread     int       // number of characters reread after backtracking
 	deadEnds   *deadEnds // nil until reread exceeds freeReread
+	meter      *Meter    // may be nil
+	reported   int       // the part of reread that the meter has got
 }
 
 // goBack is called when the search has failed at position s and returns to position at. It
@@ -44,6 +46,8 @@ func (h *history) limit(backs int, f failure) bool {
 		h.deadEnds = &deadEnds{visits: make(map[level][]int32)}
 	}
 	h.deadEnds.fail(backs, f)
+	h.meter.Add(failureWork+(h.reread-h.reported)*rereadWork, h.deadEnds.bytes)
+	h.reported = h.reread
 	return h.reread <= maxReread
 }
 

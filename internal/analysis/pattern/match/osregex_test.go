@@ -58,11 +58,11 @@ func checkAgainstMachine(t interface{ Errorf(string, ...any) }, pattern, text st
 		return
 	}
 	wantEnd, _, want := plainFind(r, text, false)
-	if end, ok := r.End(text); end != wantEnd || ok != want {
+	if end, ok := r.End(text, nil); end != wantEnd || ok != want {
 		t.Errorf("End(%q, %q) = %d, %t, want %d, %t", pattern, text, end, ok, wantEnd, want)
 	}
 	wantEnd, wantGroups, found := plainFind(r, text, true)
-	if end, groups, ok := r.Find(text, nil); end != wantEnd || !slices.Equal(groups, wantGroups) || ok != found {
+	if end, groups, ok := r.Find(text, nil, nil); end != wantEnd || !slices.Equal(groups, wantGroups) || ok != found {
 		t.Errorf("Find(%q, %q) = %d, %q, %t, want %d, %q, %t", pattern, text, end, groups, ok, wantEnd, wantGroups, found)
 	}
 	if want {
@@ -109,7 +109,7 @@ func TestFind_GroupThatEndsBeforeItBegins(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, test := range tests {
-		if _, groups, ok := p.Find(test.text, nil); ok != test.ok || !slices.Equal(groups, test.groups) {
+		if _, groups, ok := p.Find(test.text, nil, nil); ok != test.ok || !slices.Equal(groups, test.groups) {
 			t.Errorf("Find(%q, %q) = %q, %t, want %q, %t", pattern, test.text, groups, ok, test.groups, test.ok)
 		}
 		if !p.Match(test.text) {
@@ -133,7 +133,7 @@ func TestOSRegex_BehindFiller(t *testing.T) {
 			t.Fatal(err)
 		}
 		text := " " + strings.Repeat(test.filler, 65000/len(test.filler)) + test.end
-		if end, groups, ok := p.Find(text, nil); !ok || groups[len(groups)-1] != test.group {
+		if end, groups, ok := p.Find(text, nil, nil); !ok || groups[len(groups)-1] != test.group {
 			t.Errorf("%s: end %d, groups %.20q, want %q", test.pattern, end, groups, test.group)
 		}
 	}

@@ -29,12 +29,12 @@ func TestFind_ManyAlternatives(t *testing.T) {
 				a += `|^(never)` // as in Wazuh, a group anywhere in a pattern changes how each alternative ends
 			}
 			one, _ := Compile(language, a)
-			if end, groups, ok := one.Find(text, nil); ok {
+			if end, groups, ok := one.Find(text, nil, nil); ok {
 				wantEnd, want, wantFind = end, groups, true
 			}
 			wantMatch = wantMatch || one.Match(text)
 		}
-		if end, groups, ok := whole.Find(text, nil); ok != wantFind || ok && end != wantEnd || !slices.Equal(groups, want) {
+		if end, groups, ok := whole.Find(text, nil, nil); ok != wantFind || ok && end != wantEnd || !slices.Equal(groups, want) {
 			t.Fatalf("Find gives %d %q %t, want %d %q %t", end, groups, ok, wantEnd, want, wantFind)
 		}
 		if whole.Match(text) != wantMatch {
@@ -74,7 +74,7 @@ func TestCompile_LongList(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, hash := range []string{hashes[0], hashes[2500], hashes[4999]} {
-			if matched, gaveUp := p.Try("SHA256=" + hash); !matched || gaveUp || p.Match("SHA256="+hash[:63]+"x") {
+			if matched, gaveUp := p.Try("SHA256="+hash, nil); !matched || gaveUp || p.Match("SHA256="+hash[:63]+"x") {
 				t.Errorf("%v %s: wrong result for %s", l.language, l.format, hash)
 			}
 		}
@@ -88,7 +88,7 @@ func TestFind_LongAlternative(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, groups, _ := p.Find(long+"12-", nil); !slices.Equal(groups, []string{"12"}) {
+	if _, groups, _ := p.Find(long+"12-", nil, nil); !slices.Equal(groups, []string{"12"}) {
 		t.Errorf("got %q", groups)
 	}
 }
@@ -103,7 +103,7 @@ func BenchmarkWordList(b *testing.B) {
 			}
 			for i, text := range []string{line, line + words[len(words)-1]} {
 				b.Run(fmt.Sprintf("%v/%s/%d/matches=%t", l.language, l.format, len(words), i > 0), func(b *testing.B) {
-					measure(b, func(int) { p.End(text) })
+					measure(b, func(int) { p.End(text, nil) })
 				})
 			}
 		}

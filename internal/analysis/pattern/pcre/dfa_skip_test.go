@@ -39,7 +39,7 @@ func TestEnd_SkippingFindsWhatBacktrackingFinds(t *testing.T) {
 				text += strings.Repeat(strings.ReplaceAll(pick("1 1 a a A é a1 - N"), "N", "\n"), 1+random.IntN(12))
 			}
 			want, wantOK := r.matcher(text, false).search(everywhere)
-			if end, ok := r.End(text); ok != wantOK || ok && end != want-1 {
+			if end, ok := r.End(text, nil); ok != wantOK || ok && end != want-1 {
 				t.Fatalf("%s in %q: got %d, %t, want %d, %t", pattern, text, end, ok, want-1, wantOK)
 			} else if ok {
 				matches++

@@ -42,7 +42,7 @@ var suspicious = map[string]string{
 
 func TestMatch_RejectsWithoutBacktracking(t *testing.T) {
 	for pattern := range suspicious {
-		if matched, steps, _ := mustCompile(t, pattern).Try(scriptBlock()); matched || steps > 0 {
+		if matched, steps, _ := mustCompile(t, pattern).Try(scriptBlock(), nil); matched || steps > 0 {
 			t.Errorf("%s: matches: %t, after %d steps", pattern, matched, steps)
 		}
 	}
@@ -61,7 +61,7 @@ func testEveryPlace(t *testing.T, filler string) {
 		for at := range min(len(filler)+1, firstStretch+(lanes+1)*maxLane) {
 			long := filler[:at] + " " + text + " " + filler[at:]
 			want, _ := r.matcher(long, false).search(everywhere)
-			if end, ok := r.End(long); !ok || end != want-1 {
+			if end, ok := r.End(long, nil); !ok || end != want-1 {
 				t.Fatalf("%s at %d: got %d, %t, want %d", pattern, at, end, ok, want-1)
 			}
 		}
@@ -76,7 +76,7 @@ func TestMatch_ListWithWildcards(t *testing.T) {
 	}
 	r := mustCompile(t, "(?i)"+strings.Join(alternatives, "|"))
 	for text, want := range map[string]bool{"": false, "Item1996": true, "Item1997": false, "  count = 1001;": true, "-Name1002": true} {
-		if matched, steps, _ := r.Try(scriptBlock()[:150] + text); matched != want || steps > 0 {
+		if matched, steps, _ := r.Try(scriptBlock()[:150]+text, nil); matched != want || steps > 0 {
 			t.Errorf("%q: matches: %t, after %d steps", text, matched, steps)
 		}
 	}

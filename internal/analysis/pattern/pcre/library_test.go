@@ -78,7 +78,7 @@ func compareAnswers(q question, answers [][]int) error {
 		return err
 	}
 	for i, text := range q.texts {
-		end, groups, ok := r.Find(text, nil)
+		end, groups, ok := r.Find(text, nil, nil)
 		if answers[i][0] < -1 || end == GaveUp {
 			continue // one of the two has reached a limit
 		}
@@ -89,7 +89,7 @@ func compareAnswers(q question, answers [][]int) error {
 		if !ok {
 			end = none
 		}
-		switch quickEnd, _ := r.End(text); {
+		switch quickEnd, _ := r.End(text, nil); {
 		case end != wantEnd || !slices.Equal(groups, want):
 			return fmt.Errorf("in %.60q: got %d %.20q, want %d %.20q", text, end, groups, wantEnd, want)
 		case r.Match(text) != ok || ok && quickEnd != end:

@@ -43,10 +43,10 @@ func TestFind_WithFiller(t *testing.T) {
 			t.Fatal(err)
 		}
 		text := fill(test.text, test.filler)
-		if end, groups, ok := r.Find(text, nil); !ok || groups[len(groups)-1] != test.group {
+		if end, groups, ok := r.Find(text, nil, nil); !ok || groups[len(groups)-1] != test.group {
 			t.Errorf("%s: end %d, groups %.20q, want %q", test.pattern, end, groups, test.group)
 		}
-		if ok, steps, _ := r.Try(text); !ok || steps > 25*len(text) {
+		if ok, steps, _ := r.Try(text, nil); !ok || steps > 25*len(text) {
 			t.Errorf("%s: matches: %t, after %d steps for each byte", test.pattern, ok, steps/len(text))
 		}
 	}
@@ -79,7 +79,7 @@ func TestEnd_GivesUp(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if end, ok := r.End(test.text); ok || end != GaveUp {
+		if end, ok := r.End(test.text, nil); ok || end != GaveUp {
 			t.Errorf("%s: got %d, %t", limit, end, ok)
 		}
 	}

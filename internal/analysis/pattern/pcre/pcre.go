@@ -152,18 +152,20 @@ func (r *Regexp) Needs() [][]string { return r.needs }
 
 // Match reports whether text has a match. It is faster than End.
 func (r *Regexp) Match(text string) bool {
-	matched, _, _ := r.Try(text)
+	matched, _, _ := r.Try(text, nil)
 	return matched
 }
 
 // Try is like Match, but also returns the number of backtracking steps that the search
-// took, and whether it gave up. After giving up, matched says nothing about the text.
-func (r *Regexp) Try(text string) (matched bool, steps int, gaveUp bool) {
+// took, and whether it gave up. After giving up, matched says nothing about the text. It adds
+// the steps to the meter, which may be nil.
+func (r *Regexp) Try(text string, meter *Meter) (matched bool, steps int, gaveUp bool) {
 	w := r.firstWindow(text, false)
 	if w.from < 0 || w.matches {
 		return w.matches, 0, false
 	}
 	m := r.matcher(text, false)
+	m.meter = meter
 	_, matched = m.search(w)
 	steps, gaveUp = m.steps, m.exhausted
 	r.release(m)
@@ -172,12 +174,13 @@ func (r *Regexp) Try(text string) (matched bool, steps int, gaveUp bool) {
 
 // End returns the index of the last character of the first match in text. For an empty
 // match it is the index before the match, so it can be -1.
-func (r *Regexp) End(text string) (end int, ok bool) {
+func (r *Regexp) End(text string, meter *Meter) (end int, ok bool) {
 	w := r.firstWindow(text, false)
 	if w.from < 0 {
 		return -1, false
 	}
 	m := r.matcher(text, false)
+	m.meter = meter
 	end, ok = m.search(w)
 	r.release(m)
 	return end - 1, ok
@@ -186,12 +189,13 @@ func (r *Regexp) End(text string) (end int, ok bool) {
 // Find is like End but also appends the captured strings to groups, up to the last
 // group that took part in the match. Earlier groups that didn't take part are empty
 // strings.
-func (r *Regexp) Find(text string, groups []string) (end int, found []string, ok bool) {
+func (r *Regexp) Find(text string, groups []string, meter *Meter) (end int, found []string, ok bool) {
 	w := r.firstWindow(text, true) // decoders capture from logs that they have recognised
 	if w.from < 0 {
 		return -1, groups, false
 	}
 	m := r.matcher(text, true)
+	m.meter = meter
 	end, ok = m.search(w)
 	if ok {
 		groups = m.appendGroups(groups)
@@ -214,7 +218,7 @@ func (r *Regexp) matcher(text string, capturing bool) *matcher {
 	}
 	m.text = text
 	m.stack = m.stack[:0]
-	m.steps, m.references, m.resume = 0, 0, 0
+	m.steps, m.reported, m.references, m.resume = 0, 0, 0, 0
 	m.memoising = false
 	m.exhausted = false
 	m.saveFrom = 0
@@ -232,7 +236,8 @@ func (r *Regexp) matcher(text string, capturing bool) *matcher {
 const maxKept = 1 << 12
 
 func (r *Regexp) release(m *matcher) {
-	m.text = ""
+	m.report()
+	m.text, m.meter = "", nil
 	if cap(m.stack) > maxKept {
 		m.stack = m.fewFrames[:0]
 	}

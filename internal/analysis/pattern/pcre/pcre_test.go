@@ -29,11 +29,11 @@ func TestRecordedAnswers(t *testing.T) {
 			t.Errorf("line %d: %q: %v", i+1, want.Pattern, err)
 			continue
 		}
-		end, groups, ok := r.Find(want.Text, nil)
+		end, groups, ok := r.Find(want.Text, nil, nil)
 		if ok != want.Match || ok && (end != want.End || !slices.Equal(groups, want.Groups)) {
 			t.Errorf("line %d: Find(%q, %q) = %d, %q, %t", i+1, want.Pattern, want.Text, end, groups, ok)
 		}
-		if end, ok := r.End(want.Text); ok != want.Match || ok && end != want.End {
+		if end, ok := r.End(want.Text, nil); ok != want.Match || ok && end != want.End {
 			t.Errorf("line %d: End(%q, %q) = %d, %t", i+1, want.Pattern, want.Text, end, ok)
 		}
 	}
@@ -186,7 +186,7 @@ func TestFind(t *testing.T) {
 			t.Errorf("%q: %v", tc.pattern, err)
 			continue
 		}
-		end, groups, ok := r.Find(tc.text, nil)
+		end, groups, ok := r.Find(tc.text, nil, nil)
 		if !ok {
 			end = none
 		}
@@ -373,8 +373,8 @@ func FuzzFind(f *testing.F) {
 		if err != nil {
 			return
 		}
-		end, _, ok := r.Find(text, nil)
-		if quickEnd, quick := r.End(text); quick != ok || quickEnd != end {
+		end, _, ok := r.Find(text, nil, nil)
+		if quickEnd, quick := r.End(text, nil); quick != ok || quickEnd != end {
 			t.Errorf("End(%q, %q) = %d, %t; Find says %d, %t", pattern, text, quickEnd, quick, end, ok)
 		}
 		if end != GaveUp && r.Match(text) != ok {

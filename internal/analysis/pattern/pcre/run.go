@@ -19,6 +19,9 @@ type matcher struct {
 	exhausted bool
 	memo
 
+	meter    *Meter // may be nil
+	reported int    // the steps that the meter has got
+
 	calls  []int32 // records of subroutine calls; see control_run.go
 	resume int     // where a verb wants the next attempt to start
 
@@ -414,6 +417,7 @@ func (m *matcher) step() bool {
 // limit bounds the backtracking of a long search. It turns on memoising, and returns false
 // once the search has to give up.
 func (m *matcher) limit() bool {
+	m.report()
 	if !m.memoising && !m.regexp.stateful {
 		m.startMemoising()
 	}

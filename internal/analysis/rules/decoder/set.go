@@ -118,8 +118,8 @@ func (n *node) noteMiss(e *event.Event, end int) {
 
 // afterPrematch returns the part of a text of e that follows the match of n's prematch.
 // It returns ok == false if there is no match.
-func (n *node) afterPrematch(e *event.Event, text string) (rest string, ok bool) {
-	end, ok := n.prematch.End(text)
+func (n *node) afterPrematch(e *event.Event, text string, meter *match.Meter) (rest string, ok bool) {
+	end, ok := n.prematch.End(text, meter)
 	if !ok {
 		n.noteMiss(e, end)
 		return "", false

@@ -38,14 +38,14 @@ var sonicActions = map[string]string{
 //	pri=6 c=262144 m=98 msg="Connection Opened" n=23419 src=2.2.2.2:36701:WAN dst=1.1.1.1:50000:WAN proto=tcp/50000
 func (d *decoding) readSonicWall() {
 	d.setType("syslog")
-	rest, numbers, ok := cutMatch(sonicNumbers, d.event.Log, 3)
+	rest, numbers, ok := d.cutMatch(sonicNumbers, d.event.Log, 3)
 	if !ok {
 		return
 	}
 	category, number := numbers[1], numbers[2]
 	d.set(event.Status, numbers[0])
 	d.set(event.ID, number)
-	rest, addresses, ok := cutMatch(sonicAddresses, rest, 4)
+	rest, addresses, ok := d.cutMatch(sonicAddresses, rest, 4)
 	if !ok {
 		return
 	}
@@ -70,7 +70,7 @@ func (d *decoding) readSonicWall() {
 		d.set(event.Action, action)
 	case number == "97":
 		d.setType("squid")
-		if _, page, ok := cutMatch(sonicProxy, rest, 3); ok && more {
+		if _, page, ok := d.cutMatch(sonicProxy, rest, 3); ok && more {
 			d.set(event.ID, page[0])
 			d.set(event.URL, page[1]+page[2])
 		}
@@ -79,8 +79,8 @@ func (d *decoding) readSonicWall() {
 
 // cutMatch returns the capture groups of a match and the rest of the text, starting at
 // the match's last character. It fails if there are fewer groups than wanted.
-func cutMatch(p *match.Pattern, text string, wanted int) (rest string, groups []string, ok bool) {
-	end, groups, ok := p.Find(text, nil)
+func (d *decoding) cutMatch(p *match.Pattern, text string, wanted int) (rest string, groups []string, ok bool) {
+	end, groups, ok := p.Find(text, nil, d.Meter)
 	if !ok || len(groups) < wanted {
 		return "", nil, false
 	}

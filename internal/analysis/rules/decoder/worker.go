@@ -20,6 +20,8 @@ type Worker struct {
 	// alerts that another manager has forwarded calls it. If HasRule is nil, that
 	// decoder treats every rule as unknown.
 	HasRule func(id int) bool
+	// Meter, if set, gets the work of all searches.
+	Meter *match.Meter
 
 	decoders *Set
 	programs map[string][]*node   // cache: program name to the top-level decoders that match it
@@ -79,7 +81,7 @@ func (w *Worker) find(e *event.Event, hasProgram bool, program, log string, foun
 			return top, log
 		}
 		if top.prematch.possible(found) {
-			if rest, ok := top.afterPrematch(e, log); ok {
+			if rest, ok := top.afterPrematch(e, log, w.Meter); ok {
 				return top, rest
 			}
 		}
@@ -95,7 +97,7 @@ func (w *Worker) forProgram(e *event.Event, name string) []*node {
 		return fitting
 	}
 	for _, top := range w.decoders.named {
-		if end, ok := top.program.End(name); !ok {
+		if end, ok := top.program.End(name, w.Meter); !ok {
 			top.noteMiss(e, end)
 			continue
 		}
@@ -164,7 +166,7 @@ func (d *decoding) enter(child *node) bool {
 	if !child.prematch.possible(d.found) {
 		return false
 	}
-	rest, ok := child.afterPrematch(d.event, input)
+	rest, ok := child.afterPrematch(d.event, input, d.Meter)
 	if !ok {
 		return false
 	}
@@ -201,7 +203,7 @@ func (d *decoding) match(n *node) bool {
 		return false
 	}
 	input := d.input(r.offset)
-	end, groups, ok := r.regex.Find(input, d.groups[:0])
+	end, groups, ok := r.regex.Find(input, d.groups[:0], d.Meter)
 	d.groups = groups
 	if !ok {
 		n.noteMiss(d.event, end)

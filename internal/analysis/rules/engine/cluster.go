@@ -70,6 +70,7 @@ func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, eve
 	w, e := c.worker, s.Event
 	e.Received = e.Received.Add(skew)
 	w.begin(e)
+	defer w.endCounting()
 	w.findings = w.findings[:0]
 	w.correlate(newCounting(e, e.Received.UnixNano()), s.Sigma)
 	if fired := c.fire(s.Counts); fired != nil {

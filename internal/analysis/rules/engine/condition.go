@@ -39,9 +39,9 @@ func (w *Worker) holds(r *rule.Rule, c *rule.Condition) bool {
 		return c.Days.Has(e.Received.Weekday())
 	case rule.Diff:
 		e.BuildText()
-		return !w.postpones() && w.differs(r)
+		return !w.postpones() && w.isNews(r, c)
 	case rule.FirstSeen:
-		return !w.postpones() && w.firstSeen()
+		return !w.postpones() && w.isNews(r, c)
 	}
 	text, ok := w.text(c.Subject)
 	if !ok {
@@ -78,7 +78,12 @@ func (w *Worker) fits(r *rule.Rule, c *rule.Condition, text string) bool {
 // search reports whether text matches a pattern of rule r. If the matcher gives up, search
 // records that in the event.
 func (w *Worker) search(r *rule.Rule, p *match.Pattern, text string) bool {
-	ok, gaveUp := p.Try(text)
+	q := question{pattern: p, text: text}
+	if earlier := w.progress.recall(q); earlier != nil {
+		return earlier.holds
+	}
+	ok, gaveUp := p.Try(text, w.meter)
+	w.progress.answers = append(w.progress.answers, result{question: q, holds: ok})
 	if gaveUp {
 		w.event.BuildText() // the report gives its length
 		w.event.NoteGaveUp("rule " + strconv.Itoa(r.ID))

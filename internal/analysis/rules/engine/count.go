@@ -69,6 +69,7 @@ func (w *Worker) differing(values []uint64, c *rule.Counts) []uint64 {
 // timeframe.
 func (w *Worker) count(c *rule.Counts) bool {
 	k := &w.counter
+	w.progress.hasCounted = true
 	newest := w.lookBack(c)
 	complete := len(k.texts) > c.Earlier
 	if k.seen > 0 && w.shares(c) {
@@ -112,8 +113,8 @@ func (w *Worker) lookBack(c *rule.Counts) (newest *frequency.Event) {
 func (w *Worker) restart(c *rule.Counts, newest *frequency.Event) {
 	w.mark = c.Rule.Level
 	if c.Earlier > 0 && newest != nil {
-		newest.Mark.Store(int32(w.mark))
-		w.changes.mark(newest.ID, w.mark)
+		before := newest.Mark.Swap(int32(w.mark))
+		w.progress.marks = append(w.progress.marks, markChanged{newest.Mark, newest.ID, before, w.mark})
 	}
 }
 
@@ -175,14 +176,22 @@ func (w *Worker) lockGlobal() *frequency.Memory {
 	return w.engine.memories.global
 }
 
-// endCounting unlocks the memory shared by all workers, and sends the event to the
-// Correlator if a rule counts it across the cluster. It runs after every event, even
-// after a panic.
-func (w *Worker) endCounting() {
+func (w *Worker) unlockGlobal() {
 	if w.counter.locked {
 		w.counter.locked = false
 		w.engine.memories.globalMu.Unlock()
 	}
+}
+
+// endCounting saves the marks, unlocks the shared memory, and sends the event to the
+// Correlator if a rule counts it across the cluster. It runs after every event, even
+// after a panic.
+func (w *Worker) endCounting() {
+	for _, m := range w.progress.marks {
+		w.changes.mark(m.event, m.level)
+	}
+	w.progress.marks = w.progress.marks[:0]
+	w.unlockGlobal()
 	if w.counter.isSighted {
 		w.share()
 	}

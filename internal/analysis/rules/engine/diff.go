@@ -203,17 +203,15 @@ func directory(host string) string {
 	return strings.ReplaceAll(url.PathEscape(host), "%20", " ")
 }
 
-// differs stores the event's log and reports whether it differs from the previous log
-// of the same host and rule. It returns false for the first log.
-func (w *Worker) differs(r *rule.Rule) bool {
+// changedFrom implements check_diff. It stores the event's log for the rule and host, and returns
+// the log that was stored before. It returns nil if that was the same, or if none was stored.
+func (w *Worker) changedFrom(r *rule.Rule) *string {
 	before, found, err := w.engine.logs.replace(w.event, r.ID)
 	if err != nil {
 		w.engine.report("Can't compare a log with the last one of its host; check_diff may miss the change", err)
 	}
 	if !found || before == w.event.Log {
-		return false
+		return nil
 	}
-	w.previous = &before
-	w.earlier = append(w.earlier[:0], "Previous output:", before)
-	return true
+	return &before
 }

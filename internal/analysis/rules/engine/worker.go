@@ -22,6 +22,7 @@ type Worker struct {
 	forCluster  bool              // set in a Correlator's worker, which stores the events of all agents
 	matcher     *sigma.Matcher    // nil without Sigma rules
 	changes     *changes          // nil unless the worker is a part of a Memory
+	meter       *match.Meter      // nil unless the worker is a fork
 
 	// Trace, if set, receives a line for each step through the rules: "Trying rule: ID
 	// - TEXT", "*Rule ID matched", "*Trying child rules".
@@ -38,6 +39,7 @@ type Worker struct {
 	earlier  []string   // texts for Verdict.Earlier
 	previous *string    // the previous log found by check_diff, for Verdict.Previous
 	counter  counter
+	progress progress
 	findings []Finding
 	scratch  []byte // buffer for a lower-cased value, or a description
 
@@ -69,10 +71,12 @@ func (w *Worker) Update() {
 	}
 	w.rules, w.decoders, w.texts = newest, newest.decoders.Worker(), texts{}
 	w.decoders.HasRule = newest.isForwardable
+	w.decoders.Meter = w.meter
 	newest.frequencies.update(w.memory)
 	w.matcher, w.findings = nil, nil
 	if newest.sigma.Rules != nil {
 		w.matcher = newest.sigma.Matcher()
+		w.matcher.Meter = w.meter
 	}
 }
 
@@ -80,13 +84,17 @@ func (w *Worker) Update() {
 // copies any strings that it keeps, so the caller may reuse the event's buffer
 // afterwards.
 func (w *Worker) Process(e *event.Event) event.Verdict {
-	w.decoders.DecodeLine(e, w.rules.scanners[rule.Log], &w.found)
-	w.scanned = true
-	w.accumulate(e)
+	w.decode(e)
 	if w.drops(e) {
 		return event.Verdict{Dropped: true}
 	}
 	return w.evaluate(e)
+}
+
+func (w *Worker) decode(e *event.Event) {
+	w.decoders.DecodeLine(e, w.rules.scanners[rule.Log], &w.found)
+	w.scanned = true
+	w.accumulate(e)
 }
 
 func (w *Worker) drops(e *event.Event) bool {
@@ -134,6 +142,13 @@ func (w *Worker) scan(log string) {
 func (w *Worker) begin(e *event.Event) {
 	w.event, w.now = e, e.Received.Unix()
 	w.texts.reset(e, w.rules.tree.Subjects)
+	w.progress.answers, w.progress.known = w.progress.answers[:0], 0
+	w.beginWalk()
+}
+
+// beginWalk resets the results of a walk through the rules.
+func (w *Worker) beginWalk() {
+	w.progress.hasCounted, w.progress.isStale = false, false
 	w.candidates = w.candidates[:0] // a panic during an earlier event may have left entries
 	w.parent, w.mark, w.earlier, w.previous = nil, 0, w.earlier[:0], nil
 }
@@ -145,10 +160,11 @@ func (w *Worker) evaluate(e *event.Event) event.Verdict {
 
 	if e.ForwardedRule != 0 { // 0 means "not forwarded", so don't look up a rule with id 0
 		if r := w.rules.byID[e.ForwardedRule]; r != nil {
+			w.searchAhead(r)
 			return w.conclude(r, 0)
 		}
 	}
-	return w.settle(w.walk())
+	return w.settle(w.decide())
 }
 
 // walk returns the rule that fires for the current event, or nil.

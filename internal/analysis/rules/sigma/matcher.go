@@ -18,6 +18,9 @@ type Match struct {
 
 // Matcher finds the rules that match an event. It is not safe for concurrent use.
 type Matcher struct {
+	// Meter, if set, gets the work of all searches.
+	Meter *match.Meter
+
 	set *Set
 	record
 	event   *event.Event
@@ -216,6 +219,7 @@ func (m *Matcher) hasAny(field int32, values []*value) bool {
 	texts := m.texts(field)
 	for i := range texts {
 		for _, v := range values {
+			m.Meter.Add(len(texts[i].raw), 0)
 			if !texts[i].isNull && v.matches(m, &texts[i]) {
 				return true
 			}

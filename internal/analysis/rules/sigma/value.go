@@ -200,7 +200,7 @@ func patternValue(pattern string, isFolded bool) (*value, error) {
 		if !utf8.ValidString(subject) {
 			subject = strings.ToValidUTF8(subject, string(utf8.RuneError))
 		}
-		matched, _, gaveUp := re.Try(subject)
+		matched, _, gaveUp := re.Try(subject, m.Meter)
 		m.gaveUp = m.gaveUp || gaveUp
 		return matched && !gaveUp
 	}}

@@ -100,7 +100,8 @@ func (v *value) compile() {
 		}
 	} else if _, err := pcre.Compile(source); err == nil { // fall back to PCRE for look-around and back references
 		if re, err := pcre.Compile(anchored); err == nil {
-			v.regex = &pattern{re.Try, 16 * cost}
+			try := func(text string) (bool, int, bool) { return re.Try(text, nil) }
+			v.regex = &pattern{try, 16 * cost}
 		}
 	}
 }

@@ -1,0 +1,184 @@
+package service
+
+import (
+	"context"
+	"iter"
+	"log/slog"
+	"runtime/debug"
+	"strings"
+	"time"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module"
+	"testudo/internal/analysis/pattern/pcre"
+	"testudo/internal/analysis/rules/engine"
+	"testudo/internal/analysis/spool"
+)
+
+// analyser is a coroutine that analyses events for a worker. It pauses within a long search, and
+// keeps the state of that event while other analysers take the worker's next batches.
+type analyser struct {
+	*worker
+	engine  *engine.Worker
+	modules module.Decoder // nil without Config.Modules
+	memo    spool.Memo
+	meter   pcre.Meter
+	event   event.Event
+
+	events      []spool.Event // the unfinished part of the batch
+	isPaused    bool          // within the first of the events
+	searchBytes int           // the memory of the paused search
+
+	resume func() (isPaused, ok bool)
+	yield  func(isPaused bool) bool
+	stop   func()
+}
+
+// maxBatchWork bounds the searches of a batch to about 10 ms.
+const maxBatchWork = 32 * pcre.Slice
+
+// forker is a module.Decoder whose events refer to its buffers, so that each analyser needs a fork.
+type forker interface {
+	Fork() module.Decoder
+}
+
+// abandoned is the value of the panic that ends a paused search when the service stops.
+type abandoned struct{}
+
+// newAnalyser returns an idle analyser. The caller must call its stop.
+func newAnalyser(w *worker) *analyser {
+	a := &analyser{worker: w, modules: w.modules, memo: w.service.spool.Memo()}
+	if f, ok := w.modules.(forker); ok {
+		a.modules = f.Fork()
+	}
+	a.meter.Pause = a.pause
+	a.engine = w.engine.Fork(&a.meter)
+	a.resume, a.stop = iter.Pull(a.analyseBatches)
+	return a
+}
+
+// analyseBatches is the body of the coroutine. It yields after each batch.
+func (a *analyser) analyseBatches(yield func(isPaused bool) bool) {
+	a.yield = yield
+	for more := true; more; more = yield(false) {
+		for work := 0; len(a.events) > 0 && work < maxBatchWork && a.analysing.Err() == nil; {
+			a.meter.Work = 0
+			a.analyse(a.storing, a.events[0])
+			a.events = a.events[1:]
+			work += a.meter.Work
+		}
+	}
+}
+
+// pause returns control to the worker from within a search.
+func (a *analyser) pause(searchBytes int) {
+	a.meter.Work = 0
+	a.searchBytes = searchBytes
+	a.engine.Suspend()
+	ticket := a.events[0].Ticket
+	if a.event.IsReplay {
+		a.service.spool.PauseReplay(ticket)
+	}
+	if !a.yield(true) {
+		panic(abandoned{})
+	}
+	if a.event.IsReplay {
+		a.service.spool.BeginReplay(ticket)
+	}
+}
+
+// finish adds the current event to the output's batch, unless that is done already.
+func (a *analyser) finish() {
+	tickets := a.memo.Tickets()
+	if len(tickets) > 0 && a.service.spool.IsReplay(tickets[0]) {
+		a.service.spool.EndReplay(tickets[0])
+	}
+	a.output.Finish(tickets, a.engine.Changes())
+}
+
+func (a *analyser) analyse(ctx context.Context, stored spool.Event) {
+	message, received := stored.Message, time.Unix(0, stored.Received)
+	if message != "" && kinds[message[0]].isModule && kinds[message[0]].from != fromEventChannel {
+		message = strings.Clone(message) // these decoders may queue parts of it for the database
+	}
+	a.memo.Begin(stored.Ticket)
+	defer func() {
+		v := recover()
+		if v == (abandoned{}) {
+			return
+		}
+		if v != nil { // a panic is a bug, but it should cost only this one event
+			a.output.Cut()
+			a.counter.refuse(len(message))
+			a.service.noteDropped(slog.LevelError, "panic", "Analysing an event caused a panic; the event is skipped.", message,
+				slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
+		}
+		a.finish()
+		if a.event.Cut != 0 {
+			a.service.noteCuts(&a.event, message)
+		}
+	}()
+	e := &a.event
+	if err := e.Parse(message, received, a.service.shortHost); err != nil {
+		a.counter.refuse(len(message))
+		a.service.refuse(err, message)
+		return
+	}
+	e.Memo, e.IsReplay = &a.memo, a.service.spool.IsReplay(stored.Ticket)
+	if e.IsReplay && !a.service.spool.BeginReplay(stored.Ticket) {
+		a.counter.refuse(len(message))
+		a.service.noteDropped(slog.LevelError, "crash", "The node has crashed repeatedly while it analysed one event; the event is skipped.", message)
+		return
+	}
+	o := outcome{from: componentOf(e.Kind, e.Location)}
+	var v event.Verdict
+	var findings []engine.Finding
+	switch {
+	case !kinds[e.Kind].isModule:
+		v, findings = a.engine.Analyse(e, false)
+		o.processed = !v.Dropped
+		if v.Dropped {
+			a.service.noteFirewall(message)
+		}
+	case a.modules != nil:
+		toRules, err := a.modules.Decode(ctx, e)
+		if o.failed = err != nil; o.failed {
+			a.service.noteUndecoded(e, o.from, err)
+		}
+		if !toRules {
+			a.service.output.CountConsumed(e.Kind)
+			a.counter.count(e, len(message), o)
+			return
+		}
+		v, findings = a.engine.Analyse(e, true)
+		o.processed = true
+	}
+	responds := a.service.prepareResponse(stored.Ticket, e, &v)
+	a.finish()
+	var responding []*engine.Finding
+	o.alerts, responding = a.service.addFindings(a.output, stored.Ticket, findings)
+	a.output.Write(e, &v)
+	if responds {
+		a.service.respond(ctx, a.output, a.output.Position(), e, &v, false)
+	}
+	a.service.respondTo(ctx, a.output, responding, false)
+	if e.GaveUp != nil {
+		a.reportGaveUp(e)
+	}
+	a.service.outcome(e, &v, &o)
+	a.counter.count(e, len(message), o)
+}
+
+// outcome records in o whether the event goes to the alerts, the archives and the firewall
+// log.
+func (s *Service) outcome(e *event.Event, v *event.Verdict, o *outcome) {
+	if v.Dropped {
+		return
+	}
+	a := s.settings.Load()
+	if s.output.Renderer().IsAlert(v.Rule) {
+		o.alerts++
+	}
+	o.archived = a.TextArchives || a.JSONArchives
+	o.writtenFirewall = a.Options.LogFirewall && e.IsFirewall() && e.HasFirewallFields()
+}
