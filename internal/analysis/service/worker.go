@@ -88,9 +88,11 @@ func (w *worker) run() {
 			if credits == 0 {
 				return
 			}
-			start := time.Now()
+			start, slowBefore := time.Now(), len(w.slow)
 			credits -= w.analyseBatch(min(credits, w.size))
-			w.continueSlow(min(time.Since(start), slowTurn))
+			if len(w.slow) == slowBefore { // otherwise a slow event has had this turn
+				w.continueSlow(min(time.Since(start), slowTurn))
+			}
 		case len(w.slow) > 0:
 			w.useIdleTime()
 		case isFed:
