@@ -149,6 +149,9 @@ func threshold(c *sigma.Correlation) string {
 	for _, l := range c.Limits {
 		limits = append(limits, fmt.Sprint(l.Operator, " ", l.Number))
 	}
+	if c.Extended != "" {
+		limits = append(limits, quote(c.Extended))
+	}
 	needs := fmt.Sprintf("it needs %s %s within %.0f s", c.Type, strings.Join(limits, " and "), c.Span.Seconds())
 	if len(c.GroupBy) > 0 {
 		needs += ", with the same " + strings.Join(c.GroupBy, ", ")

@@ -13,7 +13,7 @@ import (
 // Kind says what a correlation measures.
 type Kind uint8
 
-// The kinds of correlations.
+// The kinds of correlations. Their numbers are a part of the saved Rule.Identity.
 const (
 	Events     Kind = iota // the number of events
 	Values                 // the number of different values
@@ -23,6 +23,7 @@ const (
 	Average                // of the numbers
 	Percentile             // the number at Rule.Percentile
 	Share                  // each value's share of all events, in percent
+	Median                 // the middle number, or the mean of the two in the middle
 )
 
 // Rule holds the parameters of a correlation.
@@ -33,6 +34,9 @@ type Rule struct {
 	Span       time.Duration
 	Limits     []Limit // all must hold
 	Percentile float64 // 0 to 100
+
+	// Condition, if set, replaces the limits of Inputs or Sequence. Both then measure like Inputs.
+	Condition *Condition
 }
 
 // Limit compares a measure with a number.
@@ -67,5 +71,5 @@ func (r *Rule) holds(measure float64) bool {
 // a later event could undo the result, so a window opens with a group's first event, and is
 // judged when it closes.
 func (r *Rule) Slides() bool {
-	return r.Kind <= Sum && !slices.ContainsFunc(r.Limits, func(l Limit) bool { return l.Operator != "gt" && l.Operator != "gte" })
+	return r.Kind <= Sum && !r.Condition.hasNot() && !slices.ContainsFunc(r.Limits, func(l Limit) bool { return l.Operator != "gt" && l.Operator != "gte" })
 }

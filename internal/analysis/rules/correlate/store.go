@@ -25,7 +25,7 @@ type Hit struct {
 	Count int   // 1, except in the results of [Store.All]
 
 	// Value is the hash of the value for Values and Share, the index of the rule for Inputs and
-	// Sequence, the bits of the number for Percentile, and otherwise 0.
+	// Sequence, the bits of the number for Percentile and Median, and otherwise 0.
 	Value uint64
 	Sum   float64 // the number, for Sum and Average
 
@@ -114,7 +114,7 @@ func (s *Store) Add(h *Hit) (o Outcome, ok bool) {
 	}
 	w.forget(math.MinInt64, min(w.newest-keep, at-span)-1)
 	for _, to := range slices.Compact([]int64{at, min(w.newest, at+span)}) { // two only for a late hit
-		if measure := w.measure(t.rule, to-span, to); t.rule.holds(measure) {
+		if measure, fires := w.judge(t.rule, to-span, to); fires {
 			o = Outcome{h.Key, s.nextOrder(), to - span, to, []Alert{{measure, w.evidence(to-span, to)}}}
 			w.forget(o.From, o.To)
 			return o, true
@@ -220,9 +220,9 @@ func (s *Store) close(t *table, w *window) Outcome {
 	defer s.drop(t, w)
 	r := t.rule
 	o := Outcome{Key: Key{r.Identity, w.group}, Order: s.nextOrder(), From: math.MinInt64, To: max(w.newest, w.oldest+int64(r.Span))}
-	measure := w.measure(r, o.From, o.To)
+	measure, fires := w.judge(r, o.From, o.To)
 	if r.Kind != Share {
-		if r.holds(measure) {
+		if fires {
 			o.Alerts = []Alert{{measure, w.evidence(o.From, o.To)}}
 		}
 		return o

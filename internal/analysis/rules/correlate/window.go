@@ -123,8 +123,20 @@ func (w *window) forget(from, to int64) {
 	})
 }
 
+// judge returns the measure of the hits in a time range, and whether the rule fires for them.
+func (w *window) judge(r *Rule, from, to int64) (measure float64, fires bool) {
+	measure = w.measure(r, from, to)
+	if r.Condition == nil {
+		return measure, r.holds(measure)
+	}
+	return measure, period{w, from, to}.completion(r.Condition, from, r.Kind == Sequence) != never
+}
+
 // measure returns the rule's measure, such as the count or the sum, of the hits in a time range.
 func (w *window) measure(r *Rule, from, to int64) float64 {
+	if r.Condition != nil {
+		return float64(period{w, from, to}.inputs())
+	}
 	entries, count, sum := 0, 0, 0.0
 	for i := range w.entries {
 		if e := &w.entries[i]; from <= e.time && e.time <= to {
@@ -142,6 +154,9 @@ func (w *window) measure(r *Rule, from, to int64) float64 {
 		return sum / float64(count)
 	case Percentile:
 		return w.percentile(r.Percentile / 100 * float64(count))
+	case Median:
+		lower, upper := (count+1)/2, count/2+1
+		return w.percentile(float64(lower))/2 + w.percentile(float64(upper))/2
 	default:
 		return float64(count)
 	}
@@ -150,17 +165,23 @@ func (w *window) measure(r *Rule, from, to int64) float64 {
 // inOrder returns how many inputs have hits that follow each other, from the first input on.
 func (w *window) inOrder(from, to int64) (input uint64) {
 	for ; ; input++ {
-		earliest := int64(math.MaxInt64)
-		for i := range w.entries {
-			if e := &w.entries[i]; e.value == input && from <= e.time && e.time <= to {
-				earliest = min(earliest, e.time)
-			}
-		}
-		if earliest == math.MaxInt64 {
+		earliest := w.earliest(input, from, to)
+		if earliest == never {
 			return input
 		}
 		from = earliest + 1
 	}
+}
+
+// earliest returns the time of an input's first hit in a time range, or never.
+func (w *window) earliest(input uint64, from, to int64) int64 {
+	earliest := int64(never)
+	for i := range w.entries {
+		if e := &w.entries[i]; e.value == input && from <= e.time && e.time <= to {
+			earliest = min(earliest, e.time)
+		}
+	}
+	return earliest
 }
 
 // percentile returns the smallest number that at least rank hits don't exceed.

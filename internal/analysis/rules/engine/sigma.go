@@ -154,10 +154,10 @@ func (w *Worker) hitOf(feed *sigma.Feed, fields []event.DynamicField) (hit corre
 		hit.Value = uint64(feed.Input)
 	case correlate.Values, correlate.Share:
 		hit.Value, ok = hash(feed.Fields)
-	case correlate.Sum, correlate.Average, correlate.Percentile:
+	case correlate.Sum, correlate.Average, correlate.Percentile, correlate.Median:
 		text, _ := fieldOf(fields, feed.Fields[0])
 		hit.Sum, ok = sigma.ParseNumber(text)
-		if c.Kind == correlate.Percentile {
+		if c.Kind == correlate.Percentile || c.Kind == correlate.Median {
 			hit.Value = math.Float64bits(hit.Sum)
 		}
 	}

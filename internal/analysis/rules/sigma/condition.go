@@ -48,6 +48,19 @@ func join(op operator, nodes []*node) *node {
 
 func negate(n *node) *node { return &node{op: opNot, children: []*node{n}} }
 
+// holdsWithoutSelections returns the value of a condition if all its selections are false.
+func (n *node) holdsWithoutSelections() bool {
+	switch {
+	case n.selection != "" || n.children == nil:
+		return false
+	case n.op == opNot:
+		return !n.children[0].holdsWithoutSelections()
+	case n.op == opOr:
+		return slices.ContainsFunc(n.children, (*node).holdsWithoutSelections)
+	}
+	return !slices.ContainsFunc(n.children, func(child *node) bool { return !child.holdsWithoutSelections() })
+}
+
 // detection compiles the selections and the condition of a rule or a filter. other names a
 // further key of the section, which is skipped.
 func (l *loader) detection(file string, section *yaml.Node, other string) (*node, error) {
@@ -61,17 +74,10 @@ func (l *loader) detection(file string, section *yaml.Node, other string) (*node
 		}
 	}
 	var alternatives []*node
-	for _, p.at = range items(member(section, "condition")) {
-		if strings.Contains(p.at.Value, "|") {
-			return nil, mistake(p.at, "aggregations after '|' belong to Sigma 1; write a correlation instead")
-		}
-		p.words = strings.Fields(brackets.Replace(p.at.Value))
-		n, err := p.list(opOr, 0)
+	for _, condition := range items(member(section, "condition")) {
+		n, err := p.parse(condition)
 		if err != nil {
 			return nil, err
-		}
-		if len(p.words) > 0 {
-			return nil, mistake(p.at, "the condition has %.64q where 'and', 'or' or its end should be; correct it", p.words[0])
 		}
 		alternatives = append(alternatives, n)
 	}
@@ -97,6 +103,23 @@ type conditionParser struct {
 
 	at    *yaml.Node // the condition
 	words []string   // its unread part
+}
+
+// parse compiles one condition.
+func (p *conditionParser) parse(condition *yaml.Node) (*node, error) {
+	p.at = condition
+	if strings.Contains(p.at.Value, "|") {
+		return nil, mistake(p.at, "aggregations after '|' belong to Sigma 1; write a correlation instead")
+	}
+	p.words = strings.Fields(brackets.Replace(p.at.Value))
+	n, err := p.list(opOr, 0)
+	if err != nil {
+		return nil, err
+	}
+	if len(p.words) > 0 {
+		return nil, mistake(p.at, "the condition has %.64q where 'and', 'or' or its end should be; correct it", p.words[0])
+	}
+	return n, nil
 }
 
 func (p *conditionParser) accept(word string) bool {

@@ -17,9 +17,10 @@ import (
 // Correlation is the part of a Rule that counts the matches of other rules.
 type Correlation struct {
 	correlate.Rule
-	Type    string   // as written, such as "event_count"
-	Inputs  []*Rule  // the rules that it counts
-	GroupBy []string // as written: fields or aliases
+	Type     string   // such as "event_count"
+	Inputs   []*Rule  // the rules that it counts
+	GroupBy  []string // as written: fields or aliases
+	Extended string   // the text of an extended condition, such as "a and not b"; else ""
 
 	generates bool // its inputs raise their own alerts too
 }
@@ -34,7 +35,7 @@ type Feed struct {
 
 var correlationTypes = map[string]correlate.Kind{
 	"event_count": correlate.Events, "value_count": correlate.Values, "temporal": correlate.Inputs, "temporal_ordered": correlate.Sequence,
-	"value_sum": correlate.Sum, "value_avg": correlate.Average, "value_percentile": correlate.Share,
+	"value_sum": correlate.Sum, "value_avg": correlate.Average, "value_percentile": correlate.Share, "value_median": correlate.Median,
 }
 
 // maxChain is the number of correlations that may count one another in a row.
@@ -50,7 +51,7 @@ func (l *loader) addCorrelations(documents []*document) {
 		}
 		var ready, waiting []*document
 		for _, d := range documents {
-			if slices.ContainsFunc(textsOf(member(d.Node, "correlation"), "rules"), func(name string) bool { return pending[strings.ToLower(name)] > 0 }) {
+			if slices.ContainsFunc(inputNames(member(d.Node, "correlation")), func(name string) bool { return pending[strings.ToLower(name)] > 0 }) {
 				waiting = append(waiting, d)
 			} else {
 				ready = append(ready, d)
@@ -85,16 +86,16 @@ func (l *loader) addCorrelation(d *document) error {
 	if err := checkKeys(section, "'correlation'", "type", "rules", "group-by", "timespan", "condition", "aliases", "generate", "field"); err != nil {
 		return err
 	}
-	c := &Correlation{Type: textOf(section, "type"), GroupBy: textsOf(section, "group-by")}
+	c := &Correlation{Type: strings.ToLower(textOf(section, "type")), GroupBy: textsOf(section, "group-by")}
 	c.generates = strings.EqualFold(cmp.Or(textOf(section, "generate"), textOf(d.Node, "generate")), "true")
 	var ok bool
 	if c.Kind, ok = correlationTypes[c.Type]; !ok {
 		return mistake(cmp.Or(member(section, "type"), section), "%.64q is no type of correlation; use one of %s", c.Type, strings.Join(slices.Sorted(maps.Keys(correlationTypes)), ", "))
 	}
 	if c.Span, ok = parseTimespan(textOf(section, "timespan")); !ok {
-		return mistake(cmp.Or(member(section, "timespan"), section), "'timespan' must be a number with s, m, h, d or w, such as 10m, and at most %d days", maxTimespan/day)
+		return mistake(cmp.Or(member(section, "timespan"), section), "'timespan' must be a number with s, m, h, d, w, M or y, such as 10m, and at most %d days", maxTimespan/day)
 	}
-	for _, reference := range items(member(section, "rules")) {
+	for _, reference := range inputsOf(section) {
 		input, err := l.find(reference)
 		if err != nil {
 			return err
@@ -104,7 +105,12 @@ func (l *loader) addCorrelation(d *document) error {
 	if c.Inputs == nil {
 		return mistake(section, "the correlation has no 'rules'; list their ids or names")
 	}
-	fields, err := c.readCondition(section)
+	var fields []string
+	if extended := extendedCondition(section); extended != nil {
+		err = l.readExtended(d.file, c, extended)
+	} else {
+		fields, err = c.readCondition(section)
+	}
 	if err != nil {
 		return err
 	}
@@ -125,20 +131,25 @@ func (l *loader) addCorrelation(d *document) error {
 
 const (
 	day         = 24 * time.Hour
+	year        = 31_556_952 * time.Second // the mean of the calendar
 	maxTimespan = 366 * day
 )
 
 func parseTimespan(text string) (time.Duration, bool) {
-	digits := strings.TrimRight(text, "smhdw")
-	unit := map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": day, "w": 7 * day}[text[len(digits):]]
+	digits := strings.TrimRight(text, "smhdwMy")
+	unit := map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": day, "w": 7 * day, "M": year / 12, "y": year}[text[len(digits):]]
 	n, err := strconv.Atoi(digits)
 	return time.Duration(n) * unit, err == nil && unit > 0 && n > 0 && n <= int(maxTimespan/unit)
+}
+
+func (c *Correlation) isTemporal() bool {
+	return c.Kind == correlate.Inputs || c.Kind == correlate.Sequence
 }
 
 // readCondition sets the limits, and returns the fields whose values the correlation measures.
 func (c *Correlation) readCondition(section *yaml.Node) (fields []string, _ error) {
 	condition := member(section, "condition")
-	isTemporal := c.Kind == correlate.Inputs || c.Kind == correlate.Sequence
+	isTemporal := c.isTemporal()
 	if condition != nil {
 		if err := checkKeys(condition, "the condition", slices.Concat(correlate.Operators, []string{"field", "percentile"})...); err != nil {
 			return nil, err

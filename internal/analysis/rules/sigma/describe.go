@@ -41,7 +41,7 @@ func (d *document) describe() *Rule {
 		}
 	}
 	if member(d.Node, "detection") == nil {
-		r.Groups, r.Counted = r.Groups+"sigma_correlation,", textsOf(member(d.Node, "correlation"), "rules")
+		r.Groups, r.Counted = r.Groups+"sigma_correlation,", inputNames(member(d.Node, "correlation"))
 		return r
 	}
 	r.Logsource = logsourceOf(member(d.Node, "logsource"), textOf(d.Node, "taxonomy"))

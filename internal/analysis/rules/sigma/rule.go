@@ -27,7 +27,7 @@ type Rule struct {
 	// raise alerts, and this rule has NoLog and NoAR.
 	Feeds []Feed
 
-	Counted []string // the ids and names in a correlation's "rules", as written
+	Counted []string // the ids and names of the rules that a correlation counts, as written
 	Filters []string // the file of each filter that applies to a detection
 
 	condition *node
@@ -144,39 +144,5 @@ func (l *loader) addRule(d *document) error {
 	}
 	g.rules = append(g.rules, r)
 	l.activate(r)
-	return nil
-}
-
-// addFilter adds "and not" the filter's condition to the rules that it names.
-func (l *loader) addFilter(d *document) error {
-	filter := member(d.Node, "filter")
-	condition, err := l.detection(d.file, filter, "rules")
-	if err != nil {
-		return err
-	}
-	references := items(member(filter, "rules"))
-	if references == nil {
-		return mistake(filter, "the filter has no 'rules'; list their ids, or write 'rules: any' for all rules of its logsource")
-	}
-	var rules []*Rule
-	for _, reference := range references {
-		switch r, err := l.find(reference); {
-		case err == nil:
-			rules = append(rules, r)
-		case reference.Value == "any":
-			wanted := logsourceOf(member(d.Node, "logsource"), textOf(d.Node, "taxonomy")).orAny()
-			rules = append(rules, slices.DeleteFunc(slices.Clone(l.Rules), func(r *Rule) bool { return !wanted.covers(r.Logsource) })...)
-		default:
-			l.warn(d.file, reference.Line, "The Sigma filter has no effect on %.100q, because there isn't exactly one active detection with that id or name. Correct or remove the line.", reference.Value)
-		}
-	}
-	if condition.op == opNot && condition.selection == "" {
-		l.warn(d.file, member(filter, "condition").Line, "The Sigma filter's condition says which events are dropped, so with 'not' its rules fire only on the selection. Remove the 'not' to drop the selection.")
-	}
-	unless := &node{op: opNot, children: []*node{{op: opAnd, children: []*node{condition}, selection: fmt.Sprintf("the filter in %s:%d", d.file, d.Line)}}, isShared: true}
-	for _, r := range rules {
-		r.condition = &node{op: opAnd, children: []*node{r.condition, unless}}
-		r.Filters = append(r.Filters, d.file)
-	}
 	return nil
 }

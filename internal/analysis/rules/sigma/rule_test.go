@@ -205,6 +205,12 @@ func TestLeftOut(t *testing.T) {
 		correlation("type: event_count; rules: a; timespan: 1m; condition: {gt: 1, field: f}"):       "14 mistake: measures no 'field'",
 		correlation("type: value_sum; rules: a; timespan: 1m; condition: {gt: 1}"):                   "14 mistake: needs a 'field'",
 		correlation("type: temporal; rules: a; timespan: 1m; group-by: x; aliases: {x: {other: f}}"): `15 mistake: no field for the rule "a"`,
+		correlation("type: event_count; rules: a; timespan: 1M; condition: a"):                       "14 mistake: only temporal",
+		correlation("type: temporal; rules: a; timespan: 1y; condition: a and b"):                    "14 mistake: isn't in 'rules'",
+		correlation("type: temporal; rules: [a, a]; timespan: 1m; condition: a"):                     "14 mistake: lists it twice",
+		correlation("type: temporal; timespan: 1m; condition: a and not"):                            "13 mistake: the condition ends",
+		correlation("type: temporal; timespan: 1m; condition: a and not c"):                          "11 mistake: a circle",
+		correlation("type: temporal; timespan: 1m; condition: a" + strings.Repeat(" or a", 900)):     "13 mistake: 4096 bytes",
 		"sources:\n- {logsource: {product: p}, format: xml}":                                         "2 mistake: needs a 'format'",
 		"sources:\n- {logsource: {product: p}, format: log, where: {a: b}}":                          `2 mistake: unknown key "where"`,
 		"title: F\nfilter: {s: {f: a}, condition: s}":                                                "2 mistake: no 'rules'",
@@ -244,6 +250,8 @@ func TestLeftOut_TooManyValues(t *testing.T) {
 func TestWarnings(t *testing.T) {
 	rule := ruleWith("s: {f: a}\ncondition: s")
 	for text, want := range map[string]string{
+		"name: a\n" + rule + "---\ntitle: C\ncorrelation: {type: temporal, timespan: 1m, condition: not a}": "a.yml:9: The Sigma correlation's condition also holds",
+
 		"# nothing\n":               "a.yml:1: The Sigma file has no rule",
 		rule + "  filter: {g: b}\n": `a.yml:6: The Sigma selection "filter" has no effect`,
 		strings.Replace(rule, "test}", "test, catgory: c}", 1): `a.yml:2: The key "catgory"`,
@@ -270,12 +278,29 @@ filter: {rules: any, s: {f: x}, condition: not s}`)
 			t.Errorf("%s: got %q, want %q", log, got, want)
 		}
 	}
-	if w := set.Warnings; len(w) != 2 || !strings.Contains(w[0].Text, `no effect on "gone"`) || !strings.Contains(w[1].Text, "Remove the 'not'") {
+	if w := set.Warnings; len(w) != 1 || !strings.Contains(w[0].Text, `no effect on "gone"`) {
 		t.Errorf("warnings: %v", w)
 	}
 	_, reasons := set.Matcher().Explain(&event.Event{Log: `{"f":"admin1"}`}, set.Find("a"))
-	if want := []string{`the filter in a.yml:15, line 15: f|startswith matches; the value is "admin1"`}; !slices.Equal(reasons, want) {
+	if want := []string{`the filter in a.yml:15 (its condition names the events to drop), line 15: f|startswith matches; the value is "admin1"`}; !slices.Equal(reasons, want) {
 		t.Errorf("got %q, want %q", reasons, want)
+	}
+}
+
+func TestFilters_BothForms(t *testing.T) {
+	for condition, want := range map[string]string{ // the values of f for which the rule still fires
+		"a": "b x", "not a": "b x", "not not a": "b x",
+		"a or b": "x", "not a and not b": "x", "not (a or b)": "x", "not 1 of them": "x",
+		"all of them": "a b x", "not all of them": "a b x",
+		"a and not b": "b ab x", "not a or b": "b ab x",
+		"_other": "x", "not _other": "x", "_absent": "", // a negation within a selection doesn't decide the form
+	} {
+		m := loadText("name: r\n" + ruleWith("s: {f|exists: true}\ncondition: s") + "---\nlogsource: {product: test}\n" +
+			"filter: {rules: [], a: {f|contains: a}, b: {f|contains: b}, _other: {f|neq: x}, _absent: {g|exists: false}, condition: " + condition + "}").Matcher()
+		kept := slices.DeleteFunc([]string{"a", "b", "ab", "x"}, func(f string) bool { return len(titles(m, `{"f":"`+f+`"}`)) == 0 })
+		if got := strings.Join(kept, " "); got != want {
+			t.Errorf("%s keeps %q, want %q", condition, got, want)
+		}
 	}
 }
 
@@ -289,7 +314,7 @@ func TestIndex_AgreesWithPlainEvaluation(t *testing.T) {
 		return "{" + key + ": [" + strings.Join(values, ", ") + "]}"
 	})
 	rapid.Check(t, func(t *rapid.T) {
-		condition := rapid.SampledFrom([]string{"x", "x and y and z", "x or y and not z", "not x or z", "x and (y or z) and x"}).Draw(t, "condition")
+		condition := rapid.SampledFrom([]string{"x", "x and y and z", "x or y and not z", "(not x or z) and y", "x and (y or z) and x"}).Draw(t, "condition")
 		detection := fmt.Sprintf("x: %s, y: %s, z: %s, condition: %s}\n", test.Draw(t, "x"), test.Draw(t, "y"), test.Draw(t, "z"), condition)
 		m := loadText("title: indexed\nlogsource: {product: test}\ndetection: {" + detection +
 			"---\nname: plain\nlogsource: {product: test}\ndetection: {s: {f|exists: true}, condition: s}\n---\nfilter: {rules: plain, " + detection).Matcher()
@@ -306,6 +331,7 @@ func FuzzLoad(f *testing.F) {
 	f.Add("name: a\n"+ruleWith("s: {f|contains|windash: ' -a*', g|re|i: x, h|expand: '%admins%'}\nk: &k [word]\ncondition: s or not 1 of k*")+
 		"---\nfilter: {rules: a, s: {f|cidr: '::/0'}, condition: s}\n---\ntitle: C\ncorrelation: {type: value_count, rules: a, timespan: 1m, condition: {field: f, gt: 1}}\n"+
 		"---\nsources: [{logsource: {product: test}, format: log, root: r, fields: {f: [g, h]}}]", `{"f":" /ab"}`)
+	f.Add("name: a\n"+ruleWith("s: {f: a}\ncondition: s")+"---\ntitle: C\ncorrelation: {type: temporal, timespan: 1M, condition: a or not (a and a)}", "{}")
 	f.Fuzz(func(t *testing.T, text, log string) {
 		set := loadText(text)
 		m := set.Matcher()

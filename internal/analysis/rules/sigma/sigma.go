@@ -30,6 +30,7 @@ type Set struct {
 	Rules    []*Rule          // the active rules and correlations
 	LeftOut  []*Omission      // in the order of files and lines
 	Warnings rulexml.Problems // about active rules
+	Filters  []Filter
 
 	hasAnchoredKeywords bool // some keyword may care where a value begins or ends
 
