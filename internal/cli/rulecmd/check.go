@@ -38,7 +38,7 @@ func (c *rulesetCheckCmd) Run(e *command.Env) error {
 
 func findingsText(r *authoring.CheckReport) string {
 	var b strings.Builder
-	for _, f := range r.Findings {
+	for _, f := range slices.Concat(r.Notes, r.Findings) {
 		b.WriteString(authoring.FileMessage(f.File, f.Line, fmt.Sprintf("%s: %s [%s]", f.Severity, f.Text, f.Name)))
 		fmt.Fprintf(&b, "    %s\n", screen.Printable(f.Advice))
 	}

@@ -22,7 +22,8 @@ type CheckReport struct {
 	Warnings int                  `json:"warnings"`
 	Hidden   int                  `json:"hidden"` // number of findings in files that aren't selected
 	Findings []*rulecheck.Finding `json:"findings"`
-	Note     string               `json:"note,omitempty"` // set by the caller if edits in this home don't last
+	Notes    []*rulecheck.Finding `json:"notes,omitempty"` // they never fail the check
+	Note     string               `json:"note,omitempty"`  // set by the caller if edits in this home don't last
 }
 
 // Check checks the whole ruleset, but reports only the findings that concern the selected files.
@@ -35,9 +36,13 @@ func (s *Ruleset) Check(o CheckOptions) *CheckReport {
 			report.Files++
 		}
 	}
-	for _, f := range rulecheck.Check(w.Source, rulecheck.Options{RemoteSyslog: len(s.cfg.Remote.Syslog) > 0, Overrides: w.Overrides}) {
+	for _, f := range rulecheck.Check(w.Source, rulecheck.Options{RemoteSyslog: len(s.cfg.Remote.Syslog) > 0, Notes: true, Overrides: w.Overrides}) {
 		switch {
 		case slices.Contains(o.Ignore, f.Name) && !f.Fatal:
+		case f.Severity == rulecheck.Note:
+			if selected(f.File) {
+				report.Notes = append(report.Notes, f)
+			}
 		case f.Concerns(selected):
 			report.add(f)
 		default:

@@ -16,6 +16,7 @@ import (
 // Options describes the node, for checks that depend on its configuration.
 type Options struct {
 	RemoteSyslog bool // the node receives remote syslog, whose senders all count as agent 000
+	Notes        bool // also report findings of the severity Note
 
 	// Overrides reports whether a Sigma file is meant to replace the rules of another. It may be nil.
 	Overrides func(file, other string) bool
@@ -57,6 +58,7 @@ func Check(source *ruleset.Source, o Options) []*Finding {
 				continue
 			}
 			t.checkParents(e)
+			t.checkInTree(e)
 			t.checkCost(e)
 			t.checkDescription(e)
 			t.checkCounts(e)
@@ -78,6 +80,9 @@ func (c *checker) report(name Name, at Place, format string, args ...any) *Findi
 func (c *checker) result() []*Finding {
 	var kept []*Finding
 	for _, f := range c.findings {
+		if f.Severity == Note && !c.Notes {
+			continue
+		}
 		if d := c.definitionAt(f.Place); d != nil {
 			f.Rule, f.Decoder = d.id, d.name
 			if !f.Fatal && slices.Contains(d.silenced, f.Name) {

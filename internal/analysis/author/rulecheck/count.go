@@ -57,7 +57,7 @@ func (t *tree) checkKey(e *entry) {
 }
 
 // checkDifferent reports a different_* comparison on a field that the rule's events
-// don't have.
+// don't have, and notes how the others count.
 func (t *tree) checkDifferent(e *entry) {
 	for _, s := range e.Counts.Different {
 		name := t.loaded.SubjectName(s)
@@ -65,9 +65,16 @@ func (t *tree) checkDifferent(e *entry) {
 			f := t.families[decoder]
 			return !f.lacks(s, name) && !f.isStaticOnly(s, name)
 		}
-		if e.reached && !slices.ContainsFunc(e.decoders, canHave) {
+		switch {
+		case s == rule.Absent:
+			t.report(noEffect, e.source.place("different_srcgeoip", "different_dstgeoip"), "Rule %d counts all events as different: they have no GeoIP fields.", e.ID).
+				advise("Use <different_srcip/> or <different_dstip/>.")
+		case e.reached && !slices.ContainsFunc(e.decoders, canHave):
 			t.report(noEffect, e.source.place("different_field"), "Rule %d never compares %s: its events lack the field, or have it as a static field, which <different_field> doesn't see.", e.ID, name).
 				advise("Correct the name. For a static field, use its own element, such as <different_srcip/> or <different_user/>.")
+		case e.Frequency > 2:
+			t.report(differsFromLast, e.place(), "Rule %d needs only two different values of %s: the earlier events must differ from the last one, not from each other.", e.ID, name).
+				advise("For %d different values, write a Sigma correlation of the type value_count.", e.Frequency)
 		}
 	}
 }

@@ -68,7 +68,8 @@ func (c *checker) checkDecoders() {
 	var tops []*decoder
 	for _, d := range c.decoders {
 		c.checkPatterns(d.definition)
-		c.checkNested(d.definition)
+		c.checkTexts(d.definition)
+		c.checkDecoderOptions(d)
 		if d.regex != nil {
 			c.checkCaptures(d)
 		}

@@ -3,8 +3,6 @@ package rulecheck
 import (
 	"slices"
 	"strings"
-
-	"testudo/internal/analysis/rules/rule"
 )
 
 // countingElements lists the elements that make a rule a frequency rule.
@@ -14,9 +12,20 @@ var countingElements = []string{"if_matched_sid", "if_matched_group", "if_matche
 func (c *checker) checkElements(d *definition) {
 	c.checkValues(d)
 	c.checkIgnored(d)
-	c.checkJoined(d)
+	c.checkHours(d)
+	c.checkLookups(d)
+	c.checkOverruled(d)
+	c.checkOptions(d)
 	c.checkGroups(d)
 	c.checkAgents(d)
+	c.checkTexts(d)
+}
+
+// checkTexts runs the checks that apply to the elements of both rules and decoders.
+func (c *checker) checkTexts(d *definition) {
+	c.checkJoined(d)
+	c.checkRepeated(d)
+	c.checkSwitches(d)
 	c.checkNested(d)
 }
 
@@ -48,25 +57,19 @@ func (c *checker) checkValues(d *definition) {
 				advise(`Write <%s negate="yes">%s</%[1]s>.`, e.Name, address)
 		}
 	}
-	for _, e := range d.all("list") {
-		if strings.EqualFold(attribute(e, "lookup"), "address_match_key_value") {
-			c.report(misreadValue, d.at(e), "address_match_key_value is inverted: it holds if the address is missing or its value doesn't match.").
-				advise("Use match_key_value, or address_match_key with a list of just these addresses.")
-		}
+	if size := attribute(d.Element, "maxsize"); strings.Trim(size, "0") != "" {
+		c.report(misreadValue, d.place(), "maxsize is a minimum: rule %d matches only logs of at least %s bytes.", d.id, size).
+			advise(`For a maximum, write <regex type="pcre2">(?s)^.{0,%s}$</regex>. If you mean the minimum, add <!-- testudo:ignore misread-value -->.`, size)
 	}
 }
 
 // checkIgnored reports elements that are accepted but have no effect.
 func (c *checker) checkIgnored(d *definition) {
-	if d.has("check_if_ignored") {
-		c.report(noEffect, d.place("check_if_ignored"), "<check_if_ignored> never suppresses an alert.").
+	for _, e := range d.all("ignore", "check_if_ignored") {
+		c.report(noEffect, d.at(e), "<%s> never suppresses an alert.", e.Name).
 			advise(`Use <if_fts/>, or the attribute ignore="SECONDS", which pauses the rule for all agents.`)
 	}
-	for _, name := range []string{"decoded_as", "if_matched_sid", "time", "weekday", "compiled_rule", "category"} {
-		if all := d.all(name); len(all) > 1 && all[0].Text != all[len(all)-1].Text {
-			c.report(noEffect, d.at(all[0]), "Only the last <%s> of a rule counts.", name).advise("Write one rule for each.")
-		}
-	}
+	c.checkLastCounts(d, "decoded_as", "if_matched_sid", "time", "weekday", "compiled_rule", "category")
 	for _, byPrecedence := range [][]string{{"if_sid", "if_level", "if_group"}, append([]string{"check_diff"}, countingElements...)} {
 		present := slices.DeleteFunc(byPrecedence, func(name string) bool { return !d.has(name) })
 		if len(present) > 1 {
@@ -83,21 +86,24 @@ func (c *checker) checkIgnored(d *definition) {
 	}
 }
 
-// checkJoined reports an element that is repeated within a rule. Authors expect "and"
+// checkJoined reports an element that is repeated within a definition. Authors expect "and"
 // or "or", but the loader concatenates the texts. Splitting a long pattern at a space
 // or at punctuation is common and isn't reported.
 func (c *checker) checkJoined(d *definition) {
+	kind := strings.ToLower(d.Name)
 	before := make(map[string]string)
 	for _, e := range d.Children {
 		name := strings.ToLower(e.Name)
-		if _, isPattern := rule.PatternLanguage(name); !isPattern && name != "if_sid" && name != "if_group" || e.Text == "" {
+		_, isPattern := defaultLanguage(name)
+		isJoined := isPattern && name != "field" || slices.Contains([]string{"if_sid", "if_group", "if_level", "if_matched_group"}, name)
+		if !isJoined || e.Text == "" {
 			continue
 		}
 		if left := before[name]; left != "" {
 			end, start := left[len(left)-1], e.Text[0]
 			if (isWord(end) || end == '$') && (isWord(start) || start == '^') {
-				f := c.report(joinedElements, d.at(e), "The <%s> elements of a rule are joined into one text: '%s'.", name, left+e.Text).
-					advise("For either of them, put | between the texts. For both, move one into a child rule.")
+				f := c.report(joinedElements, d.at(e), "The <%s> elements of a %s are joined into one text: '%s'.", name, kind, left+e.Text).
+					advise("For either of them, put | between the texts. For both, move one into a child %s.", kind)
 				if name == "if_sid" {
 					f.advise("Write one element with commas between the ids.")
 				}

@@ -21,6 +21,7 @@ type family struct {
 	dynamic   map[string]bool // set of dynamic field names, in lower case
 	names     map[string]bool // names of all fields, as written
 	hasPlugin bool            // a decoder uses a plugin, which can produce any field or type
+	hasFTS    bool
 }
 
 // families returns the family for each decoder name that an event can have, except for
@@ -49,6 +50,7 @@ func (c *checker) families() map[string]*family {
 
 func (f *family) add(d *decoder) {
 	f.hasPlugin = f.hasPlugin || d.has("plugin_decoder")
+	f.hasFTS = f.hasFTS || d.has("fts")
 	f.types = append(f.types, cmp.Or(d.text("type"), "syslog"))
 	for _, name := range d.order {
 		if name == "user" {

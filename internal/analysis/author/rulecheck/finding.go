@@ -56,7 +56,14 @@ const (
 	replacedRule       Name = "replaced-rule"
 )
 
+// Findings that are notes: they say how a correct construct with two possible meanings is read.
+const (
+	filterForm      Name = "filter-form"
+	differsFromLast Name = "differs-from-last"
+)
+
 var (
+	noteNames  = []Name{filterForm, differsFromLast}
 	errorNames = []Name{
 		loadError, skippedRule, duplicateID, unknownParent, unknownList, foreignVariable, shadowedRule, contradiction,
 		missingField, hiddenDecoderName, shadowedDecoder, neverMatches, countsLevelZero, countsNothing, frequencyLevelZero,
@@ -70,17 +77,21 @@ var (
 )
 
 // Names returns the names of all findings.
-func Names() []Name { return slices.Concat(errorNames, warningNames) }
+func Names() []Name { return slices.Concat(errorNames, warningNames, noteNames) }
 
 // The severities of findings.
 const (
 	Error   = "error"
 	Warning = "warning"
+	Note    = "note"
 )
 
 func (n Name) severity() string {
 	if slices.Contains(errorNames, n) {
 		return Error
+	}
+	if slices.Contains(noteNames, n) {
+		return Note
 	}
 	return Warning
 }

@@ -62,6 +62,8 @@ func (c *checker) checkPatterns(d *definition) {
 		}
 		c.checkCharacters(p)
 		c.checkSyntax(p)
+		c.checkNegation(p)
+		c.checkPorts(p)
 		c.checkUndefinedVariable(p)
 		c.checkAlternatives(p, s)
 		if p.language == match.PCRE2 && isExponential(p.text) {
@@ -71,13 +73,20 @@ func (c *checker) checkPatterns(d *definition) {
 	}
 }
 
+// withoutAttributes lists further conditions that have no attributes.
+var withoutAttributes = []string{"decoded_as", "time", "weekday", "category", "compiled_rule", "check_diff", "parent"}
+
 // checkAttributes reports attributes of conditions that the loaders silently ignore.
 func (c *checker) checkAttributes(d *definition) {
 	for _, e := range d.Children {
 		name := strings.ToLower(e.Name)
 		var known []string
 		switch _, isPattern := defaultLanguage(name); {
-		case strings.HasPrefix(name, "if_") || name == "decoded_as" || name == "time" || name == "weekday":
+		case strings.HasPrefix(name, "if_") || isComparison(e) || slices.Contains(withoutAttributes, name):
+		case name == "plugin_decoder":
+			known = []string{"offset"}
+		case name == "program_name" && d.Is("decoder"):
+			known = []string{"type"}
 		case name == "srcip" || name == "dstip":
 			known = []string{"negate"}
 		case !isPattern:
@@ -94,7 +103,9 @@ func (c *checker) checkAttributes(d *definition) {
 				continue
 			}
 			f := c.report(noEffect, d.at(e), "The attribute %s of <%s> is ignored.", a.Name, name).advise("Remove it: this element has no attributes.")
-			if known != nil {
+			if a.Name == "negate" && d.Is("rule") {
+				f.advise("This element can't be negated. Write the opposite condition, or take the unwanted events with a child rule of level 0.")
+			} else if known != nil {
 				f.advise("Its attributes are, in lower case: %s.", enumerate(known))
 			}
 		}

@@ -22,13 +22,16 @@ func (t *tree) checkParents(e *entry) {
 		t.report(extraParents, d.place("if_level"), "<if_level> counts level 0 as 99, so rule %d also applies to events of level 0 and to those without a rule.", e.ID).
 			advise("Name the parents with <if_sid> or <if_group>.")
 	case d.has("if_group"):
-		t.checkGroupParents(e, d.text("if_group"))
+		t.checkGroupParents(e, "if_group")
+	case d.has("if_matched_group"):
+		t.checkGroupParents(e, "if_matched_group")
 	}
 }
 
-// checkGroupParents reports an <if_group> that selects unintended parents: besides the
+// checkGroupParents reports an element that selects unintended parents: besides the
 // group that it names, it matches part of another group's name.
-func (t *tree) checkGroupParents(e *entry, pattern string) {
+func (t *tree) checkGroupParents(e *entry, element string) {
+	pattern := e.source.text(element)
 	isNamed := func(group string) bool { return slices.Contains(strings.Split(pattern, "|"), group) }
 	isMeant := func(p *entry) bool { return slices.ContainsFunc(rule.SplitGroups(p.Groups), isNamed) }
 	others := slices.DeleteFunc(slices.Clone(e.parents), isMeant)
@@ -37,7 +40,7 @@ func (t *tree) checkGroupParents(e *entry, pattern string) {
 	}
 	groups := rule.SplitGroups(others[0].Groups)
 	if i := slices.IndexFunc(groups, match.CompileWords(pattern).Match); i >= 0 {
-		t.report(extraParents, e.source.place("if_group"), "<if_group> matches parts of names: %q also selects group %q (%s).", pattern, groups[i], ids(others)).
+		t.report(extraParents, e.source.place(element), "<%s> matches parts of names: %q also selects group %q (%s).", element, pattern, groups[i], ids(others)).
 			advise("End the name with a comma, or name the parents with <if_sid>.")
 	}
 }

@@ -35,8 +35,21 @@ func (c *checker) checkSigma(source ruleset.Source) ruleset.Source {
 	for _, p := range set.Warnings {
 		c.reportSigma(loadWarning, p, ". ")
 	}
+	for _, f := range set.Filters {
+		c.noteFilter(f)
+	}
 	source.Sigma = slices.DeleteFunc(slices.Clone(source.Sigma), func(f ruleset.File) bool { return f.Err == nil })
 	return source
+}
+
+// noteFilter says in which of the two forms a filter is read.
+func (c *checker) noteFilter(f sigma.Filter) {
+	form := "drop, as in the Sigma specification"
+	if f.Keeps {
+		form = "keep, as in pySigma"
+	}
+	c.report(filterForm, Place{f.File, f.Line}, "The filter's condition names the events to %s.", form).
+		advise("Its rules still fire for events that match none of its selections.")
 }
 
 // reportSigma adds a finding for a message whose remedy follows the last separator.

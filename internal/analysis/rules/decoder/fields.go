@@ -15,6 +15,12 @@ var ftsFields = map[string]event.Field{
 	"id": event.ID, "data": event.Data, "extra_data": event.Data, "system_name": event.SystemName,
 }
 
+// IsFixedFTSName reports whether <fts> knows a name without an <order> before it.
+func IsFixedFTSName(name string) bool {
+	_, isStatic := ftsFields[name]
+	return isStatic || name == "name" || name == "location"
+}
+
 // setOrder parses <order>, which names the field for each capture group of the regex.
 func (d *draft) setOrder(text string) error {
 	if strings.Count(text, ",") >= d.options.MaxFields {

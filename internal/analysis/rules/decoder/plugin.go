@@ -1,6 +1,7 @@
 package decoder
 
 import (
+	"slices"
 	"strings"
 
 	"testudo/internal/analysis/event"
@@ -21,6 +22,11 @@ var plugins = map[string]plugin{
 	"CEF_Decoder":            (*decoding).readCEF,
 	"KeyValue_Decoder":       (*decoding).readPairs,
 	"KeyValuePrefix_Decoder": (*decoding).readUnknownPairs,
+}
+
+// ReadsWholeLog reports whether the plugin of this name ignores its offset.
+func ReadsWholeLog(name string) bool {
+	return slices.Contains([]string{"PF_Decoder", "SonicWall_Decoder", "SymantecWS_Decoder", "OSSECAlert_Decoder"}, name)
 }
 
 // setType changes the event's decoder type, which selects the category of rules that

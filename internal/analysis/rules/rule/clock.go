@@ -17,10 +17,10 @@ func (h Hours) Has(t time.Time) bool {
 	return (h.From <= at && at <= h.To) != h.Outside
 }
 
-// parseHours parses "21:00-22:00", "9pm - 10 pm" or "!9-17". A range that crosses
+// ParseHours parses "21:00-22:00", "9pm - 10 pm" or "!9-17". A range that crosses
 // midnight, such as 22-6, is stored as "outside 6-22". As in Wazuh, a ! before such a
 // range has no effect.
-func parseHours(text string) (Hours, bool) {
+func ParseHours(text string) (Hours, bool) {
 	text = strings.TrimLeft(text, " ")
 	text, outside := strings.CutPrefix(text, "!")
 	from, text, ok := cutTime(strings.TrimLeft(text, " "))

@@ -28,7 +28,7 @@ func (f *file) condition(d *draft, name string, e *rulexml.Element) (use bool, e
 	case "dstip":
 		return true, f.address(d, &d.dstIP, e)
 	case "time":
-		hours, ok := parseHours(e.Text)
+		hours, ok := ParseHours(e.Text)
 		if !ok {
 			return false, f.Advise("Write one range, such as 18:00-08:30 or 6 pm - 8:30 am, with hours up to 23.").Refuse(invalidElement(e))
 		}

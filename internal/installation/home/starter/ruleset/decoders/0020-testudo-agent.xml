@@ -10,7 +10,7 @@
   <prematch>^ossec: Agent </prematch>
   <regex type="pcre2">^ossec: Agent (\w+): '(.+)'</regex>
   <order>status, extra_data</order>
-  <fts>name, location, extra_data</fts>
+  <fts>name, location</fts>
 </decoder>
 
 <decoder name="ossec-log-file">

@@ -23,6 +23,7 @@
     <group>windows_firewall,</group>
   </rule>
 
+  <!-- testudo:ignore no-effect: only published rules are its children -->
   <rule id="60018" level="0" noalert="1">
     <if_sid>60000, 60009, 60011</if_sid>
     <field name="win.system.providerName">^Microsoft-Windows-WMI-Activity$</field>
