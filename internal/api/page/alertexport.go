@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/platform/screen"
 )
 
 const (
@@ -39,8 +40,10 @@ var exportFormats = map[string]exportFormat{
 	},
 	"jsonl": {
 		"application/x-ndjson", "",
-		func(w *bufio.Writer, a *alertapi.Row) { _, _ = w.WriteString(a.JSON + "\n") },
-		func(w *bufio.Writer, text string) { _ = json.NewEncoder(w).Encode(map[string]string{"error": text}) },
+		func(w *bufio.Writer, a *alertapi.Row) { _, _ = w.WriteString(screen.Escape(a.JSON) + "\n") },
+		func(w *bufio.Writer, text string) {
+			_, _ = w.WriteString(screen.Escape(string(must(json.Marshal(map[string]string{"error": text})))) + "\n")
+		},
 	},
 }
 
@@ -186,5 +189,8 @@ func keepText(cell string) string {
 }
 
 func writeCSV(w *bufio.Writer, cells []string) {
+	for i := range cells {
+		cells[i] = screen.Escape(cells[i])
+	}
 	_ = csv.NewWriter(w).Write(cells) // it writes into w, without a buffer of its own
 }

@@ -1,10 +1,12 @@
 package page
 
 import (
+	"bufio"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"testing"
 
 	"testudo/internal/api/call/rbac"
@@ -63,6 +65,19 @@ func TestExport_NodeFailsHalfway(t *testing.T) {
 		_ = answer.Body.Close()
 		if string(got) != want || (err == nil) != acceptsGaps {
 			t.Errorf("got %q and the error %v, want %q", got, err, want)
+		}
+	}
+}
+
+func TestExport_EscapesControlCharacters(t *testing.T) {
+	for name, format := range exportFormats {
+		var file strings.Builder
+		w := bufio.NewWriter(&file)
+		format.alert(w, &alertapi.Row{JSON: "{\"full_log\":\"\\u001b\u009b\u202e\"}"})
+		format.warning(w, "\x1b\u009b")
+		w.Flush()
+		if strings.ContainsAny(file.String(), "\x1b\u009b\u202e") || !strings.Contains(file.String(), `\u001b\u009b\u202e`) {
+			t.Errorf("%s: %q", name, file.String())
 		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
@@ -69,14 +68,8 @@ func printAgentJSON(e *command.Env, r any) error {
 	if err := enc.Encode(r); err != nil {
 		return err
 	}
-	return e.Print(highControls.ReplaceAllStringFunc(text.String(), func(control string) string {
-		return fmt.Sprintf(`\u%04x`, []rune(control)[0])
-	}))
+	return e.Print(text.String())
 }
-
-// highControls matches the control characters that JSON leaves unescaped. A terminal may
-// read them as the start of an escape sequence.
-var highControls = regexp.MustCompile(`[\x{7f}-\x{9f}]`)
 
 // Run prints a page of the agent's data.
 func (c *agentDataCmd) Run(e *command.Env) error {

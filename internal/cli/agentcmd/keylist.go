@@ -61,7 +61,7 @@ func writeListJSON(w io.Writer, list []listedAgent) error {
 		if i > 0 {
 			fmt.Fprint(out, ",")
 		}
-		fmt.Fprintf(out, "\n%s", line)
+		fmt.Fprintf(out, "\n%s", screen.Escape(string(line)))
 	}
 	fmt.Fprintf(out, "],\n\"total\":%d}\n", len(list))
 	if err := out.Flush(); err != nil {

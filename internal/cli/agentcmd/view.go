@@ -51,7 +51,7 @@ func (v *agentView) writeJSON(ctx context.Context, w io.Writer, r *agentreader.R
 			fmt.Fprint(out, ",")
 		}
 		last = a.ID
-		_, err = fmt.Fprintf(out, "\n%s", line)
+		_, err = fmt.Fprintf(out, "\n%s", screen.Escape(string(line)))
 		return err
 	})
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"testudo/internal/api/functions/alertsearch"
@@ -36,7 +35,7 @@ func (l *alertLines) write(items []alertsearch.Item) error {
 			}
 			b.WriteByte('\n')
 		}
-		return printJSONText(l.Env, b.String())
+		return l.Print(b.String())
 	}
 	var rows [][]string
 	if l.widths == nil {
@@ -67,28 +66,11 @@ func (l *alertLines) write(items []alertsearch.Item) error {
 	return l.Print(b.String())
 }
 
-// printJSONText prints JSON that holds the text of logs. For a terminal it escapes the control
-// characters that JSON allows in strings.
-func printJSONText(e *command.Env, text string) error {
-	if !screen.New(e.Out).Terminal() {
-		return e.Print(text)
-	}
-	var b strings.Builder
-	for _, r := range text {
-		if unicode.IsControl(r) && r != '\n' {
-			fmt.Fprintf(&b, `\u%04x`, r)
-		} else {
-			b.WriteRune(r)
-		}
-	}
-	return e.Print(b.String())
-}
-
 // printIndented prints v as JSON. Unlike command.WriteJSON, it adds no members to an alert.
 func printIndented(e *command.Env, v any) error {
 	text, err := alertsearch.Encode(v, "  ")
 	if err != nil {
 		return err
 	}
-	return printJSONText(e, string(text))
+	return e.Print(string(text))
 }

@@ -119,8 +119,8 @@ func (c *apiCallCmd) Run(e *command.Env) error {
 	})
 }
 
-// printAnswer prints a JSON answer indented, and a file unchanged. It returns the answer's
-// failed items as an error.
+// printAnswer prints a JSON answer indented, and a file unchanged unless it goes to a terminal.
+// It returns the answer's failed items as an error.
 func printAnswer(e *command.Env, op *contract.Operation, answer []byte) error {
 	var envelope struct {
 		Error *int
@@ -129,6 +129,9 @@ func printAnswer(e *command.Env, op *contract.Operation, answer []byte) error {
 	// Print the answer unchanged if it isn't JSON, or if it is a downloaded file. A file
 	// may itself be JSON, so only the member "error" identifies the API's own envelope.
 	if json.Unmarshal(answer, &envelope) != nil || op.RawType != "" && envelope.Error == nil {
+		if screen.New(e.Out).Terminal() {
+			return e.Print(string(answer))
+		}
 		_, err := e.Out.Write(answer)
 		return err
 	}

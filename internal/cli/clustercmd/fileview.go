@@ -95,7 +95,7 @@ func (v *fileView) writeJSON(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("write JSON: %w", err)
 	}
-	fmt.Fprintf(out, "{\"held_back\":%s,\n\"nodes\":%s,\n\"files\":[", held, nodes)
+	fmt.Fprintf(out, "{\"held_back\":%s,\n\"nodes\":%s,\n\"files\":[", screen.Escape(string(held)), screen.Escape(string(nodes)))
 	count := 0
 	more, err := v.walk(ctx, func(r filestate.Row) error {
 		row := fileRow{Node: r.Node, File: r.File, State: r.State, Reason: r.Reason, Since: r.Since.UTC()}
@@ -110,7 +110,7 @@ func (v *fileView) writeJSON(ctx context.Context, w io.Writer) error {
 		if count > 1 {
 			fmt.Fprint(out, ",")
 		}
-		fmt.Fprintf(out, "\n%s", line)
+		fmt.Fprintf(out, "\n%s", screen.Escape(string(line)))
 		return nil
 	})
 	if err != nil {

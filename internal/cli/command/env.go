@@ -24,9 +24,9 @@ type Env struct {
 	remoteArgs *string // the flags that select the node, for hints; nil unless the node is remote
 }
 
-// Print writes text to standard output.
+// Print writes text to standard output, with its control characters escaped.
 func (e *Env) Print(text string) error {
-	if _, err := fmt.Fprint(e.Out, text); err != nil {
+	if _, err := fmt.Fprint(e.Out, screen.Escape(text)); err != nil {
 		return fmt.Errorf("write the answer: %w", err)
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/screen"
 )
 
 // commonNames maps JSON field names to the aliases that all commands share
@@ -43,11 +44,15 @@ func encodeJSON(w io.Writer, v any, indent string) error {
 		dec.UseNumber()
 		v, err = withCommonNames(dec)
 	}
+	var encoded bytes.Buffer
 	if err == nil {
-		enc := json.NewEncoder(w)
+		enc := json.NewEncoder(&encoded)
 		enc.SetIndent("", indent)
 		enc.SetEscapeHTML(false)
 		err = enc.Encode(v)
+	}
+	if err == nil {
+		_, err = io.WriteString(w, screen.Escape(encoded.String()))
 	}
 	if err != nil {
 		return fmt.Errorf("write JSON: %w", err)

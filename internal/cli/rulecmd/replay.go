@@ -201,7 +201,7 @@ func alertWriter(out *bufio.Writer, r *alert.Renderer) func(*event.Event, *event
 		}
 		line = append(line, '\n')
 		position += int64(len(line))
-		if _, err := out.Write(line); err != nil {
+		if _, err := out.WriteString(screen.Escape(string(line))); err != nil {
 			return fmt.Errorf("write the alerts: %w", err)
 		}
 		return nil

@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/platform/screen"
 )
 
 // Answer is the result of a Request. Each operation fills in its own members.
@@ -146,7 +147,7 @@ func itemOf(row *alertapi.Row) Item {
 	}
 }
 
-// Encode returns v as JSON with a final line break. Unlike json.Marshal, it leaves the
+// Encode returns v as JSON with a final line break. Unlike json.Marshal, it leaves the printable
 // characters of alerts as they were written. An empty indent gives a single line.
 func Encode(v any, indent string) ([]byte, error) {
 	var b bytes.Buffer
@@ -156,7 +157,7 @@ func Encode(v any, indent string) ([]byte, error) {
 	if err := enc.Encode(v); err != nil {
 		return nil, fmt.Errorf("encode alerts: %w", err)
 	}
-	return b.Bytes(), nil
+	return []byte(screen.Escape(b.String())), nil
 }
 
 // Refusal is the error for a request that has no answer. Its text is worded for users.
