@@ -98,6 +98,8 @@ func Remedy(err error) string {
 		return "Free disk space on the indexer, for example by deleting old indices."
 	case e.Type == "cluster_block_exception":
 		return "Remove the block from the index or the cluster."
+	case strings.Contains(e.Reasons(), "fielddata=true"):
+		return "An index has text where searches need keywords; 'testudo alerts test indexer' names it."
 	case e.Type == "index_closed_exception":
 		return "Open the index."
 	case e.Type == "index_not_found_exception":

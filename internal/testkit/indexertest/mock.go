@@ -18,7 +18,7 @@ import (
 )
 
 // A Mock answers bulk requests and stores templates and pipelines, as OpenSearch does. It
-// has no mappings, and runs no pipeline.
+// stores an index's last update of its mapping, but applies no mapping, template or pipeline.
 type Mock struct {
 	URL string
 
@@ -158,6 +158,12 @@ func (m *Mock) answer(r *http.Request, body []byte) (status int, answer any) {
 			}
 		}
 		return http.StatusOK, object{"indices": indices}
+	case name == "_mapping" && r.Method == http.MethodGet:
+		return m.mappings(dir)
+	case name == "_mapping":
+		m.stored[r.URL.Path] = body
+	case dir == "/" && strings.HasPrefix(name, "wazuh-") && r.Method == http.MethodPut:
+		m.stored[r.URL.Path+"/_mapping"] = json.RawMessage("{}")
 	case dir != "/_template/" && dir != "/_index_template/" && dir != "/_ingest/pipeline/":
 		return badRequest("the mock has no handler for " + r.URL.Path)
 	case r.Method == http.MethodGet || r.Method == http.MethodHead:
@@ -197,6 +203,22 @@ func (m *Mock) get(dir, pattern string) (status int, answer any) {
 		return status, object{"index_templates": list}
 	}
 	return status, byName
+}
+
+// mappings returns the mappings of the indices that match the first pattern in dir.
+func (m *Mock) mappings(dir string) (status int, answer any) {
+	pattern, _, _ := strings.Cut(strings.Trim(dir, "/"), ",")
+	byIndex := object{}
+	for key, text := range m.stored {
+		var mapping object
+		if matches("/"+pattern+"/_mapping", key) && json.Unmarshal(text, &mapping) == nil {
+			byIndex[path.Base(path.Dir(key))] = object{"mappings": mapping}
+		}
+	}
+	if len(byIndex) == 0 && !strings.Contains(pattern, "*") {
+		return http.StatusNotFound, object{"error": Failure{Type: "index_not_found_exception", Reason: "no such index [" + pattern + "]"}}
+	}
+	return http.StatusOK, byIndex
 }
 
 // templates returns the rows of _cat/templates?format=json.

@@ -63,6 +63,10 @@ type Destination struct {
 	// accepted. The result is valid after an error too.
 	PollAcks func(context.Context) (Acks, error)
 
+	// Verify returns an error if the destination takes alerts, but can't make use of them. Try calls
+	// it after the sample. It may be nil.
+	Verify func() error
+
 	// Bulk, if set, takes the place of the filters, Send and the options below.
 	Bulk Bulk
 

@@ -59,7 +59,11 @@ func (d *Destination) try(ctx context.Context, sample Sample) Trial {
 	if a, ok := d.Source.Parse(record); ok && d.Bulk == nil {
 		t.Filtered = !d.WantsRule(a.RuleID, a.Level, a.Mail) || !d.Wants(a)
 	}
-	if err := d.SendOne(ctx, record); err != nil {
+	err := d.SendOne(ctx, record)
+	if err == nil && d.Verify != nil {
+		err = d.Verify()
+	}
+	if err != nil {
 		t.Error = err.Error()
 		if known, ok := errors.AsType[*remedyError](err); ok {
 			t.Remedy = known.remedy

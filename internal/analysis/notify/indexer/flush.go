@@ -25,7 +25,7 @@ type request struct {
 // Flush implements forward.Bulk. It sends fallbacks and smaller requests at once, and
 // returns when nothing waits or the indexer asks for patience.
 func (s *sender) Flush(ctx context.Context) (outcome forward.Outcome, err error) {
-	err = s.setup.ensure(ctx)
+	err = s.setup.ensure(ctx, s.waiting)
 	for len(s.waiting) > 0 && err == nil {
 		requests := s.split()
 		s.send(ctx, requests)

@@ -67,7 +67,8 @@ func destination(o Options, name string, source forward.Source, kind string) for
 		s.suffixes = append(s.suffixes, config.IndexSuffix(value)+"-")
 	}
 	return forward.Destination{
-		Name: name, Source: source, Bulk: s, Config: o.Settings, Files: o.Settings.Client.Files(), Answer: func() string { return s.answer },
+		Name: name, Source: source, Bulk: s, Config: o.Settings, Files: o.Settings.Client.Files(),
+		Answer: func() string { return s.answer + s.setup.caveat() }, Verify: s.setup.verify,
 		Close: func() {
 			client.Close()
 			s.setup.health.ClearOwn()

@@ -186,7 +186,6 @@ func TestOpenSearch_AlertsWaitForTheIndex(t *testing.T) {
 		{"Remove the block", "01", block("index.blocks.write"), true},
 		{"Free disk space", "01", block("index.blocks.read_only_allow_delete"), true},
 		{"max_shards_per_node", "03", func(value any) { server.Set(t, "cluster.max_shards_per_node", value) }, 1},
-		{"auto_create_index", "04", func(value any) { server.Set(t, "action.auto_create_index", value) }, false},
 		{"Open the index", "01", func(value any) {
 			server.Do(t, http.MethodPost, "/"+testIndex+map[any]string{true: "/_close", nil: "/_open"}[value], nil, nil)
 		}, true},
@@ -215,5 +214,88 @@ func TestOpenSearch_GeoIP(t *testing.T) {
 	server.Do(t, http.MethodPost, "/"+testIndex+"/_count", query, &found)
 	if found.Count != 1 {
 		t.Errorf("no location in %s", server.Documents(t, testIndex))
+	}
+}
+
+// wantSearchable expects that the alerts of an index can be counted by agent and by a decoded field.
+func wantSearchable(t *testing.T, server *indexertest.Server, s *sender, index string) {
+	t.Helper()
+	if server.Count(t, index) == 0 || s.setup.verify() != nil || s.setup.caveat() != "" {
+		t.Fatalf("%s is empty, or in doubt: %v%s", index, s.setup.verify(), s.setup.caveat())
+	}
+	var found struct{ Fields map[string]object }
+	server.Do(t, http.MethodGet, "/"+index+"/_field_caps?fields=*", nil, &found)
+	for _, field := range []string{"agent.id", "cluster.node", "data.user"} {
+		if found.Fields[field]["keyword"] == nil {
+			t.Errorf("%s is %s", field, found.Fields[field])
+		}
+	}
+}
+
+func TestOpenSearch_Templates(t *testing.T) {
+	const (
+		settings = `"settings":{"number_of_shards":2}`
+		asText   = `"mappings":{"properties":{"agent":{"properties":{"id":{"type":"text"}}}}}`
+	)
+	alert := withData(`{"user":"u"}`)
+	for name, templates := range map[string]map[string]string{
+		"legacy":     {"/_template/a": `{"index_patterns":["wazuh-*"],` + settings + `}`},
+		"composable": {"/_index_template/a": `{"index_patterns":["*"],"template":{` + settings + `}}`},
+		"priorities": {
+			"/_index_template/a": `{"index_patterns":["wazuh-*"],"priority":1,"template":{` + asText + `}}`,
+			"/_index_template/b": `{"index_patterns":["*-2000.12.*"],"priority":2,"template":{` + settings + `}}`,
+		},
+	} {
+		for _, kind := range []string{"alerts", "archives"} {
+			t.Run(name+" "+kind, func(t *testing.T) {
+				server, s := emptyOpenSearch(t)
+				s.setup.kind, s.setup.wantsGeoIP = kind, false
+				for path, template := range templates {
+					server.Do(t, http.MethodPut, path, template, nil)
+				}
+				index := strings.Replace(testIndex, "alerts", kind, 1)
+				flush(t, s, alert)
+				server.Do(t, http.MethodDelete, "/"+index, nil, nil)
+				flush(t, s, alert)
+				wantSearchable(t, server, s, index)
+				var listed []struct{ Pri string }
+				server.Do(t, http.MethodGet, "/_cat/indices/"+index+"?format=json", nil, &listed)
+				if listed[0].Pri != "2" {
+					t.Errorf("the template's settings are lost: %+v", listed)
+				}
+			})
+		}
+	}
+	t.Run("added later", func(t *testing.T) {
+		server, s := emptyOpenSearch(t)
+		flush(t, s, alert)
+		server.Do(t, http.MethodPut, "/_index_template/a", `{"index_patterns":["*"],"template":{`+settings+`}}`, nil)
+		flush(t, s, strings.Replace(alert, "01T", "02T", 1))
+		wantSearchable(t, server, s, "wazuh-alerts-4.x-2001.01.01")
+	})
+	t.Run("Wazuh's types", func(t *testing.T) {
+		server, s := emptyOpenSearch(t)
+		installWazuhTypes(t, server)
+		flush(t, s, alert)
+		wantSearchable(t, server, s, testIndex)
+	})
+	for name, request := range map[string][2]string{
+		"wrong template":      {"/_template/a", `{"index_patterns":["wazuh-*"],` + asText + `}`},
+		"wrong earlier index": {"/wazuh-alerts-4.x-1999.01.01/_doc/1", `{"agent":{"id":"001"}}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			server, _ := emptyOpenSearch(t)
+			s, health := connect(t, server.URL)
+			server.Do(t, http.MethodPut, request[0], request[1], nil)
+			if outcome := flush(t, s, alert); outcome.Delivered != 1 || len(health.All()) != 1 || !strings.Contains(fmt.Sprint(health.All()), `agent.id as "text"`) {
+				t.Errorf("%+v, %+v", outcome, health.All())
+			}
+			server.Reset(t)
+			s.setup.forget()
+			flush(t, s, alert)
+			if len(health.All()) > 0 {
+				t.Errorf("still raised: %+v", health.All())
+			}
+		})
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"net/url"
 	"path"
 	"slices"
 	"strconv"
@@ -32,7 +33,7 @@ const (
 //go:embed template.json
 var templateJSON []byte
 
-// templateUnchecked means that the indexer doesn't let the node read its templates
+// templateUnchecked means that the indexer doesn't let the node check or complete the mappings of its indices
 // (docs/reference/opensearch.md).
 var templateUnchecked = status.Declaration{
 	Name:     "indexer-template:",
@@ -52,7 +53,7 @@ var geoIPDenied = status.Declaration{
 	Shared:   true,
 }
 
-// setup keeps the template and the pipelines of one kind of index installed.
+// setup keeps the template, the mappings and the pipelines of one kind of index in place.
 type setup struct {
 	client     *opensearch.Client
 	name       string // of the destination
@@ -64,28 +65,45 @@ type setup struct {
 	checkedAt time.Time
 	hasGeoIP  bool
 	warned    map[string]bool // the conditions that are raised
+
+	templates   []listedTemplate
+	uninstalled error           // why the template is missing; nil if it isn't known to be
+	prepared    map[string]bool // the indices that were checked since checkedAt
+	unchecked   error           // why the mappings of an index are unknown or incomplete
+	wrongTypes  error           // names the indices that can't be searched
+	scannedAt   time.Time       // when checkTypes last found all indices right
 }
 
 // forget makes the next call of ensure ask the indexer.
 func (s *setup) forget() { s.checkedAt = time.Time{} }
 
-// ensure installs what is missing. What the indexer forbids only causes a warning, because
-// the alerts matter more. The exception is a template that is known to be missing: an index
-// made without it would keep the wrong types.
-func (s *setup) ensure(ctx context.Context) error {
-	if time.Since(s.checkedAt) < setupInterval {
-		return nil
+// ensure prepares the indexer for the entries. A step that the indexer forbids only causes a
+// warning, because the alerts matter more. The exception is an index that can get neither the
+// template nor its mappings: it would keep the wrong types.
+func (s *setup) ensure(ctx context.Context, entries []*entry) error {
+	if time.Since(s.checkedAt) >= setupInterval {
+		if err := s.install(ctx); err != nil {
+			return err
+		}
+		s.prepared, s.unchecked = map[string]bool{}, nil
 	}
-	var templates []listedTemplate
-	err := s.client.Do(ctx, http.MethodGet, "/_cat/templates?format=json", nil, &templates)
+	return s.prepareIndices(ctx, entries)
+}
+
+// install installs the template and the pipelines, if they are missing.
+func (s *setup) install(ctx context.Context) error {
+	s.templates, s.uninstalled = nil, nil
+	err := s.client.Do(ctx, http.MethodGet, "/_cat/templates?format=json", nil, &s.templates)
 	if err != nil && !isDenied(err) {
 		return err
 	}
-	s.warn(templateUnchecked, err, "Can't check that the indexer has a template", "Let the node's user read templates.")
-	if err == nil && !slices.ContainsFunc(templates, s.isSufficient) {
+	if err == nil && !slices.ContainsFunc(s.templates, func(t listedTemplate) bool { return s.replacesOurs(ctx, t) }) {
 		if err := s.installTemplate(ctx); err != nil {
-			return fmt.Errorf("install the template: %w", err)
+			s.uninstalled = fmt.Errorf("install the template: %w", err)
 		}
+	}
+	if s.uninstalled != nil && !isDenied(s.uninstalled) {
+		return s.uninstalled
 	}
 	if s.wantsGeoIP {
 		err := s.installPipelines(ctx)
@@ -122,22 +140,35 @@ func (s *setup) warn(condition status.Declaration, err error, detail, remedy str
 
 // listedTemplate is a row of _cat/templates, which lists legacy and composable templates.
 type listedTemplate struct {
-	Name     string `json:"name"`
-	Patterns string `json:"index_patterns"` // as in "[a-*, b-*]"
-	Version  string `json:"version"`
+	Name       string `json:"name"`
+	Patterns   string `json:"index_patterns"` // as in "[a-*, b-*]"
+	Version    string `json:"version"`
+	Components string `json:"composed_of"` // as in "[]"; empty for a legacy template
 }
 
-// isSufficient reports whether t covers the indices, and isn't an outdated one of ours. A
-// template for all indices doesn't count, because it can't know their fields.
-func (s *setup) isSufficient(t listedTemplate) bool {
-	if version, _ := strconv.Atoi(t.Version); t.Name == s.templateName() && version < templateVersion {
-		return false
-	}
+func (t listedTemplate) matches(index string) bool {
 	return slices.ContainsFunc(strings.Split(strings.Trim(t.Patterns, "[]"), ","), func(pattern string) bool {
-		pattern = strings.TrimSpace(pattern)
-		matches, _ := path.Match(pattern, "wazuh-"+s.kind+"-4.x-2000.01.01") // a bad pattern doesn't match
-		return matches && pattern != "*"
+		matches, _ := path.Match(strings.TrimSpace(pattern), index) // a bad pattern doesn't match
+		return matches
 	})
+}
+
+// replacesOurs reports whether t makes it needless or useless to install our template.
+func (s *setup) replacesOurs(ctx context.Context, t listedTemplate) bool {
+	switch {
+	case !t.matches("wazuh-" + s.kind + "-4.x-2000.01.01"):
+		return false
+	case t.Components != "": // it disables all legacy templates
+		return true
+	case t.Name == s.templateName():
+		version, _ := strconv.Atoi(t.Version)
+		return version >= templateVersion
+	}
+	var found mappings
+	if s.client.Do(ctx, http.MethodGet, "/_template/"+url.PathEscape(t.Name), nil, &found) != nil {
+		return t.Patterns != "[*]" // a guess; prepareIndices checks the result
+	}
+	return found[t.Name].Mappings.has("agent.id")
 }
 
 func (s *setup) templateName() string { return "testudo-" + s.kind }
