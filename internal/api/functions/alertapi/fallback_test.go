@@ -209,3 +209,21 @@ func TestPositionOfADocument(t *testing.T) {
 		}
 	}
 }
+
+func TestIndexer_WithoutCancelParameter(t *testing.T) {
+	var refusals atomic.Int32
+	url, _ := fakeIndexer(t, func(w http.ResponseWriter, r *http.Request, body string) {
+		if r.URL.Query().Has(cancelParameter) {
+			refusals.Add(1)
+			http.Error(w, `{"error":{"type":"illegal_argument_exception","reason":"unrecognised parameter: [`+cancelParameter+`]"}}`, http.StatusBadRequest)
+			return
+		}
+		answerWithOneAlert(healthy)(w, r, body)
+	})
+	w := worldWithDeadNode(t)
+	w.useIndexer(url)
+	wantNames(t, w.ask(admin, Query{Since: "24h", Rows: 5}), "own indexed")
+	if refusals.Load() != 1 {
+		t.Errorf("the parameter was sent %d times", refusals.Load())
+	}
+}

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/installation/config"
@@ -93,6 +95,8 @@ type indices struct {
 	archives bool
 	censuses cache[*census]
 	mappings cache[fieldTypes]
+
+	lacksCancel atomic.Bool // the indexer has refused cancelParameter
 }
 
 // path returns the path of an operation on all indices but the dashboard's samples.
@@ -125,10 +129,8 @@ func (in *indices) search(ctx context.Context, p *problems, match, body object) 
 	ours := anyOf(term("cluster.name", in.Cluster), allOf(not(exists(nodeName)), term("manager.name", in.Host)))
 	body["query"] = allOf(ours, match)
 	body["track_total_hits"] = false
-	// The indexer also cancels a search whose connection closes, but a proxy may hide that.
-	path := in.path(fmt.Sprintf("_search?cancel_after_time_interval=%dms", indexerTimeout.Milliseconds()))
 	var a searchAnswer
-	if err := in.client.Do(ctx, http.MethodPost, path, body, &a); err != nil {
+	if err := in.post(ctx, body, &a); err != nil {
 		return nil, err
 	}
 	switch s := a.Shards; {
@@ -144,6 +146,26 @@ func (in *indices) search(ctx context.Context, p *problems, match, body object) 
 		p.report("The indexer has stopped early. Choose a shorter period, or raise its search.default_search_timeout.")
 	}
 	return &a, nil
+}
+
+// cancelParameter limits the time of a whole search. Elasticsearch lacks it, and gets a timeout for
+// each shard instead.
+const cancelParameter = "cancel_after_time_interval"
+
+// post sends a search with a time limit. The indexer also cancels a search whose connection closes,
+// but a proxy may hide that.
+func (in *indices) post(ctx context.Context, body object, a *searchAnswer) error {
+	send := func(parameter string) error {
+		return in.client.Do(ctx, http.MethodPost, in.path(fmt.Sprintf("_search?%s=%dms", parameter, indexerTimeout.Milliseconds())), body, a)
+	}
+	if !in.lacksCancel.Load() {
+		err := send(cancelParameter)
+		if opensearch.StatusOf(err) != http.StatusBadRequest || !strings.Contains(err.Error(), cancelParameter) {
+			return err
+		}
+		in.lacksCancel.Store(true)
+	}
+	return send("timeout")
 }
 
 // aggregate is like search, but returns only aggregations.
