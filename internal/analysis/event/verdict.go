@@ -79,4 +79,8 @@ type Verdict struct {
 	Earlier     []string // lines of previous_output: the logs that a frequency rule counted, or check_diff's previous log
 	HasPrevious bool     // the rule has <check_diff>, and the log differs from the previous one
 	Previous    string   // the previous log, if HasPrevious is set
+
+	// Origins has the agent of each element of Earlier, and then the further agents whose events a
+	// correlation has measured. It is nil for check_diff.
+	Origins []Origin
 }

@@ -1,7 +1,6 @@
 package spool
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -9,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -18,13 +18,15 @@ import (
 // (8) and the data. Each snapshot starts a file with the next N.
 const (
 	memoryPrefix = "memory."
-	memoryMagic  = "memory\x00v2"
-	// oldMemoryMagic begins a file without records of Sigma's correlations, which is otherwise the same.
-	oldMemoryMagic = "memory\x00v1"
+	memoryMagic  = "memory\x00v3"
 	// maxChanges is how many bytes a file may grow beyond twice its snapshot. On a small disk
 	// it is at most a sixteenth of the spool's limit.
 	maxChanges = 64 << 20
 )
+
+// memoryMagics lists the readable versions. They differ only in their kinds of records: version 2
+// has added Sigma's correlations, and version 3 the agents of events.
+var memoryMagics = []string{"memory\x00v1", "memory\x00v2", memoryMagic}
 
 // memoryLog is the current file of the rules' memory.
 type memoryLog struct {
@@ -87,11 +89,9 @@ func (s *Spool) LoadMemory(apply func([]byte) error) error {
 		return err
 	}
 	r := reader{}
-	rest, ok := bytes.CutPrefix(data, []byte(memoryMagic))
-	if !ok {
-		rest, ok = bytes.CutPrefix(data, []byte(oldMemoryMagic))
-	}
-	for r.rest = rest; ok && len(r.rest) > 0; {
+	magic := data[:min(len(data), len(memoryMagic))]
+	ok := slices.Contains(memoryMagics, string(magic))
+	for r.rest = data[len(magic):]; ok && len(r.rest) > 0; {
 		sum := r.number()
 		frame := r.field()
 		ok = !r.isShort && sum == uint64(crc32.Checksum(frame, castagnoli)) && apply(frame) == nil

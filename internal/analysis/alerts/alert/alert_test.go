@@ -288,3 +288,10 @@ func TestAppendText_IndentsForgedLines(t *testing.T) {
 		t.Errorf("got\n%s", got)
 	}
 }
+
+func TestAppendOrigins_OneForEachLine(t *testing.T) {
+	v := &event.Verdict{Rule: &event.Rule{}, Earlier: []string{"a\nb", "c"}, Origins: []event.Origin{1, 11, 1001, event.UnknownOrigin}}
+	if got, want := string(appendOrigins(nil, v)), `,"previous_agents":["000","000","010","1000","?"]`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -47,6 +47,9 @@ func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labe
 
 	if hasRule {
 		dst = appendEarlier(dst, v)
+		if form != Logtest {
+			dst = appendOrigins(dst, v)
+		}
 	}
 	if form == Archive || !hasRule || !v.Rule.NoFullLog {
 		e.BuildText()
@@ -137,8 +140,32 @@ func (r *Renderer) appendAgent(dst []byte, e *event.Event, labels *Labels) []byt
 	return append(append(dst, labels.members()...), `},`...)
 }
 
+// omitsEarlier reports whether an XML rule has too few earlier logs for previous_output.
+func omitsEarlier(v *event.Verdict) bool {
+	return v.Rule.Sigma == nil && (len(v.Earlier) < 2 || v.Earlier[1] == "")
+}
+
+// appendOrigins appends previous_agents, by which a search decides who may read each line of
+// previous_output (docs/reference/search.md#data-of-other-agents).
+func appendOrigins(dst []byte, v *event.Verdict) []byte {
+	if len(v.Origins) == 0 || omitsEarlier(v) {
+		return dst
+	}
+	dst = append(dst, `,"previous_agents":[`...)
+	for i, origin := range v.Origins {
+		lines := 1
+		if i < len(v.Earlier) {
+			lines += strings.Count(v.Earlier[i], "\n")
+		}
+		for range lines {
+			dst = append(origin.Append(append(dst, '"')), `",`...)
+		}
+	}
+	return append(dst[:len(dst)-1], ']')
+}
+
 func appendEarlier(dst []byte, v *event.Verdict) []byte {
-	if len(v.Earlier) == 0 || v.Rule.Sigma == nil && (len(v.Earlier) < 2 || v.Earlier[1] == "") {
+	if len(v.Earlier) == 0 || omitsEarlier(v) {
 		return dst
 	}
 	dst = append(dst, `,"previous_output":"`...)

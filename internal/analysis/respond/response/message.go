@@ -163,6 +163,7 @@ func (a *Alert) renderShortened(limit, fields int) []byte {
 	a.Event.BuildText()
 	e, v := *a.Event, *a.Verdict
 	e.Full, v.Description, v.Previous, v.Earlier = shorten(e.Full), shorten(v.Description), shorten(v.Previous), nil
+	v.Origins = nil
 	for field := range event.FieldCount {
 		if value, ok := e.Static.Get(field); ok {
 			e.Static.Set(field, shorten(value))

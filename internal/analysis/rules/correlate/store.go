@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/frequency"
 )
 
@@ -30,6 +31,7 @@ type Hit struct {
 	Sum   float64 // the number, for Sum and Average
 
 	Evidence string // returned in the Outcome
+	Origin   event.Origin
 }
 
 // Outcome says that a window has lost its hits from one time to another, inclusive, because
@@ -39,6 +41,9 @@ type Outcome struct {
 	Order    int // see Hit.Order
 	From, To int64
 	Alerts   []Alert
+
+	// Origins has the agent of each Evidence but the newest, and then the other agents of the hits.
+	Origins []event.Origin
 }
 
 // Alert is a measure that meets a rule's limits.
@@ -115,7 +120,7 @@ func (s *Store) Add(h *Hit) (o Outcome, ok bool) {
 	w.forget(math.MinInt64, min(w.newest-keep, at-span)-1)
 	for _, to := range slices.Compact([]int64{at, min(w.newest, at+span)}) { // two only for a late hit
 		if measure, fires := w.judge(t.rule, to-span, to); fires {
-			o = Outcome{h.Key, s.nextOrder(), to - span, to, []Alert{{measure, w.evidence(to-span, to)}}}
+			o = Outcome{h.Key, s.nextOrder(), to - span, to, []Alert{{measure, w.evidence(to-span, to)}}, w.origins(to-span, to)}
 			w.forget(o.From, o.To)
 			return o, true
 		}
@@ -220,6 +225,7 @@ func (s *Store) close(t *table, w *window) Outcome {
 	defer s.drop(t, w)
 	r := t.rule
 	o := Outcome{Key: Key{r.Identity, w.group}, Order: s.nextOrder(), From: math.MinInt64, To: max(w.newest, w.oldest+int64(r.Span))}
+	o.Origins = w.origins(o.From, o.To)
 	measure, fires := w.judge(r, o.From, o.To)
 	if r.Kind != Share {
 		if fires {
@@ -244,10 +250,10 @@ func (s *Store) All(yield func(*Hit)) {
 			w := place.Value.(*window)
 			key := Key{identity, w.group}
 			for _, e := range w.entries {
-				yield(&Hit{Key: key, Time: e.time, Count: e.count, Value: e.value, Sum: e.sum, Evidence: e.evidence})
+				yield(&Hit{Key: key, Time: e.time, Count: e.count, Value: e.value, Sum: e.sum, Evidence: e.evidence, Origin: e.origin})
 			}
 			for _, e := range w.recent {
-				yield(&Hit{Key: key, Time: e.time, Evidence: e.text})
+				yield(&Hit{Key: key, Time: e.time, Evidence: e.text, Origin: e.origin})
 			}
 		}
 	}

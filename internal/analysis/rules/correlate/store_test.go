@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/analysis/event"
+
 	"pgregory.net/rapid"
 )
 
@@ -126,5 +128,29 @@ func TestStore_Limit(t *testing.T) {
 	s.Use(nil)
 	if s.Usage().Bytes != 0 {
 		t.Errorf("a removed rule keeps %d bytes", s.Usage().Bytes)
+	}
+}
+
+func TestStore_Origins(t *testing.T) {
+	for operator, want := range map[string]int{"gte": maxOrigins + 1, "eq": 1} {
+		var s *Store
+		var o Outcome
+		for i := range 50 { // each hit follows a restart
+			next := New(1<<20, func() time.Duration { return 0 })
+			next.Use([]*Rule{{Identity: 1, Kind: Sum, Span: time.Minute, Limits: []Limit{{operator, 50}}}})
+			if s != nil {
+				s.All(next.Restore)
+			}
+			s = next
+			h := hitAt(time.Duration(i)*time.Second, 0, 0)
+			h.Sum, h.Origin = 1, event.Origin(1+i)
+			o, _ = s.Add(h)
+		}
+		if operator == "eq" {
+			o, _ = s.CloseNext(time.Unix(7200, 0), 0)
+		}
+		if len(o.Origins) != want || o.Origins[want-1] != event.UnknownOrigin || want > 1 && o.Origins[0] != 49 {
+			t.Errorf("%s: the origins are %v", operator, o.Origins)
+		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"testudo/internal/analysis/event"
 )
 
 // window holds the hits of one rule and group.
@@ -27,11 +29,13 @@ type entry struct {
 	count    int
 	sum      float64
 	evidence string // only for Share
+	origin   event.Origin
 }
 
 type evidence struct {
-	time int64
-	text string
+	time   int64
+	text   string
+	origin event.Origin
 }
 
 const (
@@ -39,6 +43,8 @@ const (
 	tie = time.Millisecond
 	// maxRecent is the number of hits whose evidence a sliding window keeps.
 	maxRecent = 11
+	// maxOrigins is the number of agents that an outcome names.
+	maxOrigins = 32
 	// steps is the number of hits that a window stores separately. A later hit is merged with an
 	// earlier one in the same time bucket, whose width is the timespan divided by steps.
 	steps = 512
@@ -47,13 +53,13 @@ const (
 )
 
 func (w *window) size() int64 {
-	const perWindow, perEntry, perIndex, perEvidence = 256, 48, 40, 24
+	const perWindow, perEntry, perIndex, perEvidence = 256, 56, 40, 32
 	return int64(perWindow + perEntry*cap(w.entries) + perIndex*len(w.byValue) + perEvidence*cap(w.recent) + w.textBytes)
 }
 
 // add stores a hit, and returns the time at which it counts.
 func (w *window) add(r *Rule, h *Hit) int64 {
-	e := entry{time: h.Time, value: h.Value, count: h.Count, sum: h.Sum}
+	e := entry{time: h.Time, value: h.Value, count: h.Count, sum: h.Sum, origin: h.Origin}
 	if e.count > 0 {
 		if behind := w.newest - e.time; behind >= 0 && behind < int64(tie) && len(w.entries) > 0 {
 			e.time = w.newest + 1 // clocks are coarse, so keep the order of arrival
@@ -73,7 +79,7 @@ func (w *window) add(r *Rule, h *Hit) int64 {
 			w.textBytes -= len(w.recent[0].text)
 			w.recent = slices.Delete(w.recent, 0, 1)
 		}
-		w.recent, w.textBytes = append(w.recent, evidence{e.time, h.Evidence}), w.textBytes+len(h.Evidence)
+		w.recent, w.textBytes = append(w.recent, evidence{e.time, h.Evidence, h.Origin}), w.textBytes+len(h.Evidence)
 	}
 	return e.time
 }
@@ -104,6 +110,9 @@ func (w *window) mergeable(r *Rule, e *entry) int {
 
 func (old *entry) merge(r *Rule, e *entry) {
 	old.count, old.sum = old.count+e.count, old.sum+e.sum
+	if old.origin != e.origin {
+		old.origin = event.UnknownOrigin
+	}
 	switch {
 	case !r.Slides() || r.Kind == Events || r.Kind == Sum: // keep the first time, so that no hit counts for too long
 	case e.time > old.time || old.time-e.time > int64(r.Span): // the latter if a backlog is being counted
@@ -204,4 +213,25 @@ func (w *window) evidence(from, to int64) (texts []string) {
 		}
 	}
 	return texts
+}
+
+// origins returns Outcome.Origins for the hits from one time to another.
+func (w *window) origins(from, to int64) (all []event.Origin) {
+	for _, e := range slices.Backward(w.recent) {
+		if from <= e.time && e.time <= to {
+			all = append(all, e.origin)
+		}
+	}
+	all = all[min(1, len(all)):]
+	for i := range w.entries {
+		e := &w.entries[i]
+		if e.time < from || e.time > to || slices.Contains(all, e.origin) {
+			continue
+		}
+		if len(all) == maxOrigins {
+			return append(all, event.UnknownOrigin)
+		}
+		all = append(all, e.origin)
+	}
+	return all
 }

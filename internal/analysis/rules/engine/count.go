@@ -16,7 +16,7 @@ const maxEarlier = 11
 type counter struct {
 	own, global []frequency.Place // buckets to store the event in: this worker's, and those shared by all
 	values      []uint64
-	texts       []string
+	counted     []*frequency.Event
 	seen        int  // events that the last lookBack counted, plus this one; 0 if this one lacks a same_* field
 	locked      bool // this worker has locked the shared events; see lockGlobal
 
@@ -71,7 +71,7 @@ func (w *Worker) count(c *rule.Counts) bool {
 	k := &w.counter
 	w.progress.hasCounted = true
 	newest := w.lookBack(c)
-	complete := len(k.texts) > c.Earlier
+	complete := len(k.counted) > c.Earlier
 	if k.seen > 0 && w.shares(c) {
 		k.sighting.Counts, k.isSighted = append(k.sighting.Counts, attempt{c.Rule.ID, complete}), true
 	}
@@ -79,21 +79,26 @@ func (w *Worker) count(c *rule.Counts) bool {
 		return false
 	}
 	w.restart(c, newest)
-	shown := min(len(k.texts), maxEarlier)
+	shown := min(len(k.counted), maxEarlier)
 	if c.Regex {
 		shown = min(shown, c.Earlier)
 	}
-	if len(w.earlier) < shown { // keep the logs that a parent frequency rule has added, and fill up to shown
-		w.earlier = append(w.earlier, k.texts[len(w.earlier):shown]...)
+	own := w.event.Origin()
+	for i := len(w.earlier); i < shown; i++ { // keep the logs that a parent frequency rule has added, and fill up to shown
+		w.earlier = append(w.earlier, k.counted[i].Text)
+		w.origins[i] = own
+		if c.Global {
+			w.origins[i] = k.counted[i].Origin
+		}
 	}
 	return true
 }
 
 // lookBack finds the earlier events that count towards a frequency rule and stores
-// their logs in w.counter.texts. It returns the newest of these events, or nil.
+// them in w.counter.counted. It returns the newest of these events, or nil.
 func (w *Worker) lookBack(c *rule.Counts) (newest *frequency.Event) {
 	k := &w.counter
-	k.values, k.texts, k.seen = k.values[:0], k.texts[:0], 0
+	k.values, k.counted, k.seen = k.values[:0], k.counted[:0], 0
 	p, ok := w.place(c)
 	if !ok {
 		return nil
@@ -102,8 +107,8 @@ func (w *Worker) lookBack(c *rule.Counts) (newest *frequency.Event) {
 	if w.isShared(c) {
 		m = w.lockGlobal()
 	}
-	k.texts, newest = m.Count(&p, w.now, k.texts)
-	k.seen = len(k.texts) + 1
+	k.counted, newest = m.Count(&p, w.now, k.counted)
+	k.seen = len(k.counted) + 1
 	return newest
 }
 
@@ -147,6 +152,9 @@ func (w *Worker) remember(r *rule.Rule) {
 	w.event.BuildText()
 	e := frequency.Event{Time: w.now, Text: strings.Clone(w.event.Full), Mark: new(atomic.Int32), Sender: senderHash(w.event.AgentID)}
 	e.Mark.Store(int32(w.mark))
+	if len(k.global) > 0 || w.forCluster {
+		e.Origin = w.event.Origin()
+	}
 	if len(k.global) > 0 {
 		w.lockGlobal() // before the id is drawn, so that ids follow the order in the shared store
 	}

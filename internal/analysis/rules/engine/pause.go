@@ -150,6 +150,7 @@ func (w *Worker) isNews(r *rule.Rule, c *rule.Condition) bool {
 	if a.previous != nil {
 		w.previous = a.previous
 		w.earlier = append(w.earlier[:0], "Previous output:", *a.previous)
+		w.origins[0], w.origins[1] = w.event.Origin(), w.event.Origin()
 	}
 	return a.holds
 }

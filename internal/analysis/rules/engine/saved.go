@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/correlate"
 	"testudo/internal/analysis/rules/decoder"
 	"testudo/internal/analysis/rules/frequency"
@@ -27,6 +28,7 @@ const (
 	accumulatedChange
 	hitChange
 	outcomeChange
+	originChange // precedes the event or the hit whose agent it names
 )
 
 // The stores to which a record can belong.
@@ -68,10 +70,18 @@ func (c *changes) begin(numbers ...int) bool {
 	return c != nil
 }
 
+func (c *changes) origin(o event.Origin) {
+	if o != event.UnknownOrigin {
+		c.begin(originChange, int(o))
+	}
+}
+
 func (c *changes) event(store int, e frequency.Event, places []frequency.Place) {
-	if len(places) == 0 || !c.begin(eventChange, store, int(e.Sender), int(e.ID), int(e.Time), int(e.Mark.Load()), len(places)) {
+	if c == nil || len(places) == 0 {
 		return
 	}
+	c.origin(e.Origin)
+	c.begin(eventChange, store, int(e.Sender), int(e.ID), int(e.Time), int(e.Mark.Load()), len(places))
 	for _, p := range places {
 		c.hash(p.Rule.Identity)
 		c.hash(p.Key)
@@ -97,6 +107,7 @@ func (c *changes) accumulated(store int, a *decoder.Accumulated) {
 }
 
 func (c *changes) hit(h *correlate.Hit) {
+	c.origin(h.Origin)
 	if c.begin(hitChange, h.Order, int(h.Time), h.Count) {
 		for _, bits := range []uint64{h.Rule, h.Group, h.Value, math.Float64bits(h.Sum)} {
 			c.hash(bits)
@@ -202,6 +213,14 @@ type restorer struct {
 	marks  map[int]*atomic.Int32      // by the event's id
 	places []frequency.Place
 	shared []sharedChange
+	origin event.Origin // of the next record
+}
+
+// takeOrigin returns the origin of the current record, and resets it for the next.
+func (r *restorer) takeOrigin() event.Origin {
+	origin := r.origin
+	r.origin = event.UnknownOrigin
+	return origin
 }
 
 // sharedChange is a change of the correlations' windows. Workers commit these in any order.
@@ -217,6 +236,8 @@ func (r *restorer) apply(records []byte) error {
 		switch r.number() {
 		case seedChange:
 			r.useSeed(r.hash())
+		case originChange:
+			r.origin = event.Origin(r.number())
 		case eventChange:
 			r.event()
 		case markChange:
@@ -234,7 +255,7 @@ func (r *restorer) apply(records []byte) error {
 		case hitChange:
 			h := &correlate.Hit{
 				Order: r.number(), Time: int64(r.number()), Count: r.number(), Key: correlate.Key{Rule: r.hash(), Group: r.hash()},
-				Value: r.hash(), Sum: math.Float64frombits(r.hash()), Evidence: r.text(),
+				Value: r.hash(), Sum: math.Float64frombits(r.hash()), Evidence: r.text(), Origin: r.takeOrigin(),
 			}
 			r.shared = append(r.shared, sharedChange{h.Order, func() { r.engine.windows.Restore(h) }})
 		case outcomeChange:
@@ -286,6 +307,7 @@ func (r *restorer) event() {
 		}
 	}
 	e.Text = r.text()
+	e.Origin = r.takeOrigin()
 	switch {
 	case r.err != nil:
 	case store == sharedStore:

@@ -47,7 +47,7 @@ func (r *restarting) send(agent, second int, log string) string {
 	if v.Rule == nil {
 		return "-"
 	}
-	return fmt.Sprint(v.Rule.ID, v.Earlier)
+	return fmt.Sprint(v.Rule.ID, v.Earlier, v.Origins)
 }
 
 // Restarts change no verdict.
@@ -68,6 +68,18 @@ func TestMemory_Restore(t *testing.T) {
 	}
 	if len(fired) != 5 {
 		t.Errorf("the events cover only %v", fired)
+	}
+}
+
+func TestMemory_KeepsOrigins(t *testing.T) {
+	r := &restarting{t: t}
+	var got string
+	for agent := range 4 {
+		r.restart(2)
+		got = r.send(agent, agent, fmt.Sprint("login x from ", agent))
+	}
+	if want := "12 [login x from 2 login x from 1 login x from 0] [3 2 1]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

@@ -55,7 +55,7 @@ func (w *Worker) findingsOf(e *event.Event, matches []sigma.Match) []Finding {
 	w.findings = w.findings[:0]
 	var counted []sigmaMatch
 	for _, m := range matches {
-		w.note(m.Rule, e, nil)
+		w.note(m.Rule, e, nil, nil)
 		if m.Rule.Feeds != nil {
 			counted = append(counted, sigmaMatch{m.Rule.Key, m.Fields})
 		}
@@ -76,9 +76,9 @@ func (w *Worker) findingsOf(e *event.Event, matches []sigma.Match) []Finding {
 // Matcher returns the worker's matcher, for explanations. It is nil if there are no Sigma rules.
 func (w *Worker) Matcher() *sigma.Matcher { return w.matcher }
 
-func (w *Worker) note(r *sigma.Rule, e *event.Event, earlier []string) {
+func (w *Worker) note(r *sigma.Rule, e *event.Event, earlier []string, origins []event.Origin) {
 	fired := w.rules.sigma.tallies[r.Index].hits.Add(1)
-	w.findings = append(w.findings, Finding{r, e, event.Verdict{Rule: &r.Rule, Description: r.Description, Fired: int(fired), Earlier: earlier}})
+	w.findings = append(w.findings, Finding{r, e, event.Verdict{Rule: &r.Rule, Description: r.Description, Fired: int(fired), Earlier: earlier, Origins: origins}})
 }
 
 // counting is the state of counting one event for correlations.
@@ -112,6 +112,7 @@ func (w *Worker) correlate(k counting, matches []sigmaMatch) {
 	for _, p := range all {
 		slides := p.feed.To.Correlation.Slides()
 		p.hit.Time = k.at
+		p.hit.Origin = k.event.Origin()
 		if slides {
 			p.hit.Evidence = strings.Clone(k.event.Full)
 		} else { // the alert comes later, and needs the whole event
@@ -123,7 +124,7 @@ func (w *Worker) correlate(k counting, matches []sigmaMatch) {
 		case ended && slides:
 			w.changes.outcome(&outcome)
 			a := outcome.Alerts[0]
-			w.fire(k, p.feed, p.match.Fields, a.Measure, a.Evidence[min(1, len(a.Evidence)):])
+			w.fire(k, p.feed, p.match.Fields, a.Measure, a.Evidence[min(1, len(a.Evidence)):], outcome.Origins)
 		case ended:
 			w.closed(&outcome, k.event.Received)
 		}
@@ -174,7 +175,7 @@ func fieldOf(fields []event.DynamicField, name string) (string, bool) {
 }
 
 // fire notes the finding of the correlation that feed leads to, and counts it for those above.
-func (w *Worker) fire(k counting, feed *sigma.Feed, fields []event.DynamicField, measure float64, earlier []string) {
+func (w *Worker) fire(k counting, feed *sigma.Feed, fields []event.DynamicField, measure float64, earlier []string, origins []event.Origin) {
 	r, e := feed.To, k.event
 	group, shown := make([]event.DynamicField, len(feed.GroupBy)), make([]string, len(feed.GroupBy))
 	for i, name := range r.Correlation.GroupBy {
@@ -185,7 +186,7 @@ func (w *Worker) fire(k counting, feed *sigma.Feed, fields []event.DynamicField,
 	described.Dynamic = append(slices.Clip(e.Dynamic),
 		event.DynamicField{Name: "sigma.group", Value: strings.Join(shown, ", ")},
 		event.DynamicField{Name: "sigma.measure", Value: strconv.FormatFloat(measure, 'f', -1, 64)})
-	w.note(r, &described, earlier)
+	w.note(r, &described, earlier, origins)
 	w.correlate(k, []sigmaMatch{{r.Key, slices.Concat(group, fields)}}) // an alias hides a field of its name
 }
 
@@ -203,7 +204,7 @@ func (w *Worker) closed(o *correlate.Outcome, now time.Time) {
 		}
 		feeds := w.rules.sigma.byKey[s.Sigma[0].Key].Feeds
 		s.Event.Received = now
-		w.fire(newCounting(s.Event, o.To), &feeds[slices.IndexFunc(feeds, func(f sigma.Feed) bool { return f.To == r })], s.Sigma[0].Fields, a.Measure, nil)
+		w.fire(newCounting(s.Event, o.To), &feeds[slices.IndexFunc(feeds, func(f sigma.Feed) bool { return f.To == r })], s.Sigma[0].Fields, a.Measure, nil, o.Origins)
 	}
 }
 

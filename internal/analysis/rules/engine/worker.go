@@ -38,6 +38,8 @@ type Worker struct {
 	mark     int        // level of the last frequency rule that reached its threshold with this event, or 0
 	earlier  []string   // texts for Verdict.Earlier
 	previous *string    // the previous log found by check_diff, for Verdict.Previous
+
+	origins  [maxEarlier]event.Origin // the agent of each text in earlier
 	counter  counter
 	progress progress
 	findings []Finding

@@ -14,6 +14,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"testudo/internal/analysis/event"
 )
 
 // Rule holds the counting parameters of a frequency rule.
@@ -33,6 +35,8 @@ type Event struct {
 	// ID and Sender only serve to save and restore the event. IDs grow in the order of Add.
 	ID     uint64
 	Sender uint32
+
+	Origin event.Origin // set only if a rule may count the event for other agents
 
 	// Mark makes counting start afresh after an alert. When a frequency rule fires, its
 	// level is stored here, both for the event that triggered it and for the newest
@@ -167,17 +171,17 @@ func (m *Memory) link(r *record, p *Place) {
 }
 
 // Count finds up to Rule.Needed earlier events in the chain that p identifies, newest
-// first, and appends their texts to the given slice. It also returns the newest event
+// first, and appends them to the given slice. It also returns the newest event
 // found. It stops at an event that already led to an alert of at least the rule's level
 // (see Event.Mark).
-func (m *Memory) Count(p *Place, now int64, texts []string) (found []string, newest *Event) {
+func (m *Memory) Count(p *Place, now int64, found []*Event) (_ []*Event, newest *Event) {
 	w := m.windows[p.Rule.Identity]
 	if w == nil {
-		return texts, nil
+		return found, nil
 	}
 	c := w.chains[p.Key]
 	if c == nil {
-		return texts, nil
+		return found, nil
 	}
 	missing := p.Rule.Needed
 	for i := len(c.entries) - 1; i >= 0 && missing > 0; i-- {
@@ -194,11 +198,11 @@ func (m *Memory) Count(p *Place, now int64, texts []string) (found []string, new
 			newest = &e.Event
 		}
 		for range min(int(e.times), missing) {
-			texts = append(texts, e.Text)
+			found = append(found, &e.Event)
 			missing--
 		}
 	}
-	return texts, newest
+	return found, newest
 }
 
 func distance(a, b int64) int64 { return max(a-b, b-a) }

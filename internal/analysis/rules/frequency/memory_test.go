@@ -23,7 +23,11 @@ func add(m *Memory, time int64, text string, places ...Place) {
 }
 
 func count(m *Memory, now int64, p Place) string {
-	texts, _ := m.Count(&p, now, nil)
+	found, _ := m.Count(&p, now, nil)
+	var texts []string
+	for _, e := range found {
+		texts = append(texts, e.Text)
+	}
 	return strings.Join(texts, " ")
 }
 
@@ -47,7 +51,7 @@ func TestMemory_CountsLikeAList(t *testing.T) {
 				}
 			}
 			p := at(r, 1, values...)
-			if got, _ := m.Count(&p, int64(now), nil); !slices.Equal(got, want) {
+			if got := strings.Fields(count(m, int64(now), p)); !slices.Equal(got, want) {
 				t.Fatalf("seed %d, event %d: got %v, want %v", seed, now, got, want)
 			}
 			add(m, int64(now), strconv.Itoa(now), p)
