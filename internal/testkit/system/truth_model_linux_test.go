@@ -114,6 +114,7 @@ func (w *truth) prepare(n *fleet.Node) error {
 	long.SampleRuleset(w.t, n.Home)
 	w.addCollector(n)
 	put(w.t, n, saleRulePath, saleRule(0))
+	put(w.t, n, rushRulePath, rushRule)
 	put(w.t, n, config.APIConfPath, readFile(n, config.APIConfPath)+"experimental_features: yes\naccess:\n  max_request_per_minute: 0\n")
 	return editConf(n, ">10m</agents_disconnection_time>", fmt.Sprintf(">%v</agents_disconnection_time>", silenceTime))
 }

@@ -22,6 +22,7 @@ var truthQuestions = []func(*truth, *machine) string{
 	(*truth).askAlerts,
 	(*truth).askCollector,
 	(*truth).askOldDays,
+	(*truth).askQuotes,
 	(*truth).askSilences,
 	(*truth).askPackages,
 	(*truth).askAsScript,

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 )
 
@@ -66,11 +67,37 @@ func (a *API) tasks(ctx context.Context, c *dapi.Call, args tasksArgs) (result.R
 	if err != nil {
 		return nil, err
 	}
+	if err := a.limitTasks(ctx, c.Permissions, w); err != nil {
+		return nil, err
+	}
 	r := &result.Affected{
 		AllMsg: "All specified task's status were returned", SomeMsg: "Some status were not returned", NoneMsg: "No status was returned",
 	}
 	r.Items, r.Total, err = rowReader{pagedSource{a.cfg.Tasks}}.page(ctx, t, w, &req, fields, taskWriter(fields), false)
 	return r, err
+}
+
+// limitTasks hides the tasks of other agents from a user who may read only some agents. An account
+// without agent:read has task:status for its own sake, and keeps all tasks.
+func (a *API) limitTasks(ctx context.Context, p rbac.Permissions, w *query.Where) error {
+	if p.DeniesAll(agentRead, agentID) {
+		return nil
+	}
+	visible, err := a.Visible(ctx, p, "")
+	if visible == nil {
+		return err
+	}
+	var ids []int64
+	err = pagedSource{a.cfg.Tasks}.Rows(ctx, query.Statement{SQL: "SELECT DISTINCT AGENT_ID FROM TASKS ORDER BY AGENT_ID", Columns: 1}, func(r Row) error {
+		if visible(agent.ID(r.Int64(0))) {
+			ids = append(ids, r.Int64(0))
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return w.In("AGENT_ID", ids)
 }
 
 func tasksWhere(t *query.Table, f query.Filters, req *query.Request) (*query.Where, error) {

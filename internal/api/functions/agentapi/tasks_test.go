@@ -13,6 +13,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
@@ -115,5 +116,26 @@ func TestTasks_Refused(t *testing.T) {
 	_, err = New(Config{}).tasks(t.Context(), &dapi.Call{Permissions: p}, tasksArgs{})
 	if f := fault.From(err); f.Code != fault.PermissionDenied || f.Extra != "Resource type: *:*" || fmt.Sprint(f.IDs) != "[*]" {
 		t.Errorf("without permission: %v of %v", err, f.IDs)
+	}
+}
+
+// noAgents is a database without agents, so that permissions apply by id alone.
+type noAgents struct{ Database }
+
+func (noAgents) EachNode(context.Context, []agent.ID, func(agent.ID, string)) error { return nil }
+
+func TestTasks_OfVisibleAgents(t *testing.T) {
+	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: filepath.Join(t.TempDir(), "tasks.db"), AppID: 1, Migrations: []string{fiveTasks}})
+	check.Must(t, err)
+	t.Cleanup(func() { check.Must(t, db.Close()) })
+	a := New(Config{Tasks: taskDB{db}, Database: noAgents{}})
+	for agents, want := range map[string]int{`"agent:id:004": "allow"`: 1, `"agent:id:999": "allow"`: 0, `"agent:id:*": "allow"`: 5, "": 5} {
+		p, err := rbac.Parse([]byte(`{"rbac_mode": "white", "task:status": {"*:*:*": "allow"}, "agent:read": {` + agents + `}}`))
+		check.Must(t, err)
+		r, err := a.tasks(t.Context(), &dapi.Call{Permissions: p}, tasksArgs{})
+		check.Must(t, err)
+		if got := r.(*result.Affected).Total; got != want {
+			t.Errorf("with %s: %d tasks, want %d", agents, got, want)
+		}
 	}
 }

@@ -202,7 +202,7 @@ func (c *Cluster) askAll(ctx context.Context, who User, nodes []Node, r *request
 			own := *r
 			own.Lost = slices.DeleteFunc(slices.Clone(r.Lost), func(l Loss) bool { return l.Node != n.Name })
 			parts[i].node = n
-			parts[i].reply, parts[i].err = ask[reply](ctx, c, who, n, findFunction, "request", &own)
+			parts[i].reply, parts[i].err = c.findOn(ctx, who, n, own)
 		})
 	}
 	wg.Wait()
@@ -225,7 +225,7 @@ func (c *Cluster) Alert(ctx context.Context, who User, node string, at Position)
 	if i < 0 {
 		return nil, cmp.Or(unknown, ErrNoAlert)
 	}
-	if a, err = ask[*Alert](ctx, c, who, known.Nodes[i], alertFunction, "position", at); a == nil {
+	if a, err = c.alertOn(ctx, who, known.Nodes[i], at); a == nil {
 		return nil, cmp.Or(err, ErrNoAlert)
 	}
 	a.Node = node

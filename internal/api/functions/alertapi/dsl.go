@@ -63,6 +63,7 @@ type translator struct {
 	agents  func(passes func(agent.ID) bool) object // selects the documents of these agents
 	members map[string]func(agent.ID) bool          // of the groups that the query names
 	notes   *problems                               // where the indexer's answer can differ
+	guards  guards
 
 	wordFields []string
 	err        error // the first condition that the indexer can't answer
@@ -76,7 +77,11 @@ func (t *translator) translate(query *alertquery.Expr) (object, error) {
 		}
 	})
 	if words > 0 {
-		t.chooseWordFields(min(maxWordFields, wordClauses/words))
+		clauses := wordClauses / words
+		if t.guards != nil {
+			clauses = max(clauses-guardClauses, 1)
+		}
+		t.chooseWordFields(min(maxWordFields, clauses))
 	}
 	clause := t.expr(query)
 	return clause, t.err
@@ -88,7 +93,7 @@ func (t *translator) chooseWordFields(limit int) {
 	for field, kinds := range t.fields {
 		top, _, _ := strings.Cut(field, ".")
 		_, err := alertquery.Paths(field) // refuses what the indexer has added
-		isOwn := err == nil && alertquery.IsSearched(field) || field == "testudo.data" || top == "message"
+		isOwn := err == nil && alertquery.IsSearched(field) || field == dataAsText || top == alertAsText
 		if isOwn && !t.fields.isNested(field) && (len(kinds) > 1 || !t.fields.is(field, "object")) {
 			t.wordFields = append(t.wordFields, field)
 		}
@@ -111,6 +116,7 @@ func (t *translator) expr(e *alertquery.Expr) object {
 	for i, arg := range e.Args {
 		args[i] = t.expr(arg)
 	}
+	condition := func(field string) object { return t.condition(e, field) }
 	switch {
 	case e.Op == alertquery.And:
 		return allOf(args...)
@@ -130,14 +136,11 @@ func (t *translator) expr(e *alertquery.Expr) object {
 	case e.Field == alertquery.AgentName: // a device without an agent goes by its own name
 		return anyOf(t.condition(e, "agentless.host"), allOf(not(exists("agentless.host")), t.condition(e, e.Field)))
 	case e.Field != "":
-		return t.condition(e, e.Field)
+		return t.guards.anyField([]string{e.Field}, condition)
 	case e.IsAnyValue():
 		return allOf()
 	}
-	for _, field := range t.wordFields {
-		args = append(args, t.condition(e, field))
-	}
-	return anyOf(args...)
+	return t.guards.anyField(t.wordFields, condition)
 }
 
 // testOf returns the test that the nodes apply to the values of a condition's field.

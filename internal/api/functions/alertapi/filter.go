@@ -166,8 +166,14 @@ func (s *scanner) readText() (err error) {
 	return err
 }
 
-// line returns the text of a row. It needs readText.
+// line returns the text of a row, without the data of hidden agents. It needs readText.
 func (s *scanner) line(row int) []byte {
+	line, _ := clearance(s.visible).reduce(s.storedLine(row))
+	return line
+}
+
+// storedLine returns the whole text of a row. It needs readText.
+func (s *scanner) storedLine(row int) []byte {
 	return s.reader.Text()[s.block.Offset(row):s.block.Offset(row+1)]
 }
 

@@ -65,6 +65,8 @@ type followReply struct {
 	Next     Position `json:"next"`
 	More     bool     `json:"more"`
 	Problems []string `json:"problems"`
+
+	Withholds bool `json:"withholds"` // false from an older node; see withholdold.go
 }
 
 // Follow returns the alerts that the nodes have written since the call that returned cursor.
@@ -97,7 +99,7 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 			places.Nodes[n.Name] = followPlace{Since: places.Start}
 		}
 		r := followRequest{q, places.Nodes[n.Name], atEnd}
-		wg.Go(func() { replies[i], errs[i] = ask[followReply](ctx, c, who, n, followFunction, "request", r) })
+		wg.Go(func() { replies[i], errs[i] = c.followOn(ctx, who, n, r) })
 	}
 	wg.Wait()
 	feed = &Feed{}
@@ -278,7 +280,7 @@ func (f *follower) readBlock(ctx context.Context, file *alertindex.File, e alert
 			f.Next.Offset = at.Offset
 			return
 		}
-		described, _ := f.lines.row(s.line(row), at, true) // the block has only records as rows
+		described, _ := f.lines.row(clearance(s.visible).show(s.storedLine(row)), at, true) // the block has only records as rows
 		f.Rows = append(f.Rows, described)
 		f.room -= len(described.JSON)
 	}

@@ -78,6 +78,7 @@ func (f Functions) find(ctx context.Context, c *dapi.Call, args requestArgs[requ
 	if err != nil {
 		return nil, err
 	}
+	r.Withholds = true
 	return result.NewPlain(answer[*reply]{r})
 }
 
@@ -89,6 +90,7 @@ func (f Functions) follow(ctx context.Context, c *dapi.Call, args requestArgs[fo
 	if err != nil {
 		return nil, err
 	}
+	r.Withholds = true
 	return result.NewPlain(answer[*followReply]{r})
 }
 

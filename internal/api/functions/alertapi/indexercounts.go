@@ -89,7 +89,11 @@ func (s *indexerSearch) valuesOf(name string, options object) (values, missing o
 	default:
 		options["script"] = object{"source": valuesScript, "params": object{"fields": paths}}
 	}
-	return values, missing
+	open := allOf()
+	if closed := s.guards.closedFor(name); closed != nil {
+		open, missing = not(closed), anyOf(missing, closed)
+	}
+	return object{"filter": open, "aggs": object{"values": values}}, missing
 }
 
 func valueOf(bucket tree) nodeValue {
@@ -110,13 +114,13 @@ func (s *indexerSearch) addTops(ctx context.Context, r *reply) error {
 			top.Lost = r.Counts.Total()
 			continue
 		}
-		found, err := s.aggregate(ctx, &s.problems, s.matches(), object{"values": values, "missing": object{"filter": missing}})
+		found, err := s.aggregate(ctx, &s.problems, s.matches(), object{"open": values, "missing": object{"filter": missing}})
 		if err != nil {
 			return err
 		}
 		top.Missing = found.at("missing").count()
-		top.Lost = int(found.at("values").number("doc_count_error_upper_bound"))
-		for _, b := range found.buckets("values") {
+		top.Lost = int(found.at("open").at("values").number("doc_count_error_upper_bound"))
+		for _, b := range found.at("open").buckets("values") {
 			if len(top.Values) == spare {
 				top.Below = b.count()
 				break
@@ -141,8 +145,8 @@ func (s *indexerSearch) addValues(ctx context.Context, name string, top *nodeTop
 		return nil
 	}
 	values, _ := s.valuesOf(name, object{"size": len(wanted), "include": wanted})
-	found, err := s.aggregate(ctx, &s.problems, s.matches(), object{"values": values})
-	for _, b := range found.buckets("values") {
+	found, err := s.aggregate(ctx, &s.problems, s.matches(), object{"open": values})
+	for _, b := range found.at("open").buckets("values") {
 		top.Values = append(top.Values, valueOf(b))
 		asked[b.text("key")] = false
 	}

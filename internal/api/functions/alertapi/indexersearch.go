@@ -26,6 +26,7 @@ type indexerSearch struct {
 	visible func(agent.ID) bool // nil if all agents are visible
 	match   object              // the documents that match, whatever their level
 	groups  groupCounter
+	guards  guards
 
 	problems          // what is missing
 	notes    problems // what can differ
@@ -54,9 +55,14 @@ func (in *indices) newSearch(ctx context.Context, who User, r *request, supplied
 			return err != nil || !passes(id)
 		}), agent.Manager.String())
 	}
-	t := translator{fields: s.types, node: in.Store.cfg.Node, agents: agents, members: selected.members, notes: &s.notes}
-	query, err := t.translate(selected.query)
 	s.visible = selected.visible
+	if s.visible != nil && r.readsQuotes() {
+		if err := s.setGuards(ctx, allOf(scope, agents(s.visible))); err != nil {
+			return nil, err
+		}
+	}
+	t := translator{fields: s.types, node: in.Store.cfg.Node, agents: agents, members: selected.members, notes: &s.notes, guards: s.guards}
+	query, err := t.translate(selected.query)
 	s.match = allOf(scope, query)
 	if s.visible != nil {
 		s.match = allOf(s.match, agents(s.visible))

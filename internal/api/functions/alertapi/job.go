@@ -173,7 +173,7 @@ func (j *job) describe(ctx context.Context, rows []*Row, isPatient bool) (lost m
 		}
 	}
 	j.mu.Unlock()
-	read := j.store.readRows(ctx, &j.scan.problems, slices.Collect(maps.Values(unread)), j.tally.JSON, isPatient)
+	read := j.store.readRows(ctx, &j.scan.problems, j.scan.filter.visible, slices.Collect(maps.Values(unread)), j.tally.JSON, isPatient)
 	maps.Copy(known, read)
 	j.mu.Lock()
 	if len(j.rows) > 4*len(rows) { // the newest alerts have changed often

@@ -100,13 +100,15 @@ func (r *lineReader) alert(line []byte, at Position) *Alert {
 	if !ok {
 		return nil
 	}
-	a := &Alert{Row: row}
+	a := &Alert{Row: row, Withholds: true}
 	r.walker.Walk(line, func(path, value []byte) bool {
 		switch name := string(path); {
 		case name == "full_log":
 			a.Log = string(value)
-		case name == "previous_output":
-			a.Earlier = string(value)
+		case name == earlierField:
+			a.Earlier += string(value) // the indexer has a long value in pieces
+		case name == withheldField:
+			a.Withheld = string(value)
 		case name == "location":
 			a.Location = string(value)
 		case len(a.Sigma) < maxShownFields && strings.HasPrefix(name, "rule.sigma."):

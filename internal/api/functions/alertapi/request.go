@@ -123,4 +123,6 @@ type reply struct {
 	Groups nodeGroups `json:"groups"`
 
 	Problems []string `json:"problems"` // sentences about files that weren't fully searched
+
+	Withholds bool `json:"withholds"` // false from an older node; see withholdold.go
 }

@@ -75,6 +75,9 @@ type Alert struct {
 	Location string  `json:"location"`
 	Fields   []Field `json:"fields"`          // the decoded fields; at most maxShownFields
 	Sigma    []Field `json:"sigma,omitempty"` // the members of rule.sigma; a list has a Field for each element
+
+	Withheld  string `json:"withheld,omitempty"` // a sentence, if the alert lacks data of other agents
+	Withholds bool   `json:"withholds"`          // false from an older node; see withholdold.go
 }
 
 // Field is one value of an alert. Its name is a path such as "data.srcip".

@@ -92,7 +92,7 @@ func (s *Store) visibleTo(ctx context.Context, p rbac.Permissions, group string)
 
 // readRows reads the lines of hits, and returns their complete rows. It leaves out unreadable
 // lines. Unless isPatient is set, it doesn't try compressed files without an index.
-func (s *Store) readRows(ctx context.Context, p *problems, hits []*Row, withJSON, isPatient bool) map[Position]*Row {
+func (s *Store) readRows(ctx context.Context, p *problems, c clearance, hits []*Row, withJSON, isPatient bool) map[Position]*Row {
 	slices.SortFunc(hits, func(a, b *Row) int { return a.Position.compare(b.Position) })
 	rows := map[Position]*Row{}
 	var r lineReader
@@ -108,7 +108,7 @@ func (s *Store) readRows(ctx context.Context, p *problems, hits []*Row, withJSON
 		}
 		err := r.each(ctx, s.dir(at.Archive), at.file(), offsets, isPatient, func(i int, line []byte) {
 			// The user's permissions were checked against the index, so check that it was right.
-			if row, ok := r.row(line, hits[i].Position, withJSON); ok && row.Agent == hits[i].Agent && row.Time.Equal(hits[i].Time) {
+			if row, ok := r.row(c.show(line), hits[i].Position, withJSON); ok && row.Agent == hits[i].Agent && row.Time.Equal(hits[i].Time) {
 				rows[row.Position] = &row
 			}
 		})
@@ -149,7 +149,7 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at Position) (a *
 	}
 	var r lineReader
 	d := s.dir(at.Archive)
-	err = r.each(ctx, d, at.file(), []int64{at.Offset}, true, func(_ int, line []byte) { a = r.alert(line, at) })
+	err = r.each(ctx, d, at.file(), []int64{at.Offset}, true, func(_ int, line []byte) { a = r.alert(clearance(visible).show(line), at) })
 	switch {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
