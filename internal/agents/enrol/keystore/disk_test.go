@@ -298,18 +298,20 @@ func TestTimestamps(t *testing.T) {
 	wantFile(t, dir, layout.AgentTimestamps, "001 a any 2021-01-01 00:00:00\n004 d any 2026-01-02 03:04:05\n")
 }
 
-// overwrite replaces a file's content with longer or shorter text, and never creates a
+// overwriteTimes replaces a file's content with longer or shorter text, and never creates a
 // file.
 func TestOverwrite_LongerAndShorter(t *testing.T) {
+	o := Options{}.withDefaults()
 	root, dir := newHome(t)
 	write(t, dir, layout.AgentTimestamps, "007 a any 2026-11-22 12:00:00\n")
 	for _, want := range []string{"008 longer-name any 2026-11-22 12:00:00\n009 b any 2026-11-22 12:00:00\n", ""} {
-		if err := overwrite(root, layout.AgentTimestamps, strings.NewReader(want)); err != nil {
+		if err := o.overwriteTimes(root, strings.NewReader(want)); err != nil {
 			t.Fatal(err)
 		}
 		wantFile(t, dir, layout.AgentTimestamps, want)
 	}
-	if err := overwrite(root, "queue/absent", strings.NewReader("")); err == nil {
+	empty, _ := newHome(t)
+	if err := o.overwriteTimes(empty, strings.NewReader("")); err == nil {
 		t.Error("a file was made")
 	}
 }

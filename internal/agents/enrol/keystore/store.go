@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -41,6 +42,8 @@ type Options struct {
 	// Table is the node's table of keys, which the store owns until Close. If it is nil, the
 	// store opens one of its own.
 	Table *keytable.Table
+
+	sync func(*os.File) error // syncs the timestamps file; a test watches the order of writes with it
 }
 
 func (o Options) withDefaults() Options {
@@ -50,6 +53,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.CheckInterval == 0 {
 		o.CheckInterval = 2 * time.Second
+	}
+	if o.sync == nil {
+		o.sync = (*os.File).Sync
 	}
 	if o.Now == nil {
 		o.Now = time.Now

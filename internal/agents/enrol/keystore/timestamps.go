@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"path"
 	"strings"
 	"time"
 
@@ -91,9 +92,9 @@ func (s *Store) appendTimes(added []*line) (undo func()) {
 func (s *Store) rewriteTimes() {
 	s.unstamped = 0
 	data := s.nextTimes()
-	_, err := replaceFile(s.root, layout.AgentTimestamps, bytes.NewReader(data), false)
+	_, err := replaceFile(s.root, layout.AgentTimestamps, bytes.NewReader(data), s.o.syncsTimes())
 	if errors.Is(err, fs.ErrPermission) { // only root may write to the directory
-		err = overwrite(s.root, layout.AgentTimestamps, bytes.NewReader(data))
+		err = s.o.overwriteTimes(s.root, bytes.NewReader(data))
 	}
 	s.noteTimes(err)
 }
@@ -148,10 +149,36 @@ func (o *Options) appendTimestamps(root confine.Dir, data []byte) (undo func(), 
 	}
 	n, err := f.Write(data)
 	undo = func() { _ = cutFile(root, layout.AgentTimestamps, info.Size(), info.Size()+int64(n)) }
+	if err == nil {
+		err = o.syncTimes(f)
+	}
+	if err == nil && info.Size() == 0 { // the file may be new
+		err = o.syncTimesDir(root)
+	}
 	if err != nil {
 		undo()
 	}
 	return undo, err
+}
+
+// syncsTimes reports whether an enrolment time must be on disk before its key. After a power cut,
+// only the time tells that a key is new, and may not have reached its agent. A ledger records that itself.
+func (o *Options) syncsTimes() bool { return !o.NoSync && o.Ledger == nil }
+
+func (o *Options) syncTimes(f *os.File) error {
+	if !o.syncsTimes() {
+		return nil
+	}
+	return o.sync(f)
+}
+
+func (o *Options) syncTimesDir(root confine.Dir) error {
+	dir, err := root.Open(path.Dir(layout.AgentTimestamps))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return o.syncTimes(dir)
 }
 
 // cutFile truncates a file to the size "to". It does nothing if the file's current size
@@ -168,12 +195,15 @@ func cutFile(root confine.Dir, name string, to, from int64) error {
 	return f.Truncate(to)
 }
 
-// overwrite replaces the content of an existing file in place.
-func overwrite(root confine.Dir, name string, r io.Reader) error {
-	f, err := root.OpenFile(name, os.O_WRONLY|os.O_TRUNC, 0)
+// overwriteTimes replaces the content of the timestamps file in place.
+func (o *Options) overwriteTimes(root confine.Dir, r io.Reader) error {
+	f, err := root.OpenFile(layout.AgentTimestamps, os.O_WRONLY|os.O_TRUNC, 0)
 	if err != nil {
 		return err
 	}
 	_, err = io.Copy(f, r)
+	if err == nil {
+		err = o.syncTimes(f)
+	}
 	return errors.Join(err, f.Close())
 }

@@ -71,6 +71,7 @@ func (m *Master) holdAfterCrash() {
 		}
 		return true
 	})
+	m.saveHolds() // after a second crash, these keys may no longer be the latest
 }
 
 // readHolds reads layout.UnconfirmedKeys. A missing file counts as an empty list.
@@ -83,7 +84,7 @@ func readHolds(home confine.Dir) ([]savedHold, error) {
 }
 
 // saveHolds writes the unconfirmed registrations to layout.UnconfirmedKeys. It runs at shutdown,
-// after the last request.
+// after the last request, and at the start after a crash.
 func (m *Master) saveHolds() {
 	left := m.holds.snapshot()
 	if len(left) == 0 {

@@ -24,8 +24,8 @@ type journalEntry struct {
 	Groups []string `json:"groups"`
 }
 
-// journal maintains layout.UnwrittenGroups, so that requested groups survive if the process is
-// killed. Each line of the file is a JSON list of journalEntry.
+// journal maintains layout.UnwrittenGroups, so that requested groups survive a crash or a power
+// cut. Each line of the file is a JSON list of journalEntry.
 type journal struct {
 	home confine.Dir
 	log  *slog.Logger
@@ -48,7 +48,7 @@ func groupsOf(changes []change) (list []journalEntry) {
 	return list
 }
 
-// add appends the changes to the journal file, without syncing it. It first calls
+// add appends the changes to the journal file. It first calls
 // begin, which must queue the same changes for the database. Both steps happen under
 // one lock, so compact can't run in between.
 //
@@ -60,7 +60,7 @@ func (j *journal) add(changes []change, begin func(), all func() []change) {
 	begin()
 	j.mayExist = true
 	if j.stale {
-		j.compactLocked(all(), false)
+		j.compactLocked(all())
 		return
 	}
 	data, err := json.Marshal(groupsOf(changes))
@@ -70,7 +70,7 @@ func (j *journal) add(changes []change, begin func(), all func() []change) {
 	j.recordResultLocked(err)
 }
 
-// append appends data to the file. On failure it restores the file's previous length.
+// append appends data to the file, and syncs it. On failure it restores the file's previous length.
 func (j *journal) append(data []byte) error {
 	f, err := j.home.OpenFile(layout.UnwrittenGroups, os.O_WRONLY|os.O_APPEND|os.O_CREATE, heldMode)
 	if err != nil {
@@ -80,11 +80,21 @@ func (j *journal) append(data []byte) error {
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
-	if _, err = f.Write(data); err != nil {
+	if before.Size() == 0 { // the new file's name must be on disk too
+		return errors.Join(j.replace(data), f.Close())
+	}
+	if _, err = f.Write(data); err == nil {
+		err = f.Sync()
+	}
+	if err != nil {
 		// Undo the failed write: a partial line would make all later lines unreadable.
 		err = errors.Join(err, f.Truncate(before.Size()))
 	}
 	return errors.Join(err, f.Close())
+}
+
+func (j *journal) replace(data []byte) error {
+	return atomicfile.Write(j.home, layout.UnwrittenGroups, data, atomicfile.Options{Mode: heldMode, Sync: true})
 }
 
 func (j *journal) recordResultLocked(err error) {
@@ -100,15 +110,15 @@ func (j *journal) recordResultLocked(err error) {
 // compact rewrites the journal file with only the changes that haven't reached the
 // database yet, which the callback "waiting" returns. If none of them has groups, it
 // removes the file.
-func (j *journal) compact(waiting func() []change, sync bool) {
+func (j *journal) compact(waiting func() []change) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.mayExist {
-		j.compactLocked(waiting(), sync)
+		j.compactLocked(waiting())
 	}
 }
 
-func (j *journal) compactLocked(waiting []change, sync bool) {
+func (j *journal) compactLocked(waiting []change) {
 	list := finalGroups(waiting)
 	if len(list) == 0 {
 		err := j.home.Remove(layout.UnwrittenGroups)
@@ -121,7 +131,7 @@ func (j *journal) compactLocked(waiting []change, sync bool) {
 	}
 	data, err := json.Marshal(list)
 	if err == nil {
-		err = atomicfile.Write(j.home, layout.UnwrittenGroups, append(data, '\n'), atomicfile.Options{Mode: heldMode, Sync: sync})
+		err = j.replace(append(data, '\n'))
 	}
 	j.recordResultLocked(err)
 }
@@ -195,13 +205,13 @@ func (m *Master) loadJournal() {
 		changes = append(changes, m.insertion(e, w))
 	}
 	m.rows.postpone(changes)
-	m.rows.journal.compact(m.rows.pending, false)
+	m.rows.journal.compact(m.rows.pending)
 }
 
-// saveJournal syncs the journal to disk and logs a warning if changes are pending.
+// saveJournal compacts the journal, and logs a warning if changes are pending.
 func (m *Master) saveJournal() {
 	if waiting := m.rows.pending(); len(waiting) > 0 {
 		m.log.Warn("Some enrolment changes haven't reached the agent database; they will be applied after the next start.", slog.Int("changes", len(waiting)))
 	}
-	m.rows.journal.compact(m.rows.pending, true)
+	m.rows.journal.compact(m.rows.pending)
 }

@@ -94,10 +94,10 @@ func TestJournal_LastEntryWins(t *testing.T) {
 	changes := []change{changeFor("001", "web"), changeFor("002", "web"), changeFor("001"), changeFor("003"), changeFor("002", "default")}
 	all := func() []change { return changes }
 	j.add(changes, func() {}, all)
-	j.compact(all, false)
+	j.compact(all)
 	j.wantEntries(t, "[{002 [default]}]")
 	changes = changes[2:3]
-	j.compact(all, false)
+	j.compact(all)
 	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("an empty journal is left: %v", err)
 	}
@@ -122,7 +122,7 @@ func TestRows_AppliedBeforeJournalled(t *testing.T) {
 	}
 	// Simulate a flush in which every change succeeds.
 	r.putBack(nil, len(r.take()))
-	r.journal.compactLocked(r.pending(), false)
+	r.journal.compactLocked(r.pending())
 	r.journal.mu.Unlock()
 	task.Wait()
 	r.journal.wantEntries(t, fmt.Sprint(finalGroups(r.pending())))

@@ -269,7 +269,7 @@ func (r *rowWriter) flush(ctx context.Context) (progress bool) {
 		failed := r.try(ctx, batch)
 		r.putBack(failed, len(batch))
 		if len(failed) < len(batch) {
-			r.journal.compact(r.pending, false)
+			r.journal.compact(r.pending)
 		}
 		if len(failed) == len(batch) {
 			return progress
