@@ -150,6 +150,12 @@ func Check(f *config.LocalFile, home string) (problems []string) {
 	if absence != "" {
 		problems = append(problems, absence)
 	}
+	if s.IsFile() && absence == "" {
+		now := time.Now()
+		if skipped := s.list(now, now).checkSkipped(); skipped != "" {
+			problems = append(problems, skipped)
+		}
+	}
 	o := summary(obstacles)
 	if len(obstacles) > 0 {
 		problems = append(problems, o.detail+" "+o.remedy)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -343,5 +344,38 @@ func TestManyFiles_AreBounded(t *testing.T) {
 	r.expect()
 	if got := r.condition("localfile-unreadable"); !strings.Contains(got, "10000 files") {
 		t.Errorf("condition: %q", got)
+	}
+}
+
+func TestRotation_WhileDownWithTheClockSetBack(t *testing.T) {
+	r := following(t, "a.log")
+	ahead := time.Now().Add(time.Hour)
+	r.c.files.Files[0].Seen, r.c.files.Files[0].Modified = ahead, ahead
+	r.stop()
+	r.write("a.log.3", "read long ago\n")
+	r.write("a.log", "two\n")
+	r.rename("a.log", "a.log.2")
+	r.compress("a.log.2")
+	r.write("a.log.1", "three\n")
+	r.write("a.log", "four\n")
+	r.start()
+	r.expectLines("two", "three", "four")
+}
+
+func TestLocation_NamesSkippedFiles(t *testing.T) {
+	r := newRig(t, fileSection("syslog", "d/*", "<exclude>*.zip</exclude>"))
+	for _, name := range []string{"d/a.log", "d/a.log.2.gz", "d/b.json.gz", "d/c.zip", "d/sub/x"} {
+		r.write(name, "")
+	}
+	const want = `b.json.gz", because`
+	if got := Check(&r.options.Files.List[0], r.dir); len(got) != 1 || !strings.Contains(got[0], want) {
+		t.Errorf("the check finds %q", got)
+	}
+	r.start()
+	r.expect()
+	check.Must(t, syscall.Mkfifo(r.path("d/pipe"), 0o600))
+	r.expect()
+	if log := r.log.String(); strings.Count(log, "<localfile> skips") != 2 || !strings.Contains(log, "b.json.gz") || !strings.Contains(log, "d/pipe") {
+		t.Errorf("log: %s", log)
 	}
 }

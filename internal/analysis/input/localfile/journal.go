@@ -29,6 +29,9 @@ type cursor struct {
 	Version int    `json:"version"`
 	Cursor  string `json:"cursor"` // cursor of the last entry read; "" before the first
 	Since   int64  `json:"since"`  // where to start without a cursor, in Unix microseconds
+	// Boot and Uptime give the same moment as Since, but don't depend on the wall clock.
+	Boot   string `json:"boot,omitempty"`
+	Uptime int64  `json:"uptime,omitempty"` // in microseconds
 
 	spooled string // cursor of the last entry up to Cursor that became an event
 }
@@ -40,6 +43,7 @@ type journal struct {
 	out      *outlet
 	at       atomic.Pointer[cursor] // all entries up to this cursor have been submitted
 	entry    cjson.Document
+	missing  string // the last cursor whose entry was reported as gone
 	reported reporter
 }
 
@@ -60,10 +64,13 @@ func newJournal(c *Collector, keepUnknown bool) *journal {
 		at = &cursor{Version: formatVersion, Cursor: spooled, spooled: spooled}
 		j.save(at)
 	} else if !load(c, cursorFile, at) {
-		at = &cursor{Version: formatVersion, Since: c.started.UnixMicro()}
+		at = cursorAt(c.started)
 		if !c.files.hasRun && slices.ContainsFunc(j.sections, func(s *section) bool { return s.ReadsPast }) {
-			at.Since = 0
+			at = &cursor{Version: formatVersion}
 		}
+		save(c, cursorFile, *at)
+	} else if at.boot() == "" && at.Since > c.started.UnixMicro() { // an earlier release saved it, before the clock was set back
+		at = cursorAt(c.started)
 		save(c, cursorFile, *at)
 	}
 	j.at.Store(at)
@@ -117,41 +124,53 @@ func (j *journal) run(ctx context.Context, s *sender) {
 
 // follow sends entries until journalctl ends, and returns the reason.
 func (j *journal) follow(ctx context.Context, s *sender) error {
-	// Catch up without --follow first: with that flag, some releases of journalctl show
-	// only the current boot.
-	if err := j.read(ctx, s); err != nil {
+	boot, err := latestBoot(ctx, s)
+	if err != nil {
 		return err
 	}
+	if from := j.at.Load(); from.Cursor != "" && from.boot() == runningBoot() {
+		boot = from.boot() // even if its entries were deleted, no other boot is later
+	}
+	var rest selection // every entry that appears in an empty journal is new
+	if boot != "" {
+		if err := j.catchUp(ctx, s, boot); err != nil {
+			return err
+		}
+		rest = j.at.Load().within(boot)
+	}
+	if boot != runningBoot() { // the journal has yet to get this boot's entries
+		rest.boot = ""
+	}
 	j.reported.update(j.c, journalUnreadable, nil)
-	return cmp.Or(j.read(ctx, s, "--follow"), errors.New("it has ended"))
+	return cmp.Or(j.read(ctx, s, rest, "--follow"), errors.New("it has ended"))
 }
 
-// read runs journalctl from the current position, and sends its entries.
-func (j *journal) read(ctx context.Context, s *sender, args ...string) error {
-	from := j.at.Load()
-	args = append(args, "--output=json", "--all", "--no-tail", "--no-pager")
-	if from.Cursor != "" {
-		// Use --cursor and skip the cursor's own entry below. --after-cursor would skip an
-		// unread entry if the cursor's entry has been deleted.
-		args = append(args, "--cursor="+from.Cursor)
-	} else if from.Since > 0 {
-		args = append(args, fmt.Sprintf("--since=@%d.%06d", from.Since/1e6, from.Since%1e6))
+// catchUp sends the entries that the journal has now. It doesn't use --follow, with which some
+// releases of journalctl show only the running boot.
+func (j *journal) catchUp(ctx context.Context, s *sender, latest string) error {
+	if from := j.at.Load(); from.boot() != latest {
+		if err := j.read(ctx, s, from.before(latest)); err != nil {
+			return err
+		}
 	}
-	isFirst := true
-	complaint, err := runProgram(ctx, s, "/", maxEntryBytes, func(line string) {
+	return j.read(ctx, s, j.at.Load().within(latest))
+}
+
+// read runs journalctl, and sends the selected entries.
+func (j *journal) read(ctx context.Context, s *sender, from selection, args ...string) error {
+	args = slices.Concat(args, []string{"--all", "--no-tail"}, from.args())
+	isMissing := from.after != "" // until journalctl shows that entry
+	err := runJournalctl(ctx, s, args, func(line string) {
 		entry, ok := j.entry.Parse(line)
 		at := entry.Get("__CURSOR").Text()
 		switch {
-		case !strings.HasPrefix(line, "{"): // ignore journalctl's own messages, such as "-- No entries --"
 		case !ok || at == "":
 			j.c.note(j.out, badEntry)
-		case at == from.Cursor:
-			isFirst = false
+		case at == from.after:
+			isMissing = false
+		case from.skippedBoot != "" && bootOf(at) == from.skippedBoot:
 		default:
-			if isFirst && from.Cursor != "" {
-				j.c.note(j.out, notFound)
-			}
-			isFirst, s.source, s.position = false, journalSource, append(s.position[:0], at...)
+			s.source, s.position = journalSource, append(s.position[:0], at...)
 			sent := j.out.events.Load()
 			j.send(s, entry)
 			if s.err == nil {
@@ -162,7 +181,22 @@ func (j *journal) read(ctx context.Context, s *sender, args ...string) error {
 				j.at.Store(next)
 			}
 		}
-	}, journalProgram, args...)
+	})
+	hasRead := err == nil || j.at.Load().Cursor != from.after
+	if isMissing && hasRead && j.missing != from.after {
+		j.missing = from.after
+		j.c.note(j.out, notFound)
+	}
+	return err
+}
+
+// runJournalctl calls use with the JSON text of each entry that journalctl prints.
+func runJournalctl(ctx context.Context, s *sender, args []string, use func(line string)) error {
+	complaint, err := runProgram(ctx, s, "/", maxEntryBytes, func(line string) {
+		if strings.HasPrefix(line, "{") { // ignore journalctl's own messages, such as "-- No entries --"
+			use(line)
+		}
+	}, journalProgram, append([]string{"--output=json", "--no-pager"}, args...)...)
 	if err != nil && complaint != "" || strings.Contains(complaint, "No journal files were") || strings.Contains(complaint, "not seeing messages") {
 		return errors.New(complaint)
 	}

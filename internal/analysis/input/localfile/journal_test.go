@@ -25,16 +25,21 @@ func useJournal(t *testing.T, r *rig) (add func(entries ...string)) {
 	t.Cleanup(func() { journalDirs = dirs })
 	n := int64(0)
 	return func(entries ...string) {
-		var export strings.Builder
 		for _, fields := range entries {
 			n++
-			fmt.Fprintf(&export, "__REALTIME_TIMESTAMP=%d\n__MONOTONIC_TIMESTAMP=%d\n_BOOT_ID=%032x\n_HOSTNAME=web1\n%s\n\n", 1709296774e6+n, n, 1, fields)
+			addEntry(r, "a", fmt.Sprintf("%032x", 1), n, n, fields)
 		}
-		cmd := exec.CommandContext(t.Context(), need.JournalWriter, "--output="+r.path("journal/a.journal"), "-")
-		cmd.Stdin = strings.NewReader(export.String())
-		if output, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, output)
-		}
+	}
+}
+
+// addEntry appends an entry to a file of the journal. Its times are in microseconds: by the wall clock
+// within the second of entryHeader, and since its boot.
+func addEntry(r *rig, file, boot string, wall, uptime int64, fields string) {
+	const format = "__REALTIME_TIMESTAMP=%d\n__MONOTONIC_TIMESTAMP=%d\n_BOOT_ID=%s\n_HOSTNAME=web1\n%s\n\n"
+	cmd := exec.CommandContext(r.Context(), need.JournalWriter, "--output="+r.path("journal/"+file+".journal"), "-")
+	cmd.Stdin = strings.NewReader(fmt.Sprintf(format, 1709296774e6+wall, uptime, boot, fields))
+	if output, err := cmd.CombinedOutput(); err != nil {
+		r.Fatalf("%v: %s", err, output)
 	}
 }
 
@@ -87,4 +92,39 @@ func TestJournal_WithoutProgram(t *testing.T) {
 	if got := Check(&r.options.Files.List[0], r.dir); len(got) != 1 || !strings.Contains(got[0], "journalctl isn't installed") {
 		t.Errorf("got %q", got)
 	}
+}
+
+func TestJournal_BootsWithAnEarlierClock(t *testing.T) {
+	for _, isVolatile := range []bool{true, false} {
+		t.Run(fmt.Sprint("volatile=", isVolatile), func(t *testing.T) {
+			r := newRig(t, journalSection+"<only-future-events>no</only-future-events>")
+			useJournal(t, r)
+			addEntry(r, "old", strings.Repeat("1", 32), 500, 1, "MESSAGE=before the reboot")
+			stop := r.run()
+			r.await(entryHeader + "unknown: before the reboot")
+			stop()
+			if isVolatile {
+				check.Must(r, os.Remove(r.path("journal/old.journal")))
+			}
+			for n := int64(1); n < 5; n += 2 { // the second start must repeat nothing
+				addEntry(r, "new", runningBoot(), n, n, fmt.Sprint("MESSAGE=", n))
+				stop = r.run()
+				r.await(fmt.Sprint(entryHeader, "unknown: ", n))
+				addEntry(r, "new", runningBoot(), n+1, n+1, fmt.Sprint("MESSAGE=", n+1))
+				r.await(fmt.Sprint(entryHeader, "unknown: ", n+1))
+				stop()
+			}
+		})
+	}
+}
+
+func TestJournal_ClockSetBackBeforeTheFirstEntry(t *testing.T) {
+	r := newRig(t, journalSection)
+	useJournal(t, r)
+	addEntry(r, "a", runningBoot(), 1, 1, "MESSAGE=before the start")
+	r.start()
+	save(r.c, cursorFile, cursor{Version: formatVersion, Since: time.Now().Add(time.Hour).UnixMicro()})
+	r.run()
+	addEntry(r, "a", runningBoot(), 2, cursorAt(time.Now()).Uptime, "MESSAGE=new")
+	r.await(entryHeader + "unknown: new")
 }

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -169,7 +170,7 @@ func (f *follower) readDir(name string) []dirEntry {
 
 // has reports whether a file contains the bytes that a tail read last.
 func (f *follower) has(candidate found, t *tail) bool {
-	if isCompressed(candidate.name) && candidate.info.ModTime().Before(t.Modified.Truncate(time.Second)) {
+	if isCompressed(candidate.name) && !isAhead(t.Modified) && candidate.info.ModTime().Before(t.Modified.Truncate(time.Second)) {
 		return false // too old to be the tail's file, so don't bother to decompress it
 	}
 	file, _, err := openfile.Regular(os.OpenFile, candidate.name)
@@ -205,6 +206,28 @@ func namePattern(name string) string {
 // the kernel's file timestamps are coarse.
 const clockTick = 10 * time.Millisecond
 
+// isAhead reports whether a time is in the future, as after the clock was set back.
+func isAhead(at time.Time) bool { return at.Round(0).After(time.Now()) }
+
+// precedes reports whether a generation of t's log was written after t's file, which is now named
+// rotatedTo. After the clock was set back, only logrotate's numbers tell: NAME.1 follows NAME.2.
+func (t *tail) precedes(generation found, rotatedTo string) bool {
+	if isAhead(t.Seen) {
+		number := func(name string) uint64 {
+			n, err := strconv.ParseUint(strings.TrimPrefix(strings.TrimSuffix(name, ".gz"), t.Name+"."), 10, 8)
+			if err != nil { // also for a date, which is out of range
+				return 0
+			}
+			return n
+		}
+		if own, other := number(rotatedTo), number(generation.name); other > 0 && other < own {
+			return true
+		}
+	}
+	written := generation.info.ModTime()
+	return written.After(t.Seen.Add(-clockTick)) && !isAhead(written)
+}
+
 // adoptMissed adds tails for rotated files that were never read: those written and rotated
 // since t.Seen, for instance while the node was down. rotatedTo is the new name of t's
 // file, if known. Files with names like it also count as rotated files of this log.
@@ -215,7 +238,7 @@ func (f *follower) adoptMissed(t *tail, rotatedTo string) {
 	}
 	for _, file := range files {
 		isGeneration := isRotated(file.name, t.Name) || namePattern(file.name) == pattern
-		if !isGeneration || !file.info.ModTime().After(t.Seen.Add(-clockTick)) || file.info.ModTime().After(time.Now()) ||
+		if !isGeneration || !t.precedes(file, rotatedTo) ||
 			slices.ContainsFunc(files, func(plain found) bool { return plain.name+".gz" == file.name }) {
 			continue
 		}

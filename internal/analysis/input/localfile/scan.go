@@ -25,6 +25,7 @@ type found struct {
 // listing is the result of expanding a location.
 type listing struct {
 	files     []found
+	skipped   []string // files that match, but are compressed or not regular
 	obstacles []obstacle
 }
 
@@ -47,6 +48,12 @@ func (s *section) list(since, now time.Time) (l listing) {
 	for _, pattern := range slices.Compact(patterns) {
 		l.expand(pattern)
 	}
+	for _, file := range l.files {
+		if isCompressed(file.name) {
+			l.skipped = append(l.skipped, file.name)
+		}
+	}
+	l.skipped = slices.DeleteFunc(l.skipped, func(name string) bool { return s.excludes(name, now) })
 	l.files = slices.DeleteFunc(l.files, func(file found) bool { return isCompressed(file.name) || s.excludes(file.name, now) })
 	return l
 }
@@ -60,7 +67,7 @@ func (s *section) excludes(path string, now time.Time) bool {
 }
 
 func isCompressed(name string) bool {
-	return slices.Contains([]string{".gz", ".bz2", ".xz", ".zst", ".zip"}, filepath.Ext(name))
+	return slices.Contains([]string{".gz", ".bz2", ".xz", ".zst", ".zip", ".tgz", ".lz4", ".7z", ".gzip"}, strings.ToLower(filepath.Ext(name)))
 }
 
 // matches reports whether name equals pattern, or matches it as a shell wildcard.
@@ -102,6 +109,8 @@ func (l *listing) expand(pattern string) {
 			l.files = append(l.files, found{path, info})
 		case !hasWildcards:
 			l.report(path, openfile.ErrNotRegular)
+		case !info.IsDir():
+			l.skipped = append(l.skipped, path)
 		}
 	}
 }
@@ -153,6 +162,7 @@ func (f *follower) scan(sections []*section) {
 			named[t] = true
 		}
 		f.noteHidden(s, l.obstacles)
+		f.noteSkipped(s, l)
 	}
 	for _, t := range byID {
 		isHidden := func(o obstacle) bool { return strings.HasPrefix(t.Path, o.path) }

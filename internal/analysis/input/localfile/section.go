@@ -22,8 +22,9 @@ type section struct {
 	ignore, restrict []*match.Pattern
 	filters          []*match.Pattern // compiled patterns of LocalFile.Filters
 	multiline        *match.Pattern
-	template         []field   // parsed <out_format>; nil if there is none
-	due              time.Time // when the command runs next
+	template         []field         // parsed <out_format>; nil if there is none
+	due              time.Time       // when the command runs next
+	skipped          map[string]bool // listing.skipped of the last scan
 }
 
 func newSection(f *config.LocalFile, home string) (*section, error) {

@@ -90,7 +90,7 @@ func TestSpool_Journal(t *testing.T) {
 	add := useJournal(t, r)
 	add("MESSAGE=one")
 	r.start()
-	if err := r.c.journal.read(t.Context(), r.c.files.s); err != nil {
+	if err := r.c.journal.read(t.Context(), r.c.files.s, selection{}); err != nil {
 		t.Fatal(err)
 	}
 	r.await(entryHeader + "unknown: one")
