@@ -154,10 +154,16 @@ func (c *committer) install(ctx context.Context, files *committedFiles, own *man
 		}
 	}
 	received := c.received.get()
-	if received == nil || loadHistory(l.cfg.Home) != c.history() {
+	hasBaseline := received != nil && loadHistory(l.cfg.Home) == c.history()
+	if !hasBaseline {
 		received = manifest.Empty() // without a valid baseline, any file may be a local edit
 	}
-	undoer{home: l.cfg.Home, tree: l.tree, log: l.log}.save(findEdits(received, own, d), l.cfg.Node)
+	u := undoer{home: l.cfg.Home, tree: l.tree, log: l.log}
+	saved := u.save(findEdits(received, own, d))
+	u.report(saved, l.cfg.Node) // go on even without a copy, because the cluster needs its master
+	if hasBaseline {
+		defer u.postNotice(saved)
+	}
 	applied, err := stage.Apply(ctx, d)
 	if err == nil && len(applied.Problems) > 0 {
 		err = fmt.Errorf("write %s: %w", applied.Problems[0].Path, applied.Problems[0].Err)

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/installation/removal"
 	"testudo/internal/platform/confine"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/clustertest"
 	"testudo/internal/testkit/ledgertest"
 	"testudo/internal/testkit/pairtest"
@@ -23,7 +24,7 @@ import (
 func undone(n *clustertest.Node) map[string]string {
 	files := map[string]string{}
 	_ = fs.WalkDir(os.DirFS(n.Home), "backup/undone", func(path string, d fs.DirEntry, _ error) error {
-		if d != nil && !d.IsDir() {
+		if d != nil && !d.IsDir() && d.Name() != ".notice.json" {
 			files[strings.SplitN(path, "/", 4)[3]] = n.Read(path)
 		}
 		return nil
@@ -201,8 +202,10 @@ func TestStandby_SavesLocalEdits(t *testing.T) {
 		c.Node("2").Ahead = integrity.Ahead{Path: keys, Is: func() bool { return false }}
 		standby := c.StartWorker("2")
 		waitConfirmed(c)
-		standby.Write(ruleA, "edited on a plain worker")
+		standby.Write(ruleB, "edited on a plain worker")
 		waitConfirmed(c)
+		wantUndone(t, standby, map[string]string{ruleB: "edited on a plain worker"})
+		check.Must(t, os.RemoveAll(filepath.Join(standby.Home, "backup/undone")))
 
 		standby.Standby.Store(true)
 		for _, content := range []string{"two", "three"} {
@@ -244,6 +247,25 @@ func TestStandby_AFormerMasterSavesUncommittedEdits(t *testing.T) {
 		startStandby(c, "1")
 		waitConfirmed(c)
 		wantUndone(t, first, map[string]string{ruleA: "too late"})
+	})
+}
+
+func TestWorker_KeepsAnEditThatItCannotSave(t *testing.T) {
+	elected(t, func(t *testing.T, c *clustertest.Cluster, l *ledgertest.Ledger) {
+		c.Elect("1", l.Elect())
+		worker := c.StartWorker("2")
+		waitConfirmed(c)
+		check.Must(t, os.RemoveAll(filepath.Join(worker.Home, "backup/undone")))
+		worker.Write("backup/undone", "not a directory")
+		worker.Write(ruleA, "edited")
+		time.Sleep(time.Minute) // fake time
+		has(t, worker, map[string]string{ruleA: "edited"})
+		if !worker.Log.Has(ruleA + " was edited on this node") {
+			t.Error("the log doesn't name the file")
+		}
+		worker.Remove("backup/undone")
+		waitConfirmed(c)
+		wantUndone(t, worker, map[string]string{ruleA: "edited"})
 	})
 }
 

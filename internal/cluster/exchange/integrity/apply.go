@@ -140,10 +140,13 @@ func (c *workerSession) move(ctx context.Context, log *slog.Logger, stage *filet
 	if err := c.rescue(ctx, log, stage, diff); err != nil {
 		return false, err
 	}
-	if err := c.saveEdits(ctx, log, diff); err != nil {
+	u := undoer{home: c.w.cfg.Home, tree: c.w.tree, log: log}
+	saved, err := c.saveEdits(ctx, u, diff)
+	if err != nil {
 		return false, err
 	}
 	applied, err := stage.Apply(ctx, diff)
+	u.postNotice(saved)
 	if err != nil {
 		if ctx.Err() == nil {
 			c.noneApplied(ctx, log, diff, err)
@@ -155,7 +158,7 @@ func (c *workerSession) move(ctx context.Context, log *slog.Logger, stage *filet
 		c.w.cfg.Applied(diff)
 	}
 	c.w.ahead.applied(diff, applied.Problems)
-	c.w.recordReceived(diff, applied.Problems)
+	c.recordReceived(diff, applied.Problems)
 	c.recordFiles(diff, applied.Problems)
 	if len(applied.Problems) == 0 {
 		c.catchUp()

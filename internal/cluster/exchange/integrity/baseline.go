@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// baseline records, for each file of a master-eligible node, the last committed version
+// baseline records, for each file of a worker or an elected master, the last committed version
 // that the node had. A file that differs from the master's but equals the baseline is
 // merely out of date; any other difference is a local edit. The baseline survives restarts
 // and changes of role.

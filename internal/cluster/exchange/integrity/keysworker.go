@@ -40,7 +40,8 @@ func (w *Worker) RescueKeys(ctx context.Context, s *session.Session, r keysync.R
 	log, keys := s.Log().With(logging.Task(taskSync)), keysPlaceholder
 	keys.Digest = manifest.DigestOf(fmt.Append(nil, r.Checksum)) // only to recognise a retry
 	if master, ok := w.standby(); ok && r.Edited && (w.ahead.Is == nil || !w.ahead.Is()) {
-		undoer{home: w.cfg.Home, tree: w.tree, log: log}.save(localEdits{written: []manifest.Entry{keys}}, master)
+		u := undoer{home: w.cfg.Home, tree: w.tree, log: log}
+		u.report(u.save(localEdits{written: []manifest.Entry{keys}}), master)
 	}
 	c := w.session.Load()
 	if r.Lost == 0 || c == nil {

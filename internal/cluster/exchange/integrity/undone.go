@@ -2,14 +2,19 @@ package integrity
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
 	"path"
 	"slices"
+	"strings"
+	"syscall"
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/undone"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
@@ -26,18 +31,64 @@ const (
 	maxUndoneLines = 20
 )
 
-// undoer saves and reports the local edits of a master-eligible node.
+// undoer saves and reports the local edits of a node that isn't the master, or wasn't until now.
 type undoer struct {
 	home confine.Dir
 	tree Tree
 	log  *slog.Logger
 }
 
-// save copies locally edited files to a new directory and logs them. A file that can't be
-// copied is logged as lost. That doesn't stop the update, because the cluster never
-// acknowledged the edit.
-func (u undoer) save(found localEdits, master string) {
-	master = cmp.Or(logging.Quote(master), "which 'testudo ctl masters' names")
+// savedEdits is the result of undoer.save.
+type savedEdits struct {
+	localEdits
+	dir    string
+	failed map[string]error // why a file has no copy
+}
+
+var errTooLargeToSave = errors.New("it is too large")
+
+// save copies locally edited files to a new directory.
+func (u undoer) save(found localEdits) savedEdits {
+	saved := savedEdits{found, undonePrefix + time.Now().UTC().Format("20060102T150405.000Z"), map[string]error{}}
+	for _, e := range found.written {
+		saved.failed[e.Path] = errTooLargeToSave
+	}
+	written, _ := manifest.New(slices.Clone(found.written)) // the paths are unique
+	fitting, _ := filesThatFit(written, maxArchived)
+	for _, e := range fitting {
+		saved.failed[e.Path] = u.copy(e, path.Join(saved.dir, e.Path))
+	}
+	return saved
+}
+
+// userFiles returns the edited files that people write.
+func (s savedEdits) userFiles() (files []string) {
+	for _, e := range s.written {
+		if IsUserFile(e.Path) && !strings.HasPrefix(e.Path, layout.MultigroupsDir+"/") {
+			files = append(files, e.Path)
+		}
+	}
+	return files
+}
+
+// checkComplete returns an error if undoing the edits would lose a file that a person has written.
+func (s savedEdits) checkComplete() error {
+	for _, file := range s.userFiles() {
+		err := s.failed[file]
+		if errno, ok := errors.AsType[syscall.Errno](err); ok {
+			err = errno // without the directory's name, so that the log sees each retry as the same error
+		}
+		if err != nil {
+			return fmt.Errorf("%s was edited on this node, which isn't the master, and can't be saved in %s: %w; move the file to the master",
+				logging.Quote(file), layout.UndoneDir, err)
+		}
+	}
+	return nil
+}
+
+// report logs the edits that are about to be undone, and deletes the oldest copies.
+func (u undoer) report(saved savedEdits, master string) {
+	master = cmp.Or(logging.Quote(master), "which 'testudo ctl nodes' names")
 	lines := 0
 	report := func(file, outcome string) {
 		lines++
@@ -45,31 +96,30 @@ func (u undoer) save(found localEdits, master string) {
 			u.log.Warn(fmt.Sprintf("Undoing a local change to %s; %s. Make the change on the master, %s.", logging.Quote(file), outcome, master))
 		}
 	}
-	dir := undonePrefix + time.Now().UTC().Format("20060102T150405.000Z")
-	written, _ := manifest.New(slices.Clone(found.written)) // the paths are unique
-	fitting, _ := filesThatFit(written, maxArchived)
-	fits := make(map[string]bool, len(fitting))
-	for _, e := range fitting {
-		fits[e.Path] = true
-	}
-	for _, e := range written.Entries() {
-		to := path.Join(dir, e.Path)
-		if !fits[e.Path] {
-			report(e.Path, "the edited file is too large to save")
-		} else if err := u.copy(e, to); err != nil {
+	for _, e := range saved.written {
+		if err := saved.failed[e.Path]; err != nil {
 			report(e.Path, "the edited file can't be saved: "+logging.Quote(err.Error()))
 		} else {
-			report(e.Path, "the edited file is saved as "+logging.Quote(to))
+			report(e.Path, "the edited file is saved as "+logging.Quote(path.Join(saved.dir, e.Path)))
 		}
 	}
-	for _, file := range found.deleted {
+	for _, file := range saved.deleted {
 		report(file, "the file was deleted")
 	}
 	if lines > maxUndoneLines {
-		u.log.Warn(fmt.Sprintf("Undoing local changes to %d more files; edited files are saved in %s.", lines-maxUndoneLines, dir))
+		u.log.Warn(fmt.Sprintf("Undoing local changes to %d more files; edited files are saved in %s.", lines-maxUndoneLines, saved.dir))
 	}
-	if len(fitting) > 0 {
+	if len(saved.written) > 0 {
 		u.prune()
+	}
+}
+
+// postNotice makes 'testudo status' name the copies. Call it after the edits are undone, because a
+// notice ends once each file equals its copy.
+func (u undoer) postNotice(saved savedEdits) {
+	notice := undone.Notice{Dir: saved.dir, Files: saved.userFiles()}
+	if err := notice.Post(u.home); err != nil {
+		u.log.Warn("Can't record the undone edits, so 'testudo status' won't name them.", "error", err)
 	}
 }
 

@@ -29,7 +29,7 @@ func TestUndoer_SavesLargeKeysWhole(t *testing.T) {
 	check.Must(t, err)
 	defer tree.Close()
 
-	undoer{home, tree, slog.New(slog.DiscardHandler)}.save(localEdits{written: []manifest.Entry{keysPlaceholder}}, "master")
+	undoer{home, tree, slog.New(slog.DiscardHandler)}.save(localEdits{written: []manifest.Entry{keysPlaceholder}})
 
 	copies, _ := fs.Glob(home.FS(), undonePrefix+"*/"+layout.Keys)
 	if len(copies) != 1 {

@@ -39,7 +39,7 @@ type WorkerConfig struct {
 	Ahead   Ahead
 	Checker Checker // finds broken files that a 4.7.5 master has sent; may be nil
 	// Standby reports whether this node is master-eligible at the moment, and the name of
-	// its master. A standby saves local edits before it undoes them. It may be nil.
+	// its master. A standby also saves local edits of client.keys. It may be nil.
 	Standby func() (master string, ok bool)
 	// Applied is called after files from the master were moved into place, even if some of
 	// them failed. It must not block, and may be nil.
@@ -78,7 +78,7 @@ type Worker struct {
 	lossArchive atomic.Pointer[string] // path of the archive of lost files, while a health warning (condLost) names it
 
 	history  atomic.Pointer[string] // the content of layout.FilesOrigin, once catchUp has written it
-	received baseline               // kept only on a standby
+	received baseline
 	// undone is the digest of the files when local edits were last saved, so that a retry
 	// doesn't save them again. It is guarded by apply.
 	undone manifest.Digest
