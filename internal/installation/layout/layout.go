@@ -82,6 +82,8 @@ const (
 	JournaldCursor    = "queue/db/testudo-journald.json"    // how far systemd's journal has been read
 	ResponsesDir      = "queue/alerts/testudo-responses"    // active responses that have to be undone
 	RootResponsesDir  = "var/testudo-responses"             // the same for root, where the node's account can't forge them
+	FirewallBlocks    = "queue/alerts/testudo-blocks.json"  // the addresses that the firewall service blocks
+	NodeAddresses     = "queue/alerts/testudo-nodes.json"   // the other nodes' addresses, which no response may block
 	LastGoodRuleset   = "queue/db/testudo-ruleset.zip"      // the files of the last ruleset that loaded
 	KnownMasters      = "queue/db/testudo-masters.json"     // the master-eligible nodes that the node last learned of
 	CommittedFiles    = "queue/db/testudo-committed.json"   // the last committed version that the node had of each file

@@ -125,6 +125,8 @@ var rows = []Row{
 	{DatabaseDir + "/testudo-rewrite-*", LeftOut, ToNode}, // of package atomicfile, which can't import this one
 	{ResponsesDir, LeftOut, Stays},
 	{RootResponsesDir, LeftOut, Stays},
+	{FirewallBlocks, LeftOut, ToNode},
+	{NodeAddresses, LeftOut, ToNode},
 	{"tmp", LeftOut, Stays},
 
 	// Other backups.

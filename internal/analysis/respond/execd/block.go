@@ -61,6 +61,9 @@ func (r *runner) block(ctx context.Context, c command) {
 	p := r.pending[key]
 	duration := max(time.Until(p.due), time.Millisecond)
 	reply, err := r.askFirewall(ctx, firewall.Request{Address: address, Duration: duration})
+	if reply.Remaining > duration { // a longer block from before this process started
+		p.due = time.Now().Add(reply.Remaining)
+	}
 	switch {
 	case err != nil:
 		r.fail("Can't block an address.", fmt.Errorf("%s: %w", address, err))

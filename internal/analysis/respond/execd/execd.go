@@ -94,7 +94,7 @@ func (s *Service) Stats() Stats {
 
 // Run first undoes the responses that an earlier process left in force. It then runs the
 // commands from the socket until ctx ends, undoes the responses that are still in force,
-// and closes the socket.
+// and closes the socket. It leaves the blocks of the firewall service in force.
 func (s *Service) Run(ctx context.Context, socket *unixsock.Datagrams) error {
 	serving, stop := context.WithCancel(ctx)
 	running, kill := context.WithCancel(context.WithoutCancel(ctx))
@@ -165,6 +165,11 @@ func (s *Service) leftovers() map[string]*runner {
 		s.c.Log.Warn("Responses that ran under another account may still be in force; undo them by hand and delete the directory.", slog.String("directory", other))
 	}
 	for key, record := range records {
+		if record.Program == builtinFirewall { // from an earlier release; the block ends by itself
+			_ = s.store.remove(key) // the next start tries again
+			delete(records, key)
+			continue
+		}
 		if runners[record.Program] == nil {
 			runners[record.Program] = s.newRunner(record.Program)
 		}

@@ -71,7 +71,8 @@ func (r *runner) fail(text string, err error) {
 }
 
 // run runs commands and undoes them when they are due, until the context "serving" ends. It
-// then undoes all responses. The program is killed when the context "running" ends.
+// then undoes all responses, except for the firewall's blocks. The program is killed when the context
+// "running" ends.
 func (r *runner) run(serving, running context.Context) {
 	for serving.Err() == nil {
 		var due <-chan time.Time
@@ -94,7 +95,9 @@ func (r *runner) run(serving, running context.Context) {
 		r.fail("Dropped an active response.", errStopping)
 	}
 	for key, p := range r.pending {
-		if running.Err() == nil {
+		if r.program == builtinFirewall { // the firewall service ends each block at its time
+			r.forget(key, p)
+		} else if running.Err() == nil {
 			r.undo(running, key, p)
 		}
 	}
@@ -158,8 +161,10 @@ func (r *runner) schedule(c command, key string) (repeated bool, err error) {
 		if r.pendingBytes+len(p.message) > maxPendingBytes {
 			return false, errTooMany
 		}
-		if err := r.s.store.save(key, record{r.program, p.message}); err != nil {
-			return false, err
+		if r.program != builtinFirewall { // the firewall service keeps its own records
+			if err := r.s.store.save(key, record{r.program, p.message}); err != nil {
+				return false, err
+			}
 		}
 		r.remember(key, p)
 	}

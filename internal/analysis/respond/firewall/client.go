@@ -33,8 +33,8 @@ var ErrNotRunning = errors.New("the firewall service isn't running; start it wit
 // limits leave room for a list of maxBlocks.
 var limits = unixsock.Limits{Message: 8 << 20, Reply: 8 << 20, Connections: 16}
 
-// Request blocks Address for Duration, or unblocks it if Duration is 0. A request without an
-// address lists the blocks.
+// Request blocks Address for Duration, or unblocks it if Duration is 0. It never shortens a
+// block. A request without an address lists the blocks.
 type Request struct {
 	Address  netip.Addr    `json:"address,omitzero"`
 	Duration time.Duration `json:"duration,omitzero"`
@@ -42,10 +42,11 @@ type Request struct {
 
 // Reply answers a Request.
 type Reply struct {
-	WasBlocked bool    `json:"was_blocked,omitzero"`
-	Refusal    string  `json:"refusal,omitzero"` // why the address must not be blocked
-	Blocks     []Block `json:"blocks,omitzero"`  // sorted by address
-	Failure    string  `json:"failure,omitzero"` // Ask returns it as an error
+	WasBlocked bool          `json:"was_blocked,omitzero"`
+	Remaining  time.Duration `json:"remaining,omitzero"` // how long the address stays blocked
+	Refusal    string        `json:"refusal,omitzero"`   // why the address must not be blocked
+	Blocks     []Block       `json:"blocks,omitzero"`    // sorted by address
+	Failure    string        `json:"failure,omitzero"`   // Ask returns it as an error
 }
 
 // Block is an address whose packets are dropped.

@@ -21,3 +21,15 @@ func FuzzParseRequest(f *testing.F) {
 		}
 	})
 }
+
+// FuzzParseNameServers checks that each result can be compared with a request's address.
+func FuzzParseNameServers(f *testing.F) {
+	f.Add("nameserver ::ffff:192.0.2.1\nDNS=[2001:db8::2]:853%eth0#name ;")
+	f.Fuzz(func(t *testing.T, text string) {
+		for _, address := range parseNameServers(text) {
+			if !address.IsValid() || address != Plain(address) {
+				t.Errorf("got %v", address)
+			}
+		}
+	})
+}

@@ -8,10 +8,8 @@ import (
 	"io/fs"
 	"log/slog"
 	"maps"
-	"net"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -20,21 +18,27 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/unixsock"
+	"testudo/internal/platform/wakeup"
 )
 
 const (
 	// maxBlocks is the number of addresses that can be blocked at once.
 	maxBlocks = 65536
-	// checkInterval is the time between two checks of the blocks in force, and the maximum
-	// age of a Guard.
+	// checkInterval is the time between two checks of the blocks in force.
 	checkInterval = 5 * time.Second
+	// GuardLifetime is how long a Guard is used.
+	GuardLifetime = 2 * time.Second
 )
 
-// Guard returns why an address must not be blocked, or "".
+// Guard returns why a [Plain] address must not be blocked, or "".
 type Guard func(netip.Addr) string
+
+// Plain returns an address without its zone, and an IPv4-mapped address as IPv4.
+func Plain(address netip.Addr) netip.Addr { return address.WithZone("").Unmap() }
 
 // Config configures Serve.
 type Config struct {
+	Home string
 	// Guard returns the current Guard. Calls don't overlap.
 	Guard func(context.Context) Guard
 	// Ready is called once the table exists.
@@ -46,23 +50,25 @@ type server struct {
 	c        Config
 	refusals logging.Refusals
 	failures logging.Recurring
+	changed  chan struct{} // asks for a save
 
 	mu      sync.Mutex
 	blocks  map[netip.Addr]time.Time // when each block ends
 	guard   Guard
-	own     []netip.Addr // the addresses of this machine
 	guardAt time.Time
 }
 
-// Serve creates an empty table, and answers requests until ctx ends. It then deletes the table.
-// If the process dies instead, the kernel ends each block at its time.
+// Serve creates the table with the blocks of the previous process, and answers requests until ctx
+// ends. It then deletes the table. If the process dies instead, the kernel ends each block at its time.
 func Serve(ctx context.Context, listener *unixsock.Listener, c Config) error {
 	defer listener.Close()
-	if _, err := nft(ctx, emptyTable); err != nil {
+	s := &server{c: c, changed: make(chan struct{}, 1)}
+	s.load()
+	maps.DeleteFunc(s.blocks, func(address netip.Addr, _ time.Time) bool { return s.whyProtected(ctx, address) != "" })
+	if err := s.createTable(ctx); err != nil {
 		return fmt.Errorf("%w; install nftables, and run this command as root or with CAP_NET_ADMIN", err)
 	}
 	c.Ready()
-	s := &server{c: c, blocks: map[netip.Addr]time.Time{}}
 	ctx, stop := context.WithCancel(ctx)
 	var checks sync.WaitGroup
 	checks.Go(func() {
@@ -71,6 +77,8 @@ func Serve(ctx context.Context, listener *unixsock.Listener, c Config) error {
 			case <-tick:
 				s.check(ctx)
 				s.keepSocket(listener)
+			case <-s.changed:
+				s.save()
 			case <-ctx.Done():
 				return
 			}
@@ -79,7 +87,8 @@ func Serve(ctx context.Context, listener *unixsock.Listener, c Config) error {
 	err := unixsock.NewServer(unixsock.LengthPrefix(), limits, c.Log).Serve(ctx, listener, s.answer)
 	stop()
 	checks.Wait()
-	c.Log.Info("Stopping, and unblocking all addresses.", slog.Int("addresses", len(s.blocks)))
+	s.save()
+	c.Log.Info("Stopping, and unblocking all addresses until the next start.", slog.Int("addresses", len(s.blocks)))
 	_, deleted := nft(ctx, deleteTable)
 	return errors.Join(err, deleted)
 }
@@ -112,7 +121,7 @@ func (s *server) answer(ctx context.Context, _ *unixsock.Conn, text []byte) []by
 // which can be any text.
 func parseRequest(text []byte) (request Request, err error) {
 	err = json.Unmarshal(text, &request)
-	request.Address = request.Address.WithZone("").Unmap()
+	request.Address = Plain(request.Address)
 	return request, err
 }
 
@@ -130,9 +139,11 @@ func (s *server) change(ctx context.Context, r Request) (reply Reply, err error)
 		} else if !known && len(s.blocks) >= maxBlocks {
 			return reply, fmt.Errorf("%d addresses are blocked already; shorten the response's <timeout>", maxBlocks)
 		}
-		s.blocks[r.Address] = time.Now().Add(r.Duration)
+		reply.Remaining = max(r.Duration, time.Until(before))
+		s.blocks[r.Address] = time.Now().Add(reply.Remaining)
 		script += addElement(r.Address, s.blocks[r.Address])
 	}
+	wakeup.Notify(s.changed)
 	if _, err = nft(ctx, script); err != nil {
 		err = s.restore(ctx) // the usual cause is that the table has been deleted
 	}
@@ -151,23 +162,11 @@ func (s *server) change(ctx context.Context, r Request) (reply Reply, err error)
 
 // whyProtected returns why an address must not be blocked, or "".
 func (s *server) whyProtected(ctx context.Context, address netip.Addr) string {
-	if time.Since(s.guardAt) >= checkInterval {
-		s.guard, s.guardAt = s.c.Guard(ctx), time.Now()
-		if networks, err := net.InterfaceAddrs(); err == nil {
-			s.own = []netip.Addr{}
-			for _, network := range networks {
-				prefix, _ := netip.ParsePrefix(network.String())
-				s.own = append(s.own, prefix.Addr())
-			}
-		}
-	}
-	switch {
-	case !address.IsGlobalUnicast():
+	if !address.IsGlobalUnicast() {
 		return "it is a loopback, link-local, multicast or unspecified address"
-	case s.own == nil:
-		return "the addresses of this machine can't be read"
-	case slices.Contains(s.own, address):
-		return "it is an address of this machine"
+	}
+	if time.Since(s.guardAt) >= GuardLifetime {
+		s.guard, s.guardAt = s.c.Guard(ctx), time.Now()
 	}
 	return s.guard(address)
 }
@@ -198,21 +197,26 @@ func (s *server) check(ctx context.Context) {
 // keepSocket creates the socket again if it has been deleted.
 func (s *server) keepSocket(listener *unixsock.Listener) {
 	if _, err := os.Lstat(listener.Path()); errors.Is(err, fs.ErrNotExist) {
-		dir := filepath.Clean(strings.TrimSuffix(listener.Path(), Socket))
-		if err := home.AsOwner(dir, listener.Renew); err != nil {
+		if err := home.AsOwner(s.c.Home, listener.Renew); err != nil {
 			s.failures.Fail(s.c.Log, slog.LevelError, "Can't create the deleted socket again, so the node can't block addresses; retrying.", slog.Any("err", err))
 		}
 	}
 }
 
-// restore creates the table again, with all blocks.
-func (s *server) restore(ctx context.Context) error {
+// createTable replaces the table with one that has all blocks.
+func (s *server) createTable(ctx context.Context) error {
 	var script strings.Builder
 	script.WriteString(emptyTable)
 	for address, until := range s.blocks {
 		script.WriteString(addElement(address, until))
 	}
 	_, err := nft(ctx, script.String())
+	return err
+}
+
+// restore creates the table again after another program has changed it.
+func (s *server) restore(ctx context.Context) error {
+	err := s.createTable(ctx)
 	if err == nil {
 		s.c.Log.Warn("Another program has deleted or changed the table inet testudo; restored it.", slog.Int("addresses", len(s.blocks)))
 	}

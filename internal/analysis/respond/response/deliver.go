@@ -124,6 +124,7 @@ func (r *Responder) Run(ctx context.Context) error {
 	for range relayers {
 		senders.Go(func() { consume(ctx, r.relays, func(c Command) { r.relay(ctx, c) }) })
 	}
+	r.keepGuard(ctx)
 	senders.Wait()
 	return nil
 }

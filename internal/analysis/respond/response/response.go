@@ -10,11 +10,13 @@ import (
 	"context"
 	"log/slog"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"testudo/internal/analysis/alerts/enrich"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/analysis/respond/firewall"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
 )
@@ -40,6 +42,9 @@ type Config struct {
 	// Relay sends a command to an agent that is connected to another node. If Relay is
 	// nil, all commands go to this node's listener.
 	Relay func(ctx context.Context, c Command) error
+	// Guard finds the addresses that are protected like those of the white list. Calls don't overlap.
+	// It may be nil.
+	Guard func(context.Context) firewall.Guard
 }
 
 // Alert is an event for which a rule has fired.
@@ -57,7 +62,7 @@ type Alert struct {
 // Stats counts commands since the start.
 type Stats struct {
 	Sent        uint64 `json:"sent"`         // passed to a local socket or to another node; counted once per receiver
-	WhiteListed uint64 `json:"white_listed"` // not sent, because the source is on the white list
+	WhiteListed uint64 `json:"white_listed"` // not sent, because the source is on the white list, or otherwise protected
 	Refused     uint64 `json:"refused"`      // not sent, because the user or source has suspicious characters
 	Failed      uint64 `json:"failed"`       // not sent for another reason, which is logged
 }
@@ -66,6 +71,9 @@ type Stats struct {
 type Responder struct {
 	c     Config
 	table atomic.Pointer[table]
+
+	guardMu sync.Mutex                     // held while Config.Guard runs
+	guard   atomic.Pointer[firewall.Guard] // nil until it is needed
 
 	broadcasts chan *message
 	relays     chan Command
@@ -117,10 +125,12 @@ func (r *Responder) Respond(ctx context.Context, a *Alert) {
 		r.refused.Add(uint64(len(definitions)))
 		return
 	}
-	if source, ok := t.protectedSource(a.Event); ok {
-		r.whiteListed.Add(uint64(len(definitions)))
-		r.spared.Log(r.c.Log, slog.LevelInfo, "No active response against "+logging.Cut(source)+": it is in <white_list>, or a loopback address.", slog.Int("rule", a.Verdict.Rule.ID))
-		return
+	for _, source := range targetsOf(a.Event) {
+		if reason := r.whyProtected(ctx, t, source); reason != "" {
+			r.whiteListed.Add(uint64(len(definitions)))
+			r.spared.Log(r.c.Log, slog.LevelInfo, "No active response against "+logging.Cut(source)+": "+reason+".", slog.Int("rule", a.Verdict.Rule.ID))
+			return
+		}
 	}
 	rendered := a.render()
 	for _, d := range definitions {

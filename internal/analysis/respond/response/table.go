@@ -105,21 +105,21 @@ func (t *table) allow(entry string) error {
 	return nil
 }
 
-// protectedSource returns the white-listed address that a response to an event would act against.
+// targetsOf returns the addresses that a response to an event would act against.
 // Agents' programs read srcip in any letter case, and the source of a Windows event.
-func (t *table) protectedSource(e *event.Event) (source string, ok bool) {
+func targetsOf(e *event.Event) (sources []string) {
 	source, hasSource := sourceOf(e)
-	if hasSource && t.isWhiteListed(source) {
-		return source, true
+	if hasSource {
+		sources = append(sources, source)
 	}
 	for _, f := range e.Dynamic {
 		// Windows gives a loopback address for a logon at the console, which needs its responses.
 		isWindows := strings.EqualFold(f.Name, "win.eventdata.ipAddress") && f.Value != "127.0.0.1" && f.Value != "::1"
-		if (isWindows || !hasSource && strings.EqualFold(f.Name, "srcip")) && t.isWhiteListed(strings.TrimPrefix(f.Value, "::ffff:")) {
-			return f.Value, true
+		if isWindows || !hasSource && strings.EqualFold(f.Name, "srcip") {
+			sources = append(sources, f.Value)
 		}
 	}
-	return "", false
+	return sources
 }
 
 // isWhiteListed reports whether an address or host name is on the white list. The loopback
@@ -134,7 +134,7 @@ func (t *table) isWhiteListed(source string) bool {
 	case "localhost", "localhost.localdomain":
 		return true
 	}
-	return slices.ContainsFunc(t.hosts, func(p *match.Pattern) bool { return p.Match(source) })
+	return slices.ContainsFunc(t.hosts, func(p *match.Pattern) bool { return p.Match(source) || p.Match(strings.TrimPrefix(source, "::ffff:")) })
 }
 
 // parseAddress parses an address as leniently as a response's program would. It accepts
