@@ -23,6 +23,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/preflight"
 	"testudo/internal/node/report"
@@ -181,13 +182,19 @@ type analysisReloads struct {
 
 // read rereads the configuration files and returns the settings of the analysis.
 func (r *analysisReloads) read() (*config.Analysis, error) {
-	cfg, problems := r.cfg.Reread()
+	cfg, problems := lastgood.Reread(r.cfg)
 	if !config.HasErrors(problems) {
 		r.latest.Store(cfg)
-	} else if r.settings.IsWatching() { // it reports the error, and reloads the node after the repair
+	} else if r.keepsLastGood() {
 		return r.analysisSettings(r.current()), nil
 	}
 	return r.analysisSettings(cfg), config.Error(problems)
+}
+
+// keepsLastGood reports whether the node reports an error in its settings itself, and so lets the
+// analysis go on with the running ones.
+func (r *analysisReloads) keepsLastGood() bool {
+	return r.settings.IsWatching() || r.options.StartFailure != nil || len(lastgood.Check(r.cfg)) > 0
 }
 
 // prepare loads the names of MITRE techniques for a new ruleset. It logs the techniques that

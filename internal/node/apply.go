@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/node/report"
-	"testudo/internal/node/restart"
 	"testudo/internal/node/services"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
@@ -63,7 +63,7 @@ type reloadState struct {
 	mu       sync.Mutex       // held during a reload
 	appliers []applier        // nil while the node is being built, and once it stops
 	wanted   *config.Config   // the last valid settings on disk
-	files    restart.Files    // the files from which wanted was read
+	files    lastgood.Files   // the files from which wanted was read
 	warnings []config.Problem // already logged
 }
 
@@ -118,8 +118,8 @@ func (b *base) Reload(ctx context.Context) error {
 		return errNotRunning
 	}
 	defer b.recheck() // it raises the condition for invalid files
-	files := restart.Read(b.cfg)
-	wanted, problems := b.cfg.Reread()
+	files := lastgood.Read(b.cfg)
+	wanted, problems := lastgood.Reread(b.cfg)
 	if err := config.Error(problems); err != nil {
 		problems = slices.DeleteFunc(problems, func(p config.Problem) bool { return p.Severity != config.SeverityError })
 		for _, p := range problems {
@@ -216,7 +216,7 @@ const firstRetry, lastRetry = 250 * time.Millisecond, 10 * time.Second
 
 // newReloads makes Reload work. It must be built after all services that have appliers, so
 // that it also stops before them.
-func newReloads(b *base, all []*service) *service {
+func newReloads(b *base, all []*service, reloadUnlessHeld func(context.Context) error) *service {
 	s, l := new(service), &b.live
 	if set := b.options.SetLogLevel; set != nil {
 		set(b.cfg)
@@ -241,17 +241,35 @@ func newReloads(b *base, all []*service) *service {
 		l.appliers = append(l.appliers, other.appliers...)
 	}
 	s.show(snapshotOf("settings", b.settingsStatus))
-	s.run("changed settings", b.retryChanges)
+	s.run("changed settings", func(ctx context.Context) error {
+		b.catchUpWithFiles(ctx, reloadUnlessHeld)
+		return b.retryChanges(ctx)
+	})
 	return s
+}
+
+// catchUpWithFiles reloads a node that was built from older settings than its files have. If the
+// files are broken, it waits until they are mended.
+func (b *base) catchUpWithFiles(ctx context.Context, reloadUnlessHeld func(context.Context) error) {
+	isBehind := b.options.SteppedAside != nil || b.options.StartFailure != nil
+	if !isBehind || b.cfg.ConfFile == "" {
+		return
+	}
+	if err := b.Reload(ctx); !errors.Is(err, config.ErrInvalid) { // it logs its errors
+		return
+	}
+	for lifecycle.WaitTick(ctx, time.Second) {
+		if _, problems := lastgood.Reread(b.cfg); !config.HasErrors(problems) {
+			_ = reloadUnlessHeld(ctx) // it logs its errors
+			return
+		}
+	}
 }
 
 // retryChanges retries failed changes. When ctx ends, it waits for a running reload, and makes
 // later calls of Reload fail.
 func (b *base) retryChanges(ctx context.Context) error {
 	l := &b.live
-	if (b.options.SteppedAside != nil || b.options.StartFailure != nil) && b.cfg.ConfFile != "" { // the node was built from old settings, so compare them with the files
-		_ = b.Reload(ctx) // it logs its errors
-	}
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/respond/execd"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/report"
 	"testudo/internal/node/restart"
@@ -57,7 +58,7 @@ func rereading(cfg *config.Config) func() *config.Config {
 		mu.Lock()
 		defer mu.Unlock()
 		if time.Since(readAt) >= time.Second {
-			if next, problems := cfg.Reread(); !config.HasErrors(problems) { // the node reports errors
+			if next, problems := lastgood.Reread(cfg); !config.HasErrors(problems) { // the node reports errors
 				cfg = next
 			}
 			readAt = time.Now()

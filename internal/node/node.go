@@ -21,6 +21,7 @@ import (
 	"sync/atomic"
 
 	"testudo/internal/agents/link/syslogport"
+	"testudo/internal/analysis/respond/firewall"
 	"testudo/internal/analysis/respond/response"
 	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/access/auth"
@@ -60,8 +61,10 @@ type Options struct {
 	// a new log level needs a restart.
 	SetLogLevel func(*config.Config)
 	// StartFailure is why the node couldn't start with its files, if Config comes from
-	// restart.LastGood.
+	// package lastgood.
 	StartFailure error
+	// Guard finds the addresses against which no active response is sent. It may be nil.
+	Guard func(context.Context) firewall.Guard
 	// Doctor returns the report of "testudo doctor" on this node, for users of the API. It may be nil.
 	Doctor func(context.Context, remotectl.DoctorQuery) any
 	// Mounted names the directories whose files a master takes over, and Standing the invitations
@@ -248,7 +251,7 @@ func (n *Node) buildOperations(ctx context.Context) error {
 		return err
 	}
 	n.add(newHealth(b, roles, n.analysis.events, n.whyNotReady, func() bool { return wakeup.IsClosed(n.stopWanted) }))
-	n.add(newReloads(b, n.services))
+	n.add(newReloads(b, n.services, n.ReloadUnlessHeld))
 	return nil
 }
 

@@ -30,7 +30,7 @@ var responsesNotSent = status.Declaration{
 // the analysis, so that it stops later.
 func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, roles *roleSwitch, log *slog.Logger) *response.Responder {
 	r := response.New(response.Config{
-		Node: b.cfg.Cluster.NodeName, Database: db.queries, Sender: sender, Log: log, Relay: roles.relayResponse,
+		Node: b.cfg.Cluster.NodeName, Database: db.queries, Sender: sender, Log: log, Relay: roles.relayResponse, Guard: b.options.Guard,
 		Publish: func(lines string) {
 			if err := groups.WriteCommands(b.home, lines); err != nil {
 				log.Warn("Can't write etc/shared/ar.conf, which agents need to accept active responses and restart requests.", "err", err)

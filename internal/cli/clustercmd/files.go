@@ -14,6 +14,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/screen"
 )
 
 // Files implements "testudo files", which shows the synchronisation state of files.
@@ -24,7 +25,7 @@ type Files struct {
 	Prefix       string `placeholder:"PATH" help:"Only files whose path begins with this, such as etc/shared/."`
 	Limit        int    `default:"100" help:"Maximum number of files; 0 for all."`
 	Summary      bool   `help:"Only a summary for each node."`
-	AcceptShrink bool   `name:"accept" aliases:"accept-shrink" help:"Let the master propagate deleted or damaged files that it is holding back. Valid for ten minutes."`
+	AcceptShrink bool   `name:"accept" aliases:"accept-shrink" help:"Let the master propagate deleted or damaged files that it is holding back. Valid for ten minutes. On any node, also accept its emptied files of settings."`
 }
 
 // Validate checks --state and --limit.
@@ -65,7 +66,7 @@ func (c *Files) Run(e *command.Env) error {
 	case err != nil:
 		return err
 	case c.AcceptShrink:
-		return c.printAccepted(e, states.AcceptedUntil, view)
+		return c.printAccepted(e, states, view)
 	case c.Node != "" && len(view.Nodes) == 0:
 		return command.WithNodeSuggestion(e.Ctx, fmt.Errorf("no node %s is known in %s", c.Node, node.Where), node.Client, c.Node)
 	}
@@ -90,9 +91,13 @@ func (c *Files) Run(e *command.Env) error {
 
 // printAccepted reports the outcome of --accept. The master doesn't propagate a suspicious
 // loss of files to its workers until the operator approves it this way.
-func (c *Files) printAccepted(e *command.Env, until time.Time, v *fileView) error {
+func (c *Files) printAccepted(e *command.Env, states remotectl.FileStates, v *fileView) error {
+	until := states.AcceptedUntil
 	if c.JSON {
-		return command.WriteJSON(e.Out, map[string]any{"accepted_until": until.UTC().Truncate(time.Second), "held_back": v.Held})
+		return command.WriteJSON(e.Out, map[string]any{"accepted_until": until.UTC().Truncate(time.Second), "held_back": v.Held, "emptied": command.OrEmpty(states.Emptied)})
+	}
+	if states.Emptied != nil && v.Held == nil {
+		return e.Print("Accepted the emptied " + screen.Printable(strings.Join(states.Emptied, ", ")) + ". 'testudo reload' applies the change.\n")
 	}
 	what := "No change is currently held back."
 	if v.Held != nil {

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/screen"
@@ -42,7 +43,7 @@ func (h HomeFlag) Locate(confFile string) (string, error) {
 	if localnode.IsWitness(dir) {
 		return "", fmt.Errorf("%s (%s) holds a witness: %w; run this command on a node", dir, why, errNoHome)
 	}
-	if _, err := os.Stat(filepath.Join(dir, config.ConfPath)); errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(dir, config.ConfPath)); errors.Is(err, fs.ErrNotExist) && !lastgood.Exists(dir) {
 		return "", fmt.Errorf("%s (%s) has no %s: %w; create one with 'testudo init' or give its path with --home", dir, why, config.ConfPath, errNoHome)
 	}
 	return dir, nil

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/node/mounted"
 	"testudo/internal/node/preflight"
 	"testudo/internal/ops/backup"
@@ -76,13 +77,16 @@ func (c *Node) Run(e *command.Env) error {
 	cfg, problems := config.Load(config.LoadOptions{Home: dir, ConfFile: conf})
 	cfg, problems = preflight.ReadAgain(e.Ctx, cfg, problems)
 	if c.Test {
+		problems = append(lastgood.Check(cfg), problems...)
 		return checkNode(e, cfg, append(warnings, preflight.StartProblems(e.Ctx, cfg, problems, c.Root)...), c.Verbose, c.JSON)
 	}
 	n := &serve.Node{
 		Console: console{e}, IsDaemon: e.Daemon != nil, Config: cfg, Problems: slices.Concat(warnings, problems),
 		Debug: c.Debug, StayRoot: c.Root, Mounted: dirs, Standing: standing, LogToStderr: !c.Quiet && e.Daemon == nil,
 	}
-	switch {
+	switch good, cause := lastgood.Substitute(config.LoadOptions{Home: dir}, cfg, problems); {
+	case good != nil && conf == "":
+		n.Config, n.Failure, n.Problems = good, cause, warnings
 	case config.HasErrors(problems):
 		return refuse(e, n)
 	case cfg.Cluster.Disabled:

@@ -15,7 +15,7 @@ import (
 
 // readClusterJSON applies a cluster.json on top of c. A missing file changes nothing.
 func (r *report) readClusterJSON(c *Config, overlay bool) {
-	data, err := readSmall(r.file)
+	data, err := r.read()
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}

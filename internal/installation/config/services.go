@@ -154,6 +154,9 @@ func (c *Config) IsInstalled(s Service) bool {
 }
 
 func (c *Config) hasAPIConf() bool {
+	if content, isGiven := c.files[APIConfPath]; isGiven {
+		return content != nil
+	}
 	_, err := os.Lstat(filepath.Join(c.Home, APIConfPath))
 	return err == nil
 }

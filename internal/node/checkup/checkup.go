@@ -15,7 +15,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
-	"testudo/internal/node/restart"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
 )
@@ -53,7 +53,7 @@ type Checker struct {
 	forecast atomic.Pointer[Forecast] // nil before the first check
 
 	mu        sync.Mutex
-	files     restart.Files // as they were at the time read
+	files     lastgood.Files // as they were at the time read
 	read      time.Time
 	problems  []config.Problem
 	obstacles []config.Problem
@@ -103,6 +103,7 @@ func (c *Checker) check(maxAge time.Duration) {
 	raised := c.cfg.Health.All()
 	c.readSettings(running, maxAge)
 	found := settingsConditions(c.problems, c.unread, raised)
+	found = append(found, undoneConditions(running.Home)...)
 	found = append(found, startConditions(c.obstacles, c.cfg.Identity, running.Home)...)
 	found = append(found, Unprotected(running.Home)...)
 	disks := c.forecasts.disks(running, maxAge)
@@ -132,14 +133,14 @@ func (c *Checker) readSettings(running *config.Config, maxAge time.Duration) {
 	if running.ConfFile == "" { // the node runs inside another program, without such files
 		return
 	}
-	files := restart.Read(running)
+	files := lastgood.Read(running)
 	isCurrent := files.Equal(c.files) && time.Since(c.read) < maxAge
 	if isCurrent && len(c.obstacles) == 0 { // an obstacle may be a key that is just being replaced
 		return
 	}
 	c.files = files
 	c.read = time.Now()
-	_, c.problems = running.Reread()
+	_, c.problems = lastgood.Reread(running)
 	if isIdentityGone(c.cfg.Identity, running.Home) {
 		c.problems = slices.DeleteFunc(c.problems, IsMissingKey)
 	}

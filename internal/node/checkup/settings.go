@@ -10,8 +10,8 @@ import (
 )
 
 var (
-	// SettingsInvalid means that a file of settings has an error, so the node can neither reload nor
-	// start with it (docs/reference/configuration.md#reload).
+	// SettingsInvalid means that a file of settings has an error or was emptied, so the node keeps
+	// its last good settings (docs/reference/configuration.md#reload).
 	SettingsInvalid = status.Declaration{
 		Name: "settings-invalid", Severity: status.Warning, Title: "The settings have an error",
 		CoveredBy: []string{"settings-held", "settings-unusable", "last-good-settings"},

@@ -179,6 +179,17 @@ func TestHistory_NamesAuthors(t *testing.T) {
 	f.wantList("1 start", "2 api:alice changed a.xml", "3 edit added b.xml", "4 edit changed a.xml", "5 command deleted b.xml", "6 offline changed a.xml")
 }
 
+func TestMirror_HoldsAnEmptiedFileOfSettings(t *testing.T) {
+	f := newFixture(t)
+	f.edit(layout.Settings, "refuse_shared_key: true\n")
+	for _, text := range []string{"", " \n", "\x00"} {
+		if err := f.Mirror(t.Context(), FilesSource, Edits{layout.Settings: []byte(text)}); err == nil || !strings.Contains(err.Error(), "was emptied") {
+			t.Errorf("%q gives %v", text, err)
+		}
+	}
+	check.Must(t, f.Mirror(t.Context(), FilesSource, Edits{layout.Settings: []byte("# All defaults.\n")}))
+}
+
 func TestAuthors_AreBounded(t *testing.T) {
 	var a authors
 	for range maxWrites + 10 {

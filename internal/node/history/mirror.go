@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/platform/logging"
 )
 
@@ -49,6 +51,9 @@ func (h *History) Mirror(ctx context.Context, name string, wanted Edits) error {
 		if len(edits) == 0 {
 			return nil
 		}
+		if err := checkEmptied(ctx, before, edits); err != nil {
+			return err
+		}
 		if err := source.Check(ctx, edits); err != nil {
 			return err
 		}
@@ -77,4 +82,26 @@ func (h *History) Mirror(ctx context.Context, name string, wanted Edits) error {
 		}
 		return nil
 	})
+}
+
+// checkEmptied returns an error if a mounted file would empty a file of settings.
+func checkEmptied(ctx context.Context, before *Snapshot, edits Edits) error {
+	for _, path := range slices.Sorted(maps.Keys(edits)) {
+		e, exists := before.Files.Lookup(path)
+		if !exists || !lastgood.Covers(path) {
+			continue
+		}
+		file, err := before.Open(ctx, e)
+		if err != nil {
+			return err
+		}
+		content, err := io.ReadAll(file)
+		if err = errors.Join(err, file.Close()); err != nil {
+			return err
+		}
+		if lastgood.IsEmptied(content, edits[path]) {
+			return fmt.Errorf("%s was emptied; if that is intended, leave a comment in it", path)
+		}
+	}
+	return nil
 }

@@ -12,6 +12,8 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/layout"
 )
 
@@ -29,6 +31,7 @@ type FileStates struct {
 	Held          *filestate.Held                    // nil unless the master holds back a loss of files
 	Rows          []filestate.Row
 	AcceptedUntil time.Time // only after AcceptShrink
+	Emptied       []string  `json:",omitempty"` // the emptied files of settings that AcceptShrink has accepted
 }
 
 const (
@@ -47,6 +50,13 @@ func (q FileQuery) Summarise(ctx context.Context, dir string) (s FileStates, err
 	}
 	if s.Held, err = filestate.HeldBack(ctx, path); err != nil || !q.AcceptShrink {
 		return s, err
+	}
+	if s.Emptied, err = lastgood.Read(config.Default(dir)).AcceptEmptied(dir); err != nil {
+		return s, err
+	}
+	if s.Emptied != nil && s.Held == nil { // don't also approve the next loss of files
+		s.AcceptedUntil = time.Now()
+		return s, nil
 	}
 	if len(s.Nodes) == 1 && s.Nodes[0].Role == "worker" { // a worker's database lists only that worker
 		return s, errors.New("this is a worker; only the master holds files back")

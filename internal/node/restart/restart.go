@@ -1,4 +1,4 @@
-// Package restart restarts a node with new settings, and remembers the last settings with which
+// Package restart restarts a node with new settings, and saves the last settings with which
 // it ran, so that it can return to them (docs/reference/configuration.md#restarts).
 package restart
 
@@ -15,6 +15,8 @@ import (
 
 	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/lastgood"
+	"testudo/internal/node/checkup"
 	"testudo/internal/node/preflight"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -57,7 +59,7 @@ type Config struct {
 	Held         func() error // returns why this node, as the master, holds back its settings, or nil
 	// Rebuild stops the node and builds it again. If it is nil, the node can't restart.
 	Rebuild func(*config.Config, []config.Problem)
-	// Failure is why the node couldn't start with its files, if it runs with LastGood instead.
+	// Failure is why the node couldn't start with its files, if it runs with its last good ones instead.
 	Failure error
 	// IsReused is true if the node was rebuilt from its previous settings, without reading its files.
 	IsReused bool
@@ -72,8 +74,8 @@ type Restarter struct {
 	requests chan struct{}
 
 	mu         sync.Mutex
-	read       Files // as the node last read them
-	good       Files // the files that are wholly in force; nil if that isn't known
+	read       lastgood.Files // as the node last read them; nil if it runs with older ones
+	good       lastgood.Files // the files that are wholly in force; nil if that isn't known
 	started    bool
 	restarting bool
 	failure    string
@@ -81,10 +83,11 @@ type Restarter struct {
 
 // New returns the Restarter of a node that has just read its settings.
 func New(cfg Config) *Restarter {
-	r := &Restarter{cfg: cfg, run: rand.Text(), requests: make(chan struct{}, 1), read: Read(cfg.Config())}
+	r := &Restarter{cfg: cfg, run: rand.Text(), requests: make(chan struct{}, 1)}
 	if cfg.Failure != nil {
 		r.fail(condLastGood, "The node runs with its last good settings, because it couldn't start with the new ones", cfg.Failure)
 	} else if !cfg.IsReused {
+		r.read = lastgood.Read(cfg.Config())
 		r.good = r.read
 	}
 	return r
@@ -97,9 +100,9 @@ func (r *Restarter) State() rollout.State {
 		s.Unsupported = "it runs inside another program"
 	}
 	running := r.cfg.Config()
-	now := Read(running)
+	now := lastgood.Read(running)
 	r.mu.Lock()
-	s.Restarting, s.Failure, s.Unread = r.restarting, r.failure, now.changed(r.read)
+	s.Restarting, s.Failure, s.Unread = r.restarting, r.failure, now.Changed(r.read)
 	r.mu.Unlock()
 	s.RefusesKey = running.Testudo.RefuseSharedKey
 	if len(s.Unread) > 0 { // comments, a rotated key and settings.follow need no restart
@@ -128,26 +131,30 @@ func (r *Restarter) Progress() (started, restarting bool) {
 
 // Reloaded records that the running node has read files. If applied is true, all their settings are
 // in force, which ends an earlier failure.
-func (r *Restarter) Reloaded(files Files, applied bool) {
+func (r *Restarter) Reloaded(files lastgood.Files, applied bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.read = files
-	if !applied {
-		return
+	if applied {
+		r.good, r.failure = files, ""
+		r.cfg.Health.Clear(condRefused)
+		r.cfg.Health.Clear(condLastGood)
 	}
-	r.good, r.failure = files, ""
 	if r.started {
 		r.saveLocked()
 	}
-	r.cfg.Health.Clear(condRefused)
-	r.cfg.Health.Clear(condLastGood)
 }
 
 func (r *Restarter) saveLocked() {
-	if r.good == nil {
-		return
-	}
-	if err := saveLastGood(r.cfg.Config().Home, r.good); err != nil {
+	err := lastgood.Update(r.cfg.Config().Home, func(saved *lastgood.Saved) {
+		if r.read != nil {
+			saved.Accepted = r.read
+		}
+		if r.good != nil {
+			saved.Proven = r.good
+		}
+	})
+	if err != nil {
 		r.cfg.Log.Warn("Can't save the last good settings; the node can't return to them after a bad change.", "error", err)
 	}
 }
@@ -155,7 +162,11 @@ func (r *Restarter) saveLocked() {
 // Run saves the node's settings once they have proved good, and serves requests for a restart
 // until ctx ends. It needs Config.Rebuild.
 func (r *Restarter) Run(ctx context.Context) error {
-	if readLastGood(r.cfg.Config().Home, r.cfg.Log) != nil { // without older settings, there is nothing to protect by waiting
+	saved, err := lastgood.Load(r.cfg.Config().Home)
+	if err != nil {
+		r.cfg.Log.Warn("Can't read the last good settings, so the node can't return to them. It saves them again once it has started.", "error", err)
+	}
+	if saved.Proven != nil { // without older settings, there is nothing to protect by waiting
 		for end := time.Now().Add(trialTime); !r.cfg.IsReady() && time.Now().Before(end) && len(r.requests) == 0; {
 			if !lifecycle.Sleep(ctx, trialStep) {
 				return nil
@@ -187,7 +198,7 @@ func (r *Restarter) restart(ctx context.Context) {
 		return line > 0
 	})
 	cfg, problems := config.Load(o)
-	err := cmp.Or(config.Error(problems), r.cfg.Held())
+	err := cmp.Or(config.Error(append(lastgood.Check(cfg), problems...)), r.cfg.Held())
 	if err == nil {
 		err = config.Error(preflight.Restart(ctx, running, cfg))
 	}
@@ -202,7 +213,7 @@ func (r *Restarter) restart(ctx context.Context) {
 // fail reports that the node couldn't start with its new settings.
 func (r *Restarter) fail(condition status.Declaration, effect string, err error) {
 	cause := strings.TrimPrefix(err.Error(), config.ErrInvalid.Error()+":\n")
-	cause = fmt.Sprintf("%.1000s", strings.ReplaceAll(cause, "\n", "; "))
+	cause = fmt.Sprintf("%.1000s", checkup.WithoutHome(strings.ReplaceAll(cause, "\n", "; "), r.cfg.Config().Home))
 	r.cfg.Log.Error(effect+". "+remedy, "err", cause)
 	r.cfg.Health.Raise(condition, effect+": "+cause, remedy)
 	r.mu.Lock()

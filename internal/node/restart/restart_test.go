@@ -28,17 +28,21 @@ func TestLastGoodSettings_AreOnlyThoseThatWereRead(t *testing.T) {
 }
 
 func TestLastGood_WarnsAboutUnusableFile(t *testing.T) {
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
 	cfg := config.Default(t.TempDir())
 	log := check.NewLog()
+	start := func() {
+		check.Must(t, New(Config{Config: func() *config.Config { return cfg }, Log: log.Logger()}).Run(ended))
+	}
 	check.Must(t, os.MkdirAll(filepath.Join(cfg.Home, layout.DatabaseDir), 0o770))
-	if LastGood(cfg, log.Logger()) != nil || log.String() != "" {
-		t.Errorf("a missing file gave settings or a warning: %s", log)
+	start()
+	if log.String() != "" {
+		t.Errorf("a missing file gave a warning: %s", log)
 	}
 	for text, want := range map[string]string{`{"version":1,`: " is damaged", `{"version":2}`: " is from a later release"} {
 		check.Must(t, os.WriteFile(filepath.Join(cfg.Home, layout.LastGoodSettings), []byte(text), 0o600))
-		if LastGood(cfg, log.Logger()) != nil {
-			t.Errorf("%s gave settings", text)
-		}
+		start()
 		log.Want(t, layout.LastGoodSettings+want)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/checkup"
 	"testudo/internal/node/preflight"
@@ -138,6 +139,7 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 		as = home.StartedAs(dir)
 	}
 	x.cfg, x.problems = home.ReadConfig(dir, as)
+	x.problems = append(lastgood.Check(x.cfg), x.problems...)
 	x.cfg, x.problems = preflight.ReadAgain(ctx, x.cfg, x.problems)
 	x.Node, x.Role = x.cfg.Cluster.NodeName, string(x.cfg.Cluster.Role)
 	if x.eligible = ctl.IsEligible(x.cfg); x.eligible {

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/ops/ctl"
 )
 
@@ -29,7 +30,9 @@ func Reload(ctx context.Context, dir string) error {
 	case pid == 0:
 		return errors.New("the node's process isn't visible here; run this command in its container")
 	}
-	if _, problems := home.ReadConfig(dir, home.StartedAs(dir)); config.HasErrors(problems) {
+	cfg, problems := home.ReadConfig(dir, home.StartedAs(dir))
+	problems = append(lastgood.Check(cfg), problems...)
+	if config.HasErrors(problems) {
 		return fmt.Errorf("the running settings stay in force: %w", config.Error(problems))
 	}
 	if _, err := ownState(ctx, dir, ""); err != nil { // a node that is still starting may not handle the signal yet

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node"
 	"testudo/internal/node/preflight"
@@ -93,7 +94,7 @@ func othersTakeAgents(ctx context.Context, cfg *config.Config) bool {
 // keepsAgentPort reports whether the settings on disk are valid, and have the same TCP port for
 // agents. Otherwise nobody would read a kept connection.
 func keepsAgentPort(running *config.Config) bool {
-	next, problems := running.Reread()
+	next, problems := lastgood.Reread(running)
 	if config.HasErrors(problems) || !next.Listens() {
 		return false
 	}

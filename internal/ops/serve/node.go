@@ -7,18 +7,19 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 	"time"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/node"
 	"testudo/internal/node/mounted"
 	"testudo/internal/node/preflight"
 	"testudo/internal/node/remotectl"
-	"testudo/internal/node/restart"
 	"testudo/internal/ops/doctor"
 	"testudo/internal/platform/garbage"
 	"testudo/internal/platform/handover"
@@ -33,6 +34,7 @@ import (
 type Node struct {
 	Config      *config.Config
 	Problems    []config.Problem // of Config, for the log
+	Failure     error            // why the node can't start with its files, if Config holds its last good settings
 	Debug       int              // 1 logs more, 2 even more
 	LogToStderr bool
 	StayRoot    bool
@@ -73,9 +75,9 @@ type runner struct {
 	sockets handover.Store
 	deliver func(parcel *os.File) error // gives the sockets to the next process; nil if none follows
 
-	detached  bool  // detach has run, which a rebuilt node doesn't repeat
-	restarted bool  // the node has been asked to restart
-	failure   error // why the node couldn't start with its files, if Config holds its last good settings
+	detached  bool // detach has run, which a rebuilt node doesn't repeat
+	restarted bool // the node has been asked to restart
+	isProven  bool // Config holds the settings that were last wholly in force
 }
 
 // LogProblems only writes the configuration's errors and warnings to the log, as the node's user.
@@ -175,9 +177,11 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 	}
 	for {
 		ctx, stop := context.WithCancel(process)
-		o.Config, o.Metrics, o.StartFailure = r.Config, r.metrics, r.failure
+		o.Config, o.Metrics, o.StartFailure = r.Config, r.metrics, r.Failure
+		o.Guard = newProtected(r.Config, o.Log).guard
 		o.Restart = func(cfg *config.Config, warnings []config.Problem) {
-			r.Config, r.Problems, r.restarted, r.failure = cfg, warnings, true, nil
+			r.Config, r.Problems, r.Failure = cfg, warnings, nil
+			r.restarted, r.isProven = true, false
 			stop()
 		}
 		built, err := r.build(ctx, o)
@@ -197,8 +201,8 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 			}
 			r.logProblems()
 		case err != nil && process.Err() == nil && !built.HasStarted() && r.fallBack(err):
-		case err != nil && !built.HasStarted() && r.failure != nil && r.failure.Error() != err.Error():
-			return fmt.Errorf("%w. The last good settings fail too: %w", r.failure, err)
+		case err != nil && !built.HasStarted() && r.Failure != nil && r.Failure.Error() != err.Error():
+			return fmt.Errorf("%w. The last good settings fail too: %w", r.Failure, err)
 		default:
 			return err
 		}
@@ -215,17 +219,21 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 }
 
 // fallBack makes the node's next start use its last good settings, and reports whether there
-// are any to try. At the start of the process, only a node that follows the cluster's settings
-// falls back, because no operator may be there to see it fail.
+// are any to try. At the start of the process, wazuh-clusterd and a node with another ossec.conf
+// fall back only if they follow the cluster's settings.
 func (r *runner) fallBack(cause error) bool {
-	if r.failure != nil {
+	if r.isProven {
 		return false
 	}
-	cfg := restart.LastGood(r.Config, r.log.Logger())
-	if cfg == nil || !r.restarted && !cfg.Follows() {
+	cfg, err := lastgood.Proven(r.Config)
+	if err != nil {
+		r.log.Logger().Warn("Can't read the last good settings, so the node can't return to them.", "error", err)
+	}
+	ownsFiles := !r.AsClusterd && r.Config.ConfFile == filepath.Join(r.Config.Home, config.ConfPath)
+	if cfg == nil || !ownsFiles && !r.restarted && !cfg.Follows() {
 		return false
 	}
-	r.Config, r.failure = cfg, cause
+	r.Config, r.Failure, r.isProven = cfg, errors.Join(r.Failure, cause), true
 	return true
 }
 
@@ -261,6 +269,9 @@ func (r *runner) detach() error {
 	r.detached = true
 	if err := os.Chdir("/"); err != nil { // so that the old working directory can be unmounted
 		return fmt.Errorf("become a daemon: %w", err)
+	}
+	if r.Failure != nil {
+		r.Console.Notice("The node starts with its last good settings: " + r.Failure.Error())
 	}
 	if !r.AsClusterd { // warn on the terminal about unreadable logs, or a new user waits in vain for alerts
 		for _, p := range preflight.LocalLogs(r.Config, true) {

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/ops/localnode"
 )
 
@@ -23,6 +24,9 @@ func (o *Init) Ensure(ctx context.Context, dir string) (made *Home, err error) {
 	o.unattended = true
 	_, err = os.Lstat(filepath.Join(dir, config.ConfPath))
 	if errors.Is(err, fs.ErrNotExist) {
+		if lastgood.Exists(dir) {
+			return nil, nil // the node starts with its last good settings
+		}
 		made, err = o.createUnattended(ctx, dir)
 	}
 	if err != nil {

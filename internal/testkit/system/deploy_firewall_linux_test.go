@@ -152,6 +152,7 @@ func (l *lan) checkRefusals() {
 	for source, reason := range map[string]string{
 		"198.51.100.2": "an address of this machine", "2001:db8::1": "an address of this machine", "fe80::1": "link-local",
 		"198.51.100.3": "a node of the cluster", "198.51.100.70": "<white_list>", "127.0.0.1": "loopback",
+		"::ffff:203.0.113.200": "trusted_proxies",
 	} {
 		l.login("root", source)
 		l.awaitText(nodeLog, source+": it is", nil)
@@ -163,7 +164,25 @@ func (l *lan) checkRefusals() {
 		l.awaitText(nodeLog, `"`+source+`" isn't one IP address`, nil)
 	}
 	l.append("auth.log", `{"attack":"yes","SRCIP":"::ffff:c633:6446"}`)
-	l.awaitText(nodeLog, "Refused to block 198.51.100.70: it is in <white_list>", nil)
+	l.awaitText(nodeLog, "::ffff:c633:6446: it is in <white_list>", nil)
+}
+
+// checkRestarts checks that the blocks outlast a restart and a crash of the node. It also raises an alert
+// with a short timeout, which must not end the block of 198.51.100.8.
+func (l *lan) checkRestarts(node *exec.Cmd) {
+	l.run(l.testudo("m", "stop"))
+	node.Wait()
+	for i, marker := range []string{"203.0.113.2", "203.0.113.3"} {
+		node = l.start(l.testudo("m", "node --quiet"))
+		l.login("invalid user x", "198.51.100.8")
+		l.login("root", marker)
+		l.awaitText(nodeLog, "Blocked an address. address="+marker, nil)
+		l.awaitAccess("2001:db8::8", false)
+		if i == 0 {
+			check.Must(l, node.Process.Kill())
+			node.Wait()
+		}
+	}
 }
 
 func TestFirewall_FromLogLineToBlock(t *testing.T) {
@@ -179,6 +198,7 @@ func TestFirewall_FromLogLineToBlock(t *testing.T) {
 	l.run(l.testudo("m", "init --name m --listen 198.51.100.1"+options))
 	l.run(l.testudo("w", "init --name w --role worker --master 198.51.100.1 --listen 127.0.0.1"+options))
 	l.append("auth.log", "")
+	l.append("m/etc/overrides.yaml", "trusted_proxies: [203.0.113.192/26]")
 	l.append("m/etc/ossec.conf", fmt.Sprintf(blockSettings, filepath.Join(l.dir, "auth.log")))
 	l.append("m/etc/rules/json.xml", `<group name="test,"><rule id="100900" level="9"><decoded_as>json</decoded_as><field name="attack">yes</field><description>Attack</description></rule></group>`)
 
@@ -186,7 +206,7 @@ func TestFirewall_FromLogLineToBlock(t *testing.T) {
 	if out := l.run(l.testudo("m", "node -t")); !strings.Contains(out, "systemctl enable --now testudo-firewall") {
 		t.Errorf("node -t doesn't name the service:\n%s", out)
 	}
-	l.start(l.testudo("m", "node --quiet"))
+	node := l.start(l.testudo("m", "node --quiet"))
 	l.awaitText(nodeLog, "the firewall service isn't running", func() { l.login("invalid user x", "203.0.113.1") })
 	var worker *exec.Cmd
 	l.outside(func() { worker = l.start(l.testudo("w", "node --quiet")) })
@@ -210,6 +230,8 @@ func TestFirewall_FromLogLineToBlock(t *testing.T) {
 		t.Errorf("two addresses should be blocked:\n%s", list)
 	}
 
+	l.checkRestarts(node)
+
 	// The blocks and the socket return after their deletion, and an operator can end a block.
 	check.Must(t, os.Remove(filepath.Join(l.dir, "m/queue/alerts/testudo-firewall")))
 	l.sh("nft flush set inet testudo blocked4")
@@ -224,7 +246,7 @@ func TestFirewall_FromLogLineToBlock(t *testing.T) {
 	})
 	l.awaitAccess("2001:db8::8", true)
 
-	// After a crash, the kernel ends a block. A clean stop ends all blocks.
+	// After a crash, the kernel ends a block, and the next start keeps the others. A clean stop ends all blocks.
 	l.sh("nft flush ruleset")
 	l.login("invalid user x", "198.51.100.9")
 	l.awaitText(nodeLog, "Blocked an address. address=198.51.100.9", nil)
@@ -235,6 +257,7 @@ func TestFirewall_FromLogLineToBlock(t *testing.T) {
 	check.Must(t, os.Remove(filepath.Join(l.dir, "output")))
 	firewall = l.start(l.testudo("m", "firewall serve"))
 	l.awaitText("output", "Ready to block addresses.", nil)
+	l.awaitAccess("198.51.100.8", false)
 	check.Must(t, firewall.Process.Signal(syscall.SIGTERM), firewall.Wait())
 	if rules := l.sh("nft list ruleset"); rules != "" {
 		t.Errorf("left behind:\n%s", rules)

@@ -28,6 +28,7 @@ type truthStep struct {
 func (w *truth) steps() []truthStep {
 	steps := []truthStep{{"change-rule", w.hasMaster(), w.changeRule}, {"refuse-alerts", w.hasMaster(), w.refuseAlerts}}
 	steps = append(steps, w.retentionSteps()...)
+	steps = append(steps, w.editSteps()...)
 	for i, m := range w.machines {
 		for _, s := range slices.Concat(w.machineSteps(m), w.hostSteps(w.hosts[i])) {
 			s.name += fmt.Sprint(" ", i+1)

@@ -97,7 +97,13 @@ func (m *Master) Restore(ctx context.Context, files Set, dryRun bool) error {
 			next.put(file, rendered[file])
 		}
 	}
+	if err := m.checkEmptied(next, files.paths()...); err != nil {
+		return fmt.Errorf("%w: %w", ErrRefused, err)
+	}
 	write := func() error {
+		if err := m.acceptEmptied(next, files.paths()); err != nil {
+			return err
+		}
 		_, err := m.replaceLive(local, next, nil)
 		return err
 	}

@@ -18,6 +18,8 @@ import (
 // working. An operator may overrule it.
 type softError struct{ error }
 
+func (e softError) Unwrap() error { return e.error }
+
 func isSoft(err error) bool {
 	_, ok := errors.AsType[softError](err)
 	return ok

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
 	"testudo/internal/platform/confine"
@@ -169,8 +170,12 @@ func (k *Keeper) diskConfig() *config.Config {
 	k.diskMu.Lock()
 	defer k.diskMu.Unlock()
 	if stamp := k.stamp([]string{layout.Settings, layout.Overrides, layout.Identity, config.ConfPath}); stamp != k.diskStamp {
+		cfg, problems := config.Load(k.options)
+		if len(lastgood.Check(cfg)) > 0 {
+			return k.disk // keep the stamp too, because an operator may accept the files as they are
+		}
 		k.diskStamp = stamp
-		if cfg, problems := config.Load(k.options); !config.HasErrors(problems) {
+		if !config.HasErrors(problems) {
 			k.disk = cfg
 		}
 	}
@@ -189,12 +194,22 @@ type keyLock struct {
 func (l keyLock) Unlock() {
 	defer l.Mutex.Unlock()
 	k, local := l.k, Set{}
-	if k.installed == nil || k.readInto(local, []string{config.ConfPath}) != nil {
+	if k.readInto(local, []string{config.ConfPath}) != nil {
 		return
 	}
-	good := k.lastGood.withKeyOf(local, true)
-	if err := k.saveState(k.installed, good); err != nil {
-		k.setInstalled(k.installed, good)
+	err := lastgood.Update(k.options.Home, func(saved *lastgood.Saved) {
+		for _, files := range []lastgood.Files{saved.Accepted, saved.Proven} {
+			if files != nil {
+				files[config.ConfPath] = Set(files).withKeyOf(local, true)[config.ConfPath]
+			}
+		}
+	})
+	if k.installed != nil {
+		good := k.lastGood.withKeyOf(local, true)
+		err = errors.Join(err, k.saveState(k.installed, good))
+		k.setInstalled(k.installed, good) // also if it isn't saved
+	}
+	if err != nil {
 		k.log.Error("Can't save the new key with the last good settings; a start with broken settings may restore the previous key.", "error", err)
 	}
 }
@@ -223,7 +238,12 @@ func (k *Keeper) readNamed(more ...string) (Set, error) {
 func (k *Keeper) plan(set, local Set) (next Set, err error) {
 	own := maps.Clone(local)
 	for _, file := range splice.Files() {
-		if _, err := k.share(file, local[file]); k.lastGood[file] != nil && (err != nil || local[file] == nil && file != config.APIConfPath) {
+		if local[file] == nil && file == config.APIConfPath {
+			continue
+		}
+		_, err := k.share(file, local[file])
+		isLost := err != nil || local[file] == nil || lastgood.IsEmptied(k.lastGood[file], local[file])
+		if isLost && k.lastGood[file] != nil {
 			own[file] = k.lastGood[file]
 		}
 	}
@@ -273,6 +293,12 @@ func (k *Keeper) install(e *edition, master string, mustWait func(config.Limit) 
 	}
 	next, err := k.plan(e.files, local)
 	if err != nil {
+		return err
+	}
+	if err := k.acceptEmptied(next, mastersFiles(next)); err != nil {
+		return err
+	}
+	if err := k.checkEmptied(next); err != nil {
 		return err
 	}
 	if err := k.delayLimits(local, next, mustWait); err != nil {

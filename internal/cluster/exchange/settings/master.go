@@ -198,6 +198,9 @@ func (m *Master) accept(ctx context.Context, overruled bool) error {
 	if err != nil {
 		return err
 	}
+	if err := m.checkEmptied(local); err != nil { // 'testudo files --accept' ends this error itself
+		return err
+	}
 	if err := m.checkChange(local); err != nil && (!overruled || !isSoft(err)) {
 		return err
 	}
@@ -290,7 +293,9 @@ func (m *Master) reportHeld(ctx context.Context, err error) {
 	} else {
 		reason = logging.Quote(err.Error())
 		remedy, severity := "Correct this; 'testudo node -t' checks the files.", status.Critical
-		if isSoft(err) {
+		if _, isEmptied := errors.AsType[emptiedError](err); isEmptied {
+			remedy = "Undo this with 'testudo config rollback', or run 'testudo files --accept' if it is intended."
+		} else if isSoft(err) {
 			remedy = "Correct this, or run 'testudo files --accept' if it is intended."
 		} else if _, isUnread := errors.AsType[readError](err); isUnread {
 			remedy = "Correct this; the node retries by itself."

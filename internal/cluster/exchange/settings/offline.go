@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/config"
 	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/undone"
 )
 
 // withHome calls f with the Keeper of a home in which no node runs.
@@ -41,6 +42,9 @@ func Join(dir string, snapshot []byte, save bool) (savedIn string, err error) {
 		next, err := k.plan(set, local)
 		if err != nil {
 			return fmt.Errorf("this node can't use the cluster's settings: %w", err)
+		}
+		if err := k.acceptEmptied(next, mastersFiles(next)); err != nil {
+			return err
 		}
 		var changed []string
 		if save {
@@ -129,9 +133,14 @@ func (k *Keeper) repair() (notes []string, err error) {
 		next.put(file, k.lastGood[file])
 	}
 	next = next.withKeyOf(local, false) // an operator may have replaced a leaked key
-	savedIn, err := k.replace(local, next, local.changesTo(next).paths())
-	if err != nil {
-		return notes, fmt.Errorf("the settings are broken (%w), and restoring the last good ones failed: %w", broken, err)
+	changed := local.changesTo(next).paths()
+	savedIn, err := k.replace(local, next, changed)
+	if err != nil { // the disk may be full; package lastgood can start the node without a write
+		return append(notes, fmt.Sprintf("The settings are broken (%s), and restoring the last good files failed: %s.", broken, err)), nil
+	}
+	notice := undone.Notice{Dir: savedIn, Files: changed, Fault: broken.Error()}
+	if err := notice.Post(k.root); err != nil {
+		notes = append(notes, fmt.Sprintf("'testudo status' won't name the broken settings: %s.", err))
 	}
 	return append(notes, fmt.Sprintf("The settings are broken: %s. The node starts with its last good settings%s.", broken, savedNote(savedIn))), nil
 }

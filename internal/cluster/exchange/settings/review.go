@@ -64,6 +64,11 @@ func (m *Master) reviewOwn() {
 	m.ownWatch.scheduleRetry(err)
 	if err == nil {
 		_, err = m.check(local, nil)
+		err = cmp.Or(m.checkEmptied(local), err)
+		if err != nil && r.Accepted == nil { // the node has started with its last good settings
+			r.local = m.lastAccepted(local)
+			r.Accepted = m.shareAll(r.local)
+		}
 	}
 	r.Held = err
 	if err == nil {

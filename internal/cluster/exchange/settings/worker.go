@@ -112,6 +112,7 @@ func (w *Worker) sync(ctx context.Context) {
 	if w.offered == nil {
 		if local, err = w.read(secretFiles(w.installedFiles())); err == nil {
 			_, err = w.check(local, w.lastGood)
+			err = cmp.Or(w.checkEmptied(local), err)
 		}
 	} else if err = w.install(w.offered, w.masterName(), w.mustWait); err == nil {
 		local = w.lastGood
@@ -150,6 +151,9 @@ func (w *Worker) reportProblem(err error) {
 	}
 	text := "This node keeps its last good settings, and can't use the master's: " + logging.Quote(problem) + "."
 	remedy := "Correct this here or on the master, or upgrade the older of the two. The node retries by itself."
+	if _, isEmptied := errors.AsType[emptiedError](err); isEmptied {
+		remedy = "Put the file back, or run 'testudo files --accept' if that is intended."
+	}
 	w.problemLog.Fail(w.log, slog.LevelError, text+" "+remedy)
 	w.health.Raise(condUnusable, text, remedy)
 }

@@ -1,0 +1,76 @@
+package lastgood
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"testudo/internal/installation/config"
+)
+
+// blanks are the characters that a failed write or a power cut can leave in a file.
+const blanks = " \t\r\n\x00\ufeff"
+
+func isBlank(content []byte) bool { return len(bytes.Trim(content, blanks)) == 0 }
+
+func hasSettings(content []byte) bool {
+	for line := range strings.Lines(string(content)) {
+		line = strings.Trim(line, blanks)
+		if line != "" && line != "{}" && line[0] != '#' {
+			return true
+		}
+	}
+	return false
+}
+
+// IsEmptied reports whether a file of settings had some before, and is blank or missing now. A file
+// with only comments isn't emptied, because no accident writes comments.
+func IsEmptied(before, now []byte) bool { return isBlank(now) && hasSettings(before) }
+
+// Emptied returns the names of the files in f that were emptied since the node in dir accepted them.
+func (f Files) Emptied(dir string) []string {
+	saved, _ := Load(dir) // the node reports an unusable file when it starts
+	return f.emptiedSince(saved.Accepted)
+}
+
+func (f Files) emptiedSince(before Files) []string {
+	return slices.DeleteFunc(f.Changed(before), func(name string) bool { return !IsEmptied(before[name], f[name]) })
+}
+
+// AcceptEmptied records that the files in f were emptied on purpose, and returns their names. It
+// never accepts ossec.conf, which every node needs.
+func (f Files) AcceptEmptied(dir string) (names []string, err error) {
+	err = Update(dir, func(saved *Saved) {
+		for _, name := range f.emptiedSince(saved.Accepted) {
+			if name != config.ConfPath {
+				saved.Accepted[name] = f[name][:0] // without NULs, which are an error; a missing file stays nil
+				names = append(names, name)
+			}
+		}
+	})
+	if err != nil {
+		return nil, fmt.Errorf("accept the emptied %s: %w", strings.Join(names, ", "), err)
+	}
+	return names, nil
+}
+
+// Check returns an error for each of cfg's files that is emptied on disk.
+func Check(cfg *config.Config) []config.Problem {
+	emptied := Read(cfg).Emptied(cfg.Home)
+	problems := make([]config.Problem, len(emptied))
+	for i, name := range emptied {
+		text := "the file was emptied or deleted; put it back, as 'testudo config rollback' does on a master"
+		if name != config.ConfPath {
+			text += ". If it is intended, run 'testudo files --accept'"
+		}
+		problems[i] = config.Problem{Severity: config.SeverityError, File: locate(cfg, name), Text: text}
+	}
+	return problems
+}
+
+// Reread is like [config.Config.Reread], but an emptied file is an error too.
+func Reread(running *config.Config) (*config.Config, []config.Problem) {
+	next, problems := running.Reread()
+	return next, append(Check(running), problems...)
+}

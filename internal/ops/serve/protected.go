@@ -1,0 +1,238 @@
+package serve
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"time"
+
+	"testudo/internal/analysis/respond/firewall"
+	"testudo/internal/analysis/respond/response"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/lastgood"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node/failover"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/statefile"
+)
+
+const (
+	// protectedTime limits each of the two slow steps of protected.guard.
+	protectedTime = 3 * time.Second
+	// resolveInterval is the time between two look-ups of a node's name.
+	resolveInterval = 10 * time.Second
+	// absentInterval is the time between two requests for the absent workers, which are costly for the master.
+	absentInterval = time.Minute
+	// maxKnownNodes is the number of nodes beyond which the absent ones are forgotten.
+	maxKnownNodes = 4096
+)
+
+// knownNodes is the content of layout.NodeAddresses. It protects the nodes after a start without a
+// master or a name server.
+type knownNodes struct {
+	Version  int                     `json:"version"`
+	Hosts    map[string]string       `json:"hosts"`    // by the node's name
+	Resolved map[string][]netip.Addr `json:"resolved"` // by host
+}
+
+var knownNodesFile = statefile.File[knownNodes]{Name: layout.NodeAddresses, Mode: 0o640, Version: 1}
+
+// protected finds the addresses that must never be blocked. When a source fails, its last
+// answer stays in use.
+type protected struct {
+	cfg      *config.Config
+	files    lastgood.Files // the files from which cfg was read
+	log      *slog.Logger
+	failures logging.Recurring
+
+	own                  []net.Addr // the networks of this machine
+	voters               []string   // the hosts of the election's members
+	known                knownNodes
+	resolvedAt, absentAt time.Time
+}
+
+func newProtected(cfg *config.Config, log *slog.Logger) *protected {
+	known, _ := knownNodesFile.LoadFrom(cfg.Home) // the master names the nodes again
+	return &protected{cfg: cfg, log: log, known: known}
+}
+
+// guard implements firewall.Config.Guard.
+func (p *protected) guard(ctx context.Context) firewall.Guard {
+	p.readSettings()
+	p.findNodes(ctx)
+	if own, err := net.InterfaceAddrs(); err == nil {
+		p.own = own
+	} else if p.own == nil {
+		return func(netip.Addr) string { return "the addresses of this machine can't be read" }
+	}
+	reasons := map[netip.Addr]string{}
+	for _, address := range firewall.NameServers(os.DirFS("/")) {
+		reasons[address] = "it is a name server of this machine"
+	}
+	for _, addresses := range p.known.Resolved {
+		for _, address := range addresses {
+			reasons[firewall.Plain(address)] = "it is a node of the cluster"
+		}
+	}
+	for _, network := range p.own {
+		prefix, _ := netip.ParsePrefix(network.String())
+		reasons[prefix.Addr()] = "it is an address of this machine"
+	}
+	proxies := p.cfg.Testudo.TrustedProxies
+	isListed := response.WhiteList(p.cfg.Analysis.WhiteList)
+	return func(address netip.Addr) string {
+		switch {
+		case slices.ContainsFunc(proxies, func(network netip.Prefix) bool { return network.Contains(address) }):
+			return "it is in trusted_proxies"
+		case isListed(address.String()):
+			return "it is in <white_list>"
+		}
+		return reasons[address]
+	}
+}
+
+func (p *protected) readSettings() {
+	files := lastgood.Read(p.cfg)
+	if files.Equal(p.files) {
+		return
+	}
+	if next, problems := lastgood.Reread(p.cfg); !config.HasErrors(problems) { // the node reports errors
+		p.cfg, p.files = next, files
+	}
+}
+
+// findNodes renews p.known, and saves it if it has changed.
+func (p *protected) findNodes(ctx context.Context) {
+	next := knownNodes{Version: knownNodesFile.Version}
+	var hosts []string
+	if !p.cfg.Cluster.Disabled {
+		asking, cancel := context.WithTimeout(ctx, protectedTime)
+		defer cancel()
+		p.askForVoters(asking)
+		next.Hosts = p.askForHosts(asking)
+		hosts = slices.Concat(slices.Collect(maps.Values(next.Hosts)), p.voters, p.cfg.Cluster.Nodes)
+	}
+	for _, m := range p.cfg.Testudo.Masters {
+		hosts = append(hosts, m.Address)
+	}
+	for _, m := range ctl.SavedMasters(p.cfg.Home) {
+		hosts = append(hosts, m.Address)
+	}
+	next.Resolved = p.resolve(ctx, hosts)
+	if maps.Equal(next.Hosts, p.known.Hosts) && maps.EqualFunc(next.Resolved, p.known.Resolved, slices.Equal) {
+		return
+	}
+	p.known = next
+	root, err := home.Open(p.cfg.Home)
+	if err == nil {
+		defer root.Close()
+		err = knownNodesFile.Save(root, next)
+	}
+	if err != nil {
+		p.failures.Fail(p.log, slog.LevelWarn, "Can't save the nodes' addresses; after a restart, they aren't protected until the master answers.", slog.Any("err", err))
+	}
+}
+
+// resolve returns the sorted addresses of each host, which may have a port.
+func (p *protected) resolve(ctx context.Context, hosts []string) map[string][]netip.Addr {
+	ctx, cancel := context.WithTimeout(ctx, protectedTime)
+	defer cancel()
+	isDue := time.Since(p.resolvedAt) >= resolveInterval
+	if isDue {
+		p.resolvedAt = time.Now()
+	}
+	resolved := map[string][]netip.Addr{}
+	for _, host := range hosts {
+		if name, _, err := net.SplitHostPort(host); err == nil {
+			host = name
+		}
+		if _, isDone := resolved[host]; isDone || host == "" {
+			continue
+		}
+		earlier, isKnown := p.known.Resolved[host]
+		resolved[host] = earlier
+		if isKnown && !isDue {
+			continue
+		}
+		addresses, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+		if err != nil {
+			p.failures.Fail(p.log, slog.LevelWarn, "Can't resolve the name of a node; add its address to <white_list>.", slog.String("name", host))
+			continue
+		}
+		slices.SortFunc(addresses, netip.Addr.Compare)
+		resolved[host] = addresses
+	}
+	return resolved
+}
+
+// askForVoters renews p.voters. That works without a master.
+func (p *protected) askForVoters(ctx context.Context) {
+	election, err := ctl.New(p.cfg.Home).Masters(ctx, failover.Request{Op: failover.OpStatus})
+	if err != nil {
+		return
+	}
+	p.voters = nil
+	for _, m := range election.Masters {
+		p.voters = append(p.voters, m.Address)
+	}
+	for _, m := range cmp.Or(election.Replica, new(replica.Status)).Members {
+		p.voters = append(p.voters, m.Address)
+	}
+}
+
+// askForHosts returns the hosts of the connected nodes and of the absent workers, by their names.
+func (p *protected) askForHosts(ctx context.Context) map[string]string {
+	client := ctl.New(p.cfg.Home)
+	nodes, err := client.Nodes(ctx, nil)
+	if err != nil {
+		p.log.Debug("Can't list the cluster's nodes; the known ones stay protected", slog.Any("err", err))
+		return p.known.Hosts
+	}
+	hosts := map[string]string{}
+	if len(p.known.Hosts) <= maxKnownNodes {
+		maps.Copy(hosts, p.known.Hosts)
+	}
+	for _, n := range nodes {
+		if n.Type != string(config.Master) || time.Since(p.absentAt) < absentInterval {
+			continue
+		}
+		if reports, err := client.Why(ctx, n.Name); err == nil {
+			hosts, p.absentAt = absentHosts(reports, hosts), time.Now()
+		}
+	}
+	for _, n := range nodes {
+		hosts[n.Name] = n.Address
+	}
+	return hosts
+}
+
+// absentHosts returns the hosts of the workers that a master's report misses. It keeps all known
+// hosts unless the report names every absent worker, which a Wazuh master's doesn't.
+func absentHosts(reports []why.Report, known map[string]string) map[string]string {
+	isComplete := slices.ContainsFunc(reports, func(r why.Report) bool { return r.Checked && !r.Abridged })
+	absent := map[string]string{}
+	for _, lost := range why.Lost(reports) {
+		switch {
+		case lost.Kind != why.AbsentWorker:
+		case lost.Node == "": // it counts the workers that the report leaves out
+			isComplete = false
+		default:
+			absent[lost.Node] = cmp.Or(lost.Address, known[lost.Node])
+		}
+	}
+	if !isComplete {
+		for name, host := range known {
+			absent[name] = cmp.Or(absent[name], host)
+		}
+	}
+	return absent
+}
