@@ -95,7 +95,7 @@ func New(cfg Config) *Restarter {
 
 // State implements rollout.Node.
 func (r *Restarter) State() rollout.State {
-	s := rollout.State{Run: r.run, Ready: r.cfg.IsReady(), NeedsRestart: r.cfg.NeedsRestart()}
+	s := rollout.State{Run: r.run, Ready: r.cfg.IsReady()}
 	if r.cfg.Rebuild == nil {
 		s.Unsupported = "it runs inside another program"
 	}
@@ -104,6 +104,7 @@ func (r *Restarter) State() rollout.State {
 	r.mu.Lock()
 	s.Restarting, s.Failure, s.Unread = r.restarting, r.failure, now.Changed(r.read)
 	r.mu.Unlock()
+	s.NeedsRestart = r.cfg.NeedsRestart() // after Unread, so that it includes the reload that has read the files
 	s.RefusesKey = running.Testudo.RefuseSharedKey
 	if len(s.Unread) > 0 { // comments, a rotated key and settings.follow need no restart
 		isOther := func(name string) bool { return name != config.FollowSetting }

@@ -152,7 +152,7 @@ func (l *lan) checkRefusals() {
 	for source, reason := range map[string]string{
 		"198.51.100.2": "an address of this machine", "2001:db8::1": "an address of this machine", "fe80::1": "link-local",
 		"198.51.100.3": "a node of the cluster", "198.51.100.70": "<white_list>", "127.0.0.1": "loopback",
-		"::ffff:203.0.113.200": "trusted_proxies",
+		"203.0.113.200": "trusted_proxies",
 	} {
 		l.login("root", source)
 		l.awaitText(nodeLog, source+": it is", nil)

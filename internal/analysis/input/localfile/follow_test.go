@@ -353,6 +353,7 @@ func TestRotation_WhileDownWithTheClockSetBack(t *testing.T) {
 	r.c.files.Files[0].Seen, r.c.files.Files[0].Modified = ahead, ahead
 	r.stop()
 	r.write("a.log.3", "read long ago\n")
+	check.Must(r, os.Chtimes(r.path("a.log.3"), time.Time{}, time.Now().Add(-time.Hour)))
 	r.write("a.log", "two\n")
 	r.rename("a.log", "a.log.2")
 	r.compress("a.log.2")
