@@ -13,6 +13,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/node/pruning"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
@@ -98,6 +99,7 @@ func (c *alertsPruneCmd) sender(e *command.Env) (func(pruning.Request) (pruning.
 
 func (c *alertsPruneCmd) stoppedSender(e *command.Env, target ctl.Target) (func(pruning.Request) (pruning.Report, error), error) {
 	cfg, problems := home.ReadConfig(target.Where, home.StartedAs(target.Where))
+	problems = append(lastgood.Check(cfg), problems...)
 	if config.HasErrors(problems) && len(c.Keep) == 0 {
 		return nil, errors.New("the retention is unknown, because the settings have errors; see 'testudo node -t', or give --keep")
 	}

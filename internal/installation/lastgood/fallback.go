@@ -17,17 +17,15 @@ func Substitute(o config.LoadOptions, loaded *config.Config, problems []config.P
 	if cause == nil {
 		return nil, nil
 	}
-	saved, _ := Load(o.Home) // without saved files, no candidate differs from the broken ones
+	saved, _ := Load(o.Home) // without saved files, the caller reports the cause
 	refilled := Read(loaded)
 	for _, name := range refilled.emptiedSince(saved.Accepted) {
 		refilled[name] = saved.Accepted[name]
 	}
-	for _, candidate := range []Files{refilled, saved.Accepted, saved.Proven} {
-		if good = candidate.load(o, loaded); good != nil {
-			break
-		}
+	if good = refilled.load(o, loaded); good != nil { // this keeps the valid edits of other files
+		return good, cause
 	}
-	return good, cause
+	return saved.Accepted.load(o, loaded), cause
 }
 
 // Proven returns the configuration with which the node last ran, for a node that can't start with

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/reserve"
 )
@@ -42,7 +43,7 @@ func MakeRoom(o config.LoadOptions) (notes []string) {
 		return notes
 	}
 	cfg, problems := config.Load(o)
-	if config.HasErrors(problems) {
+	if config.HasErrors(problems) || len(lastgood.Check(cfg)) > 0 {
 		cfg.Testudo.Retention = config.RetentionSettings{} // the broken file may be the one that raises it
 	}
 	deleted, err := Stopped(cfg).Keeper().MakeRoom()

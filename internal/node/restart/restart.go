@@ -46,9 +46,10 @@ var condRefused = status.Declaration{
 // condLastGood means that a start with new settings failed, and the node runs with its last good
 // ones (docs/reference/configuration.md#last-good-settings).
 var condLastGood = status.Declaration{
-	Name:     "last-good-settings",
-	Severity: status.Warning,
-	Title:    "The node runs with its last good settings",
+	Name:      "last-good-settings",
+	Severity:  status.Warning,
+	Title:     "The node runs with its last good settings",
+	CoveredBy: []string{"settings-held"},
 }
 
 // Config configures a Restarter.

@@ -8,10 +8,12 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/grace"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/lastgood"
@@ -231,6 +233,12 @@ func (r *runner) fallBack(cause error) bool {
 	}
 	ownsFiles := !r.AsClusterd && r.Config.ConfFile == filepath.Join(r.Config.Home, config.ConfPath)
 	if cfg == nil || !ownsFiles && !r.restarted && !cfg.Follows() {
+		return false
+	}
+	// The node may have kept old alerts under a longer retention since it ran with cfg.
+	revived := slices.DeleteFunc(cfg.RetentionLimits(), func(l config.Limit) bool { return slices.Contains(r.Config.RetentionLimits(), l) })
+	if err := grace.Add(cfg.Home, revived); err != nil {
+		r.log.Logger().Warn("Can't delay the retention of the last good settings, so the node doesn't return to them.", "error", err)
 		return false
 	}
 	r.Config, r.Failure, r.isProven = cfg, errors.Join(r.Failure, cause), true
