@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
+	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/analysis/daily"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/config"
@@ -29,6 +30,7 @@ type base struct {
 	cfg      *config.Config // from plan.Config(); may mark more services as external than options.Config does
 	home     confine.Dir
 	keys     *keytable.Table
+	holders  *keystore.Holders
 	identity *identity.Holder
 	log      *slog.Logger
 	metrics  *status.Registry

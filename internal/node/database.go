@@ -147,6 +147,7 @@ func (db *database) useExternal(b *base) {
 func (db *database) useEmbedded(b *base) {
 	store := db.store
 	db.agents, db.rows, db.nodeOf = store, rows.Embedded(store, db.inventory, b.home, b.taskLog("Database")), store.EachNode
+	db.rows = forgettingRows{db.rows, db, b.taskLog("Database")}
 	db.read = agentapi.Config{Database: agentapi.Embedded{Store: store}, Tasks: db.tasks}
 	db.change = agentapi.ChangeConfig{Groups: store, States: store}
 	db.ready, db.backup = db.reconciler.Ready, store.Backup
@@ -239,11 +240,9 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 		Agents: table, Groups: table, Self: table, Watch: db.watcher.Watch, Changes: db.watcher.Follow(), Replaced: db.store.Replaced(),
 		Databases: db.inventory, KeysArrived: roles.keysArrived,
 		Removed: func(ctx context.Context, id agent.ID) error {
-			if db.stays != nil {
-				db.stays.keeper.Forget(id)
-			}
-			return rows.RemoveInventory(ctx, db.inventory, id)
+			return errors.Join(db.forget(ctx, id), rows.RemoveInventory(ctx, db.inventory, id))
 		},
+		Renamed:  b.holders.Renamed,
 		Expected: func() map[agent.ID]bool { return roles.expectedAgents(b.isWorker()) },
 		Log:      b.taskLog("Database"), Metrics: b.metrics, Health: b.health,
 	})

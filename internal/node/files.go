@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 
+	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/agents/groups"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/cluster/exchange/settings"
@@ -39,6 +40,10 @@ func newFiles(ctx context.Context, b *base) (s *files, err error) {
 	}
 	b.keys = keytable.Open(keytable.File{Home: b.home, NoSync: true})
 	s.run("table of keys", b.keys.Run)
+	var unreadable error
+	if b.holders, unreadable = keystore.OpenHolders(b.home, b.keys); unreadable != nil {
+		b.log.Warn("Can't read the earlier names of renamed agents; users of single groups don't see the alerts with those names.", "error", unreadable)
+	}
 	s.settings = newKeeper(b)
 	b.key = sharedkey.NewHolder(b.cfg, b.home, s.settings.Locker())
 	s.tree, err = filetree.Open(b.cfg.Home, filetree.Options{

@@ -27,6 +27,7 @@ import (
 	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/cluster/exchange/sharedkey"
+	"testudo/internal/cluster/exchange/usedids"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/files/bundle"
@@ -98,6 +99,9 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	agents = append(agents, s.db.stays.masterEnd(s.base, r)...)
 	if r.master.keySync != nil {
 		agents = append(agents, r.master.keySync)
+	}
+	if r.master.keys != nil {
+		agents = append(agents, usedids.Master{Reserve: r.master.keys.Reserve})
 	}
 	api, err := s.masterAPI(r)
 	if err != nil {

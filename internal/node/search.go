@@ -24,7 +24,7 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 		pacer.Analysis = func() time.Duration { return analysis().Worked() }
 	}
 	s.alerts = alertapi.NewStore(alertapi.StoreConfig{
-		Home: b.cfg.Home, Node: b.cfg.Cluster.NodeName, Agents: agents, Pacer: pacer,
+		Home: b.cfg.Home, Node: b.cfg.Cluster.NodeName, Agents: agents, Pacer: pacer, IsFormer: b.holders.IsFormer,
 		IsOff: func(archives bool) bool {
 			a := &b.current().Analysis
 			return analyses && (archives && !a.JSONArchives || !archives && !a.JSONAlerts)

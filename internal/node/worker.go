@@ -76,6 +76,7 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 	}
 	agents := s.workerAgents(r.worker)
 	agents = append(agents, s.db.stays.workerEnd()...)
+	agents = append(agents, s.workerUsedIDs(r))
 	if r.worker.keySync != nil {
 		agents = append(agents, r.worker.keySync)
 	}

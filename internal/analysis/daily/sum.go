@@ -2,14 +2,8 @@ package daily
 
 import (
 	"context"
-	"crypto/md5"  //nolint:gosec // Wazuh's format includes MD5 as well as SHA-256
-	"crypto/sha1" //nolint:gosec // Wazuh's format includes SHA-1 as well
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"hash"
-	"io"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -25,16 +19,13 @@ var (
 
 // sumFiles returns the checksums of the concatenated, uncompressed content of files.
 func sumFiles(ctx context.Context, p *pacer, home string, names ...string) (s sums, err error) {
-	hashes := [...]hash.Hash{md5.New(), sha1.New(), sha256.New()} //nolint:gosec // see the imports
+	digest := NewDigest()
 	for _, name := range names {
-		if err := copyContent(ctx, p, io.MultiWriter(hashes[0], hashes[1], hashes[2]), filepath.Join(home, name)); err != nil {
+		if err := copyContent(ctx, p, digest, filepath.Join(home, name)); err != nil {
 			return s, fmt.Errorf("read %s: %w", name, err)
 		}
 	}
-	for i, h := range hashes {
-		s[i] = hex.EncodeToString(h.Sum(nil))
-	}
-	return s, nil
+	return digest.sums(), nil
 }
 
 func (d *day) names() []string {

@@ -2,12 +2,14 @@ package backupcmd
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/layout"
 	"testudo/internal/ops/globaldb"
+	"testudo/internal/ops/recovery"
 	"testudo/internal/platform/screen"
 )
 
@@ -45,14 +47,14 @@ func (c *dbBackupCmd) Run(e *command.Env) error {
 // dbRestoreCmd implements "testudo db restore".
 type dbRestoreCmd struct {
 	command.HomeFlag
-	Name string `arg:"" optional:"" help:"Name of the backup, as 'testudo restore' lists it. Default: the newest."`
+	Name string `arg:"" optional:"" help:"Name of the backup, as 'testudo restore' lists it; - is standard input. Default: the newest."`
 	Save bool   `default:"true" negatable:"" help:"Back up the current database first."`
 	JSON bool   `name:"json" help:"Write JSON."`
 }
 
 // Validate checks that the argument has the form of a backup name.
 func (c *dbRestoreCmd) Validate() error {
-	if c.Name != "" && !agentdb.IsBackupName(filepath.Base(c.Name)) {
+	if c.Name != "" && !command.IsPipe(c.Name) && !agentdb.IsBackupName(filepath.Base(c.Name)) {
 		return fmt.Errorf("%s is not a backup name; 'testudo restore' lists the backups", c.Name)
 	}
 	return nil
@@ -64,7 +66,32 @@ func (c *dbRestoreCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	report, err := globaldb.Restore(e.Ctx, dir, c.Name, c.Save)
+	if !command.IsPipe(c.Name) {
+		return c.restore(e, dir, nil)
+	}
+	f, err := command.OpenArchive(e, c.Name, dir)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return c.restore(e, dir, f)
+}
+
+// restore restores the backup in f, or the named one of the node if f is nil.
+func (c *dbRestoreCmd) restore(e *command.Env, dir string, f *os.File) error {
+	name := c.Name
+	if f != nil {
+		name = filepath.Base(name)
+		if !agentdb.IsBackupName(name) {
+			backups := filepath.Join(dir, layout.DatabaseBackupDir)
+			name = agentdb.NameForImport(backups)
+			defer os.Remove(filepath.Join(backups, name)) // it would pass for the newest backup
+		}
+		if err := recovery.AddDatabaseBackup(dir, name, f); err != nil {
+			return err
+		}
+	}
+	report, err := globaldb.Restore(e.Ctx, dir, name, c.Save)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/cli/clustercmd"
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/home"
@@ -22,39 +23,61 @@ import (
 // Restore implements "testudo restore".
 type Restore struct {
 	command.NodeFlags
-	File    string `arg:"" optional:"" placeholder:"FILE" help:"An archive of 'testudo backup', or a daily backup of the agent database. Default: list the daily backups."`
+	File    string `arg:"" optional:"" placeholder:"FILE" help:"An archive of 'testudo backup', or a daily backup of the agent database; - is standard input, and needs --yes. Default: list the daily backups."`
 	Check   bool   `xor:"mode" help:"Only verify the archive, and say what it holds."`
 	Cluster bool   `xor:"mode" help:"Take an elected cluster back: its keys, groups, rules, settings and users. Run it on the master."`
-	Keys    string `xor:"mode" placeholder:"FILE" help:"Give a fixed master this client.keys, such as a worker's, so that newer agents stay."`
+	Keys    string `xor:"mode" placeholder:"FILE" help:"Give a fixed master this client.keys, such as a worker's, so that newer agents stay; - is standard input."`
 	command.YesFlag
 }
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*Restore) Help() string {
 	return "The home may be an empty directory, or hold the same node. The command verifies the whole archive, says what will change, and asks. " +
-		"It stops a running node and starts it again. It keeps copies of the files that it replaces, and never deletes alerts."
+		"It stops a running node and starts it again. It keeps copies of the files that it replaces, and merges the backup's alerts with the home's."
 }
+
+// Validate checks that only one file is standard input.
+func (c *Restore) Validate() error {
+	if c.File == "-" && c.Keys == "-" {
+		return errors.New("the archive and --keys can't both be standard input; give a file for one of them")
+	}
+	return nil
+}
+
+// source names the archive in messages.
+func (c *Restore) source() string { return command.InputName(c.File) }
 
 // Run verifies the archive and restores it.
 func (c *Restore) Run(e *command.Env) error {
-	if done, err := c.restoreOlder(e); done {
-		return err
+	if c.File == "" {
+		fmt.Fprintln(e.Err, "testudo: give the archive to restore, or one of these daily backups of the agent database")
+		return errors.Join((&dbListCmd{c.HomeFlag, c.JSON}).Run(e), command.CodeError(command.ExitUsage))
 	}
-	f, err := os.Open(c.File)
-	if err != nil {
+	f, err := command.OpenArchive(e, c.File, home.LocateNew(c.Home))
+	name := filepath.Base(c.File)
+	if errors.Is(err, os.ErrNotExist) && name == c.File && agentdb.IsBackupName(name) { // the node's own file
+		return c.restoreDatabase(e, nil)
+	} else if err != nil {
 		return err
 	}
 	defer f.Close()
+	switch form := backup.FormOf(f); {
+	case form == backup.OfLedger:
+		return c.restoreBareLedger(e, f)
+	case form == backup.OfDatabase, agentdb.IsBackupName(name):
+		return c.restoreDatabase(e, f)
+	}
 	archive, err := recovery.Verify(e.Ctx, f)
 	if err != nil {
-		return fmt.Errorf("can't use %s, and nothing was changed: %w", c.File, err)
+		return fmt.Errorf("can't use %s, and nothing was changed: %w", c.source(), err)
 	}
+	archive.File = c.source()
 	content := io.NewSectionReader(f, 0, archive.Bytes)
 	switch {
 	case c.Check && c.JSON:
 		return command.WriteJSON(e.Out, archive)
 	case c.Check:
-		return e.Print(c.File + " is intact.\n" + archiveText(archive))
+		return e.Print(c.source() + " is intact.\n" + archiveText(archive))
 	case c.Cluster:
 		return c.restoreCluster(e, archive, content)
 	}
@@ -62,8 +85,12 @@ func (c *Restore) Run(e *command.Env) error {
 }
 
 // restoreNode says what will change, asks, and restores the home.
-func (c *Restore) restoreNode(e *command.Env, archive *recovery.Archive, content io.Reader) error {
-	plan, err := recovery.NewPlan(e.Ctx, archive, recovery.Options{Dir: home.LocateNew(c.Home), KeysFile: c.Keys, Caller: e.Caller()})
+func (c *Restore) restoreNode(e *command.Env, archive *recovery.Archive, content io.ReadSeeker) error {
+	keys, err := c.pipedKeys(e)
+	if err != nil {
+		return err
+	}
+	plan, err := recovery.NewPlan(e.Ctx, archive, recovery.Options{Dir: home.LocateNew(c.Home), KeysFile: c.Keys, Keys: keys, Caller: e.Caller()})
 	if err != nil {
 		return err
 	}
@@ -80,6 +107,19 @@ func (c *Restore) restoreNode(e *command.Env, archive *recovery.Archive, content
 			command.EscapeArg(c.File)+" --cluster'.")
 	}
 	return errors.Join(err, e.Report(c.JSON, report, restoredText(report), true))
+}
+
+// pipedKeys returns nil unless --keys is a pipe.
+func (c *Restore) pipedKeys(e *command.Env) ([]byte, error) {
+	if !command.IsPipe(c.Keys) {
+		return nil, nil
+	}
+	in, err := command.OpenInput(e, c.Keys)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	return io.ReadAll(in)
 }
 
 // listFiles says what a restore does with files, and names the first of them.
@@ -122,7 +162,13 @@ func explain(p *recovery.Plan, archive *recovery.Archive) string {
 	if p.UndoesRevocations() {
 		text += clustercmd.NodesGoBack
 	}
-	if names := p.LostAgents(); len(names) > 0 {
+	names, returning := p.ChangedAgents()
+	if len(returning) > 0 {
+		text += screen.Printable(fmt.Sprintf("The restore brings back %s: %.200s.", screen.Plural(len(returning), "removed agent"), strings.Join(returning, ", "))) + "\n"
+	} else if len(names) == 0 && !p.IsSameDisk() {
+		text += clustercmd.LaterChangesUnknown
+	}
+	if len(names) > 0 {
 		text += screen.Printable(fmt.Sprintf("%s must enrol again: %.200s.", screen.Plural(len(names), "newer agent"), strings.Join(names, ", "))) + "\n"
 		return text + "To keep them, add --keys " + filepath.Join(p.Dir, layout.Keys) + ".\n"
 	} else if p.KeysFile == "" {
@@ -136,8 +182,14 @@ func restoredText(r *recovery.Restored) string {
 	if r.KeptIn != "" {
 		lines = append(lines, "The earlier files are in "+filepath.Join(r.Home, r.KeptIn)+"; delete them when all is well.")
 	}
-	for _, name := range r.Conflicts {
-		lines = append(lines, "The home has other alerts in "+name+". The backup's are beside it, with the ending "+backup.ConflictSuffix+"; searches skip them.")
+	for _, name := range r.Merged {
+		lines = append(lines, "Merged a day that both sides have; the missing records are now in "+name+".")
+	}
+	for _, name := range r.Repaired {
+		lines = append(lines, "Repaired "+name+".")
+	}
+	for _, name := range r.Damaged {
+		lines = append(lines, "Neither the home nor the backup has all of "+name+" undamaged; another backup may have the rest.")
 	}
 	for _, name := range r.ReadOnly {
 		lines = append(lines, name+" is mounted or on a read-only mount, and wasn't restored; change it at its source.")

@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"testudo/internal/cli/command"
+	"testudo/internal/installation/home"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/ops/recovery"
 	"testudo/internal/platform/screen"
 )
 
@@ -212,12 +214,15 @@ func (c *mastersBackupCmd) Run(e *command.Env) error {
 // MastersRestore implements "testudo ctl masters restore".
 type MastersRestore struct {
 	mastersFlags
-	File string `arg:"" placeholder:"FILE" help:"The backup. The node reads it, so its account needs access."`
+	File string `arg:"" placeholder:"FILE" help:"The backup; - is standard input. The node reads a file itself, so its account needs access."`
 	command.YesFlag
 }
 
 // Run asks for confirmation, then tells the node to restore a backup.
 func (c *MastersRestore) Run(e *command.Env) error {
+	if command.IsPipe(c.File) {
+		return c.restorePiped(e)
+	}
 	path, err := command.AbsolutePath(c.File)
 	if err != nil {
 		return err
@@ -232,7 +237,27 @@ func (c *MastersRestore) Run(e *command.Env) error {
 	return c.run(e, failover.Request{Op: failover.OpRestore, File: path})
 }
 
+// restorePiped passes the node a copy of a pipe's content.
+func (c *MastersRestore) restorePiped(e *command.Env) error {
+	dir, _ := home.Locate(c.Home) // ConfirmRestore reports a missing home
+	f, err := command.OpenArchive(e, c.File, dir)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if err := c.ConfirmRestore(e, command.InputName(c.File), time.Time{}); err != nil {
+		return err
+	}
+	report, _, err := recovery.RestoreLedger(e.Ctx, dir, recovery.CopyOf(f))
+	if err != nil {
+		return err
+	}
+	report.Message = "Restored the replicated state from " + command.InputName(c.File) + "."
+	return e.Report(c.JSON, report, screen.Printable(report.Message)+"\n", true)
+}
+
 // ConfirmRestore checks that the node may replace the replicated state, and asks the operator.
+// made is zero if it is unknown.
 func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.Time) error {
 	report, err := c.ask(e, failover.Request{Op: failover.OpStatus})
 	if err != nil {
@@ -244,18 +269,25 @@ func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.T
 	} else if s.Master != "" && s.Master != s.Name {
 		return fmt.Errorf("%s isn't the master; restore the backup on %s", s.Name, s.Master)
 	}
+	date := "unknown date"
+	if !made.IsZero() {
+		date = made.Local().Format(time.DateTime)
+	}
 	explanation := fmt.Sprintf("The keys, groups, synchronised files and users of the whole cluster become those in %s,\n"+
 		"a file of %s. Later changes are lost: agents that have enrolled since then must enrol again.\n",
-		path, made.Local().Format(time.DateTime)) + UsersGoBack
+		path, date) + UsersGoBack
 	if s.Master == "" {
-		explanation += "That includes changes which other members still have. To keep those, use 'testudo ctl masters promote' instead.\n" + NodesGoBack
+		explanation += "That includes changes which other members still have. To keep those, use 'testudo ctl masters promote' instead.\n" + NodesGoBack + LaterChangesUnknown
 	}
 	return c.Confirm(e, explanation, "Restore it?")
 }
 
 // Warnings for a restore of the master's state.
 const (
-	UsersGoBack = "The API's users go back: newer users are deleted, and deleted users and old passwords work again; check 'testudo users' afterwards. Removed agents can connect again.\n"
-	NodesGoBack = "Revocations of nodes and invitations since the backup are undone, and so are rotations. Repeat them with 'testudo ctl forget NAME', " +
-		"'testudo ctl invitations revoke ID' and the rotations of secrets.\n"
+	UsersGoBack = "The API's users go back: newer users are deleted, and deleted users and old passwords work again; check 'testudo users' afterwards. Removed agents can connect again.\n" +
+		"All login tokens end, so that revoked ones stay revoked.\n"
+	NodesGoBack = "Revocations of nodes since the backup are undone, and so are rotations. Repeat them with 'testudo ctl forget NAME' and the rotations of secrets. " +
+		"The backup's invitations are revoked; make new ones with 'testudo ctl invite'.\n"
+	LaterChangesUnknown = "This home can't know which users and agents were removed since the backup, or whether the enrolment password was changed; repeat those changes. " +
+		"It may give the ids of newer agents again until a worker that knew them has connected.\n"
 )

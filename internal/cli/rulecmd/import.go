@@ -15,7 +15,7 @@ import (
 // rulesetImportCmd installs or updates a release of Sigma rules.
 type rulesetImportCmd struct {
 	command.HomeFlag
-	Source  string   `arg:"" placeholder:"SOURCE" help:"A directory, or a .zip or .tar.gz archive, with Sigma rules."`
+	Source  string   `arg:"" placeholder:"SOURCE" help:"A directory, or a .zip or .tar.gz archive, with Sigma rules; - is standard input."`
 	Name    string   `default:"public" placeholder:"NAME" help:"Install into etc/rules/sigma/NAME. A second import with the same name updates the files there, and removes the rules that it doesn't choose."`
 	Level   string   `placeholder:"LEVEL" values:"informational,low,medium,high,critical" help:"Only rules of this level and above: informational, low, medium, high, critical."`
 	Status  []string `placeholder:"STATUS" values:"stable,test,experimental" help:"Only rules with one of these statuses: stable, test, experimental."`
@@ -46,9 +46,16 @@ func (c *rulesetImportCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	report, err := authoring.ImportSigma(e.Ctx, dir, authoring.ImportOptions{
-		Source: c.Source, Name: c.Name, Choice: sigmaimport.Choice{Level: c.Level, Statuses: c.Status}, Replace: c.Replace, DryRun: c.DryRun,
-	})
+	o := authoring.ImportOptions{
+		Source: command.InputName(c.Source), Name: c.Name, Choice: sigmaimport.Choice{Level: c.Level, Statuses: c.Status}, Replace: c.Replace, DryRun: c.DryRun,
+	}
+	if command.IsPipe(c.Source) {
+		if o.Piped, err = command.OpenArchive(e, c.Source, dir); err != nil {
+			return err
+		}
+		defer o.Piped.Close()
+	}
+	report, err := authoring.ImportSigma(e.Ctx, dir, o)
 	if err != nil {
 		return err
 	}

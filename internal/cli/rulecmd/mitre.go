@@ -11,7 +11,7 @@ import (
 // rulesetMitreCmd makes the cluster's MITRE database (docs/alerts.md#show-mitre-attck).
 type rulesetMitreCmd struct {
 	command.HomeFlag
-	File string `arg:"" placeholder:"FILE" help:"MITRE's enterprise-attack.json, in STIX 2.0 or 2.1."`
+	File string `arg:"" placeholder:"FILE" help:"MITRE's enterprise-attack.json, in STIX 2.0 or 2.1; - is standard input."`
 	JSON bool   `name:"json" help:"Print the report as JSON."`
 }
 
@@ -21,7 +21,12 @@ func (c *rulesetMitreCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	counts, err := authoring.InstallMitre(e.Ctx, dir, c.File)
+	bundle, err := command.OpenInput(e, c.File)
+	if err != nil {
+		return err
+	}
+	defer bundle.Close()
+	counts, err := authoring.InstallMitre(e.Ctx, dir, command.InputName(c.File), bundle)
 	if err != nil {
 		return err
 	}

@@ -74,6 +74,7 @@ const (
 	UpgradesDir       = "queue/tasks/testudo-upgrades"      // agents' packages; exists only while there are jobs
 	SentReports       = "queue/db/testudo-reports.json"     // the last day that each recipient of each report has got
 	ClusterOutline    = "queue/db/testudo-outline.json"     // on a worker: the other nodes, and the gaps in their alerts
+	AgentNames        = "queue/db/testudo-names.json"       // the names that renamed agents have had
 	LastRestore       = "queue/db/testudo-restore.json"     // when the home was restored on a new disk, and from which backup
 	RetentionNotices  = "queue/db/testudo-retention.json"   // announced times of deletion, which a restart must not move
 	RetentionWaits    = "queue/db/testudo-grace.json"       // limits of retention that wait for a day

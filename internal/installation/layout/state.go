@@ -104,6 +104,7 @@ var rows = []Row{
 	{NotifyPositions, History, TreeToNode},
 	{LogPositions, History, ToNode},
 	{JournaldCursor, History, ToNode},
+	{AgentNames, History, ToNode},
 	{SentReports, History, ToNode},
 	{RetentionNotices, History, ToNode},
 	{RetentionWaits, LeftOut, ToNode},

@@ -8,10 +8,13 @@ import (
 	"os"
 	"path/filepath"
 
+	"testudo/internal/api/access/userdb"
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/owned"
@@ -96,4 +99,15 @@ func (c *Controller) restore(ctx context.Context, own *replica.Replica, path str
 	}
 	_, err = waitMaster(ctx, own, "")
 	return err
+}
+
+// withoutTokens ends the login tokens and invitations of a backup, which lacks later revocations.
+func withoutTokens(c ledger.Change) ledger.Change {
+	switch {
+	case c.Table == ledger.Security && userdb.IsSigningKey(c.Key):
+		return ledger.Delete(c.Table, c.Key)
+	case c.Table == ledger.Identity:
+		c.Value = authority.Withdrawn(c.Key, c.Value)
+	}
+	return c
 }

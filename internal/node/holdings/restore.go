@@ -2,9 +2,11 @@ package holdings
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/dayfile"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/statefile"
@@ -48,7 +50,8 @@ func (s *Shelf) measureRestore(files []file) {
 	r := *s.restore
 	r.Kept = r.Made.UnixMilli()
 	for _, f := range files {
-		if f.First < r.Restored.UnixMilli() && f.Last.Time > r.Kept {
+		isFromBackup := f.First < r.Made.Add(time.Second).UnixMilli() // a new installation may have run before the restore
+		if isFromBackup && f.Last.Time > r.Kept {
 			f.Last = alertindex.Landmark{End: f.Last.End + 1, Time: r.Restored.UnixMilli()}
 			kept, _ := s.verify(f) // after an error, the loss begins too early
 			r.Kept = max(r.Kept, kept)
@@ -73,4 +76,25 @@ func (r *Restore) isNewsTo(known *record) bool {
 
 func (r *Restore) hasCaused(l loss) bool {
 	return l.Cause == alertapi.Restored && l.Until >= r.Restored.UnixMilli()
+}
+
+// mayContinue reports whether f is another file that begins within the period of a file that was cut.
+func (f file) mayContinue(cut file) bool {
+	return f.Key != cut.Key && f.Day == cut.Day && cut.First <= f.First && f.First <= cut.Last.Time
+}
+
+// continues reports whether a file has the last record of a file that was cut. A restore puts the
+// missing records into a file of their own if the cut file has grown again.
+func (s *Shelf) continues(id dayfile.ID, cut file) bool {
+	f, err := s.dir.Open(id)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	end := sort.Search(int(s.files[id].Last.End), func(offset int) bool {
+		found, _ := f.LastBefore(int64(offset) + 1) // after an error, its time is 0
+		return found.Time > cut.Last.Time
+	})
+	found, err := f.LastBefore(int64(end))
+	return err == nil && found.Sum == cut.Last.Sum
 }

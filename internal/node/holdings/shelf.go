@@ -224,6 +224,9 @@ func (s *Shelf) read(id dayfile.ID, last shelved) shelved {
 // verify returns the element of report.Kept for an earlier state of a file.
 func (s *Shelf) verify(earlier file) (kept int64, err error) {
 	for id, present := range s.files {
+		if present.mayContinue(earlier) && s.continues(id, earlier) {
+			return allKept, nil
+		}
 		if present.Key != earlier.Key {
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 
@@ -32,8 +33,9 @@ func InstallShipped(ctx context.Context, dir string) (home.RulesetReport, error)
 
 // ImportOptions select the Sigma rules that [ImportSigma] installs.
 type ImportOptions struct {
-	Source  string // the path of a release
-	Name    string // tells this import from others
+	Source  string   // the path of a release
+	Piped   *os.File // a copy of Source if that is a pipe, or nil
+	Name    string   // tells this import from others
 	Choice  sigmaimport.Choice
 	Replace bool // remove unrelated rules that were imported under Name
 	DryRun  bool // only report
@@ -70,8 +72,15 @@ func ImportSigma(ctx context.Context, dir string, o ImportOptions) (*sigmaimport
 	return report, nil
 }
 
+func (o *ImportOptions) read() (*sigmaimport.Release, error) {
+	if o.Piped != nil {
+		return sigmaimport.ReadFile(o.Source, o.Piped)
+	}
+	return sigmaimport.Read(o.Source)
+}
+
 func (o *ImportOptions) plan(root confine.Dir, cfg *config.Config) (*sigmaimport.Report, error) {
-	release, err := sigmaimport.Read(o.Source)
+	release, err := o.read()
 	if err != nil {
 		return nil, err
 	}
@@ -90,12 +99,7 @@ func (o *ImportOptions) plan(root confine.Dir, cfg *config.Config) (*sigmaimport
 
 // InstallMitre converts a STIX bundle, and then replaces the MITRE database of the master in dir.
 // It returns the number of objects of each kind.
-func InstallMitre(ctx context.Context, dir, file string) (map[string]int, error) {
-	bundle, err := os.Open(file)
-	if err != nil {
-		return nil, err
-	}
-	defer bundle.Close()
+func InstallMitre(ctx context.Context, dir, file string, bundle io.Reader) (map[string]int, error) {
 	content, counts, err := mitre.Convert(bundle)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; get enterprise-attack.json from https://github.com/mitre-attack/attack-stix-data", file, err)

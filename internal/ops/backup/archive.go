@@ -21,6 +21,8 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/ops/daymerge"
 )
 
 // The members of an archive that aren't files of the home.
@@ -34,6 +36,7 @@ const (
 	format      = 1
 	maxManifest = 64 << 10
 	maxKeys     = 256 << 20
+	maxTexts    = 64 << 20 // of all files that Contents.Text returns
 )
 
 // errForeign is returned for a file that doesn't begin like an archive of this package.
@@ -79,8 +82,10 @@ type Contents struct {
 // entry is a file or directory in an archive.
 type entry struct {
 	isDir bool
+	mode  int64
 	size  int64
 	sum   [sha256.Size]byte
+	text  []byte // see Contents.Text
 }
 
 // appendSum appends a line of sha256sum's output.
@@ -121,6 +126,7 @@ func eachMember(ctx context.Context, r io.Reader, visit func(name string, h *tar
 func Verify(ctx context.Context, r io.Reader) (*Contents, error) {
 	c := &Contents{entries: map[string]entry{}}
 	var sums []byte
+	room := int64(maxTexts)
 	err := eachMember(ctx, r, func(name string, h *tar.Header, data io.Reader) error {
 		_, isRepeated := c.entries[name]
 		_, hasEnded := c.entries[sumsName]
@@ -137,10 +143,19 @@ func Verify(ctx context.Context, r io.Reader) (*Contents, error) {
 			return nil
 		}
 		hash := sha256.New()
+		var text bytes.Buffer
+		if isStateToCompare(name) {
+			room -= h.Size
+			if room < 0 {
+				return fmt.Errorf("its positions and checksum files have more than %d MiB", maxTexts>>20)
+			}
+			data = io.TeeReader(data, &text)
+		}
 		if err := c.add(name, h.Size, io.TeeReader(data, hash)); err != nil {
 			return err
 		}
-		c.entries[name], sums = entry{size: h.Size, sum: [sha256.Size]byte(hash.Sum(nil))}, appendSum(sums, name, hash.Sum(nil))
+		c.entries[name] = entry{mode: h.Mode, size: h.Size, sum: [sha256.Size]byte(hash.Sum(nil)), text: text.Bytes()}
+		sums = appendSum(sums, name, hash.Sum(nil))
 		return nil
 	})
 	_, hasEnded := c.entries[sumsName]
@@ -158,6 +173,14 @@ func Verify(ctx context.Context, r io.Reader) (*Contents, error) {
 	}
 	return c, nil
 }
+
+func isStateToCompare(name string) bool {
+	return name == layout.KeysMark || name == ledger.StorePath(ledger.Identity) || daymerge.NeedsText(name)
+}
+
+// Text returns the content of a small file that a restore doesn't take back as it is: the highest
+// agent id, the register of nodes, a position or a checksum file. It returns nil for other files.
+func (c *Contents) Text(name string) []byte { return c.entries[name].text }
 
 // add reads a member to its end, and counts it.
 func (c *Contents) add(name string, size int64, data io.Reader) (err error) {

@@ -80,20 +80,17 @@ func TestRestore_IntoHome(t *testing.T) {
 	const day, position = "logs/alerts/2026/Jan/ossec-alerts-0", "queue/db/testudo-notifications/"
 	archive, _, err := write(t, fill(t, t.TempDir(),
 		"etc/ossec.conf", "old", "etc/identity.json", "old", "etc/odd\n\\name", "odd", senderCounter, "7:5:", "queue/masters/vote", "old",
-		day+"1.json", "a", day+"2.json", "b", day+"3.json", "c", day+"4.json", "d", day+"5.json", "e", position+"a", "old", position+"b", "old"))
+		day+"1.json", "a", day+"2.json", "b", day+"4.json", "d", position+"a", "old", position+"b", "old"))
 	must(t, err)
 	dir := fill(t, t.TempDir(),
 		"etc/ossec.conf", "new", "etc/identity.json", "new", "etc/shared/later/agent.conf", "new", "queue/db/global.db-wal", "new", "queue/masters/vote", "new", "notes", "new",
-		day+"1.json.gz", zip("a and more"), day+"5.json.gz", zip("other"), day+"2.json", "b and more", day+"3.json", "other", position+"a", "new")
+		day+"1.json.gz", zip("a and more"), day+"2.json", "b and more", position+"a", "new")
 	r := restore(t, archive, Target{Dir: dir, Keep: []string{"etc/identity.json"}})
 	expect(t, dir,
 		"etc/ossec.conf", "old", "etc/identity.json", "new", "etc/odd\n\\name", "odd", "etc/shared/later/agent.conf", "", "queue/db/global.db-wal", "",
 		"queue/masters/vote", "new", "notes", "new", senderCounter, "1000007:0:", position+"a", "new", position+"b", "old",
-		day+"1.json", "", day+"2.json", "b and more", day+"3.json", "other", day+"3.json.restored", "c", day+"4.json", "d", day+"5.json.restored", "e")
+		day+"1.json", "", day+"2.json", "b and more", day+"4.json", "d")
 	expect(t, filepath.Join(dir, r.KeptIn), "etc/ossec.conf", "new", "etc/shared/later/agent.conf", "new", "queue/db/global.db-wal", "new")
-	if !slices.Equal(r.Conflicts, []string{day + "3.json", day + "5.json"}) {
-		t.Errorf("conflicts: %v", r.Conflicts)
-	}
 }
 
 func TestRestore_RootRefusesTheAccountsLinks(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/ops/daymerge"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -28,7 +29,7 @@ func (k Kind) classOf(name string) layout.Class {
 // Kubernetes keeps its versions of a ConfigMap in directories that begin with two dots.
 func isScratch(base string) bool {
 	return base == "lost+found" || strings.HasPrefix(base, "..") || strings.HasPrefix(base, ".#") ||
-		strings.HasPrefix(base, TempPrefix) || atomicfile.IsTemporary(base)
+		strings.HasPrefix(base, TempPrefix) || strings.HasPrefix(base, daymerge.TempPrefix) || atomicfile.IsTemporary(base)
 }
 
 // isContent reports whether an archive of this kind may hold a path.
@@ -67,7 +68,7 @@ func isBelow(name string, patterns ...string) bool {
 }
 
 // walker visits the files and directories of a home. It follows the links that a node follows
-// (docs/reference/home.md#directories-on-another-disk), and skips sockets and pipes.
+// (docs/reference/home.md#directories-on-another-disk), and skips sockets, pipes and backups.
 type walker struct {
 	root  confine.Dir
 	wants func(name string) bool
@@ -113,7 +114,7 @@ func (w walker) enter(name string) error {
 		}
 		info, err = w.root.Stat(name)
 	}
-	if err != nil || !info.IsDir() && !info.Mode().IsRegular() {
+	if err != nil || !info.IsDir() && !info.Mode().IsRegular() || isBackup(w.root, name, info) {
 		return err
 	}
 	if err := w.visit(name, info); err != nil || !info.IsDir() {

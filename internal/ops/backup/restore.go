@@ -3,7 +3,7 @@ package backup
 import (
 	"archive/tar"
 	"bytes"
-	"compress/gzip"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -23,6 +23,7 @@ import (
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/ops/daymerge"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
@@ -34,9 +35,6 @@ const (
 	// whose number it has seen, so a restore skips counterMargin steps of 9,997 messages each.
 	senderCounter = layout.CountersDir + "/sender_counter"
 	counterMargin = 1_000_000
-
-	// ConflictSuffix is added to the name of restored alerts if the home has others under that name.
-	ConflictSuffix = ".restored"
 
 	// unfinishedMark exists from a restore's first change until all its changes are on disk.
 	unfinishedMark = layout.DatabaseBackupDir + "/restore-unfinished"
@@ -59,15 +57,18 @@ type Target struct {
 	Dir   string
 	Keep  []string          // files that stay as they are, if the home has them
 	Extra map[string][]byte // files to write first, in place of the archive's
+	Drop  []string          // files to delete, even if the archive has them
+
+	IsSameDisk bool // the home has run on since the backup
 }
 
 // Result says what a restore has done. Paths are relative to the home.
 type Result struct {
-	Written   int      `json:"written"`
-	Deleted   int      `json:"deleted"`
-	KeptIn    string   `json:"kept_in,omitempty"`   // has copies of the replaced and deleted files
-	Conflicts []string `json:"conflicts,omitempty"` // see ConflictSuffix
-	ReadOnly  []string `json:"read_only,omitempty"` // files that differ, but are on a read-only mount
+	Written  int      `json:"written"`
+	Deleted  int      `json:"deleted"`
+	KeptIn   string   `json:"kept_in,omitempty"`   // has copies of the replaced and deleted files
+	ReadOnly []string `json:"read_only,omitempty"` // files that differ, but are on a read-only mount
+	daymerge.Outcome
 }
 
 type restorer struct {
@@ -77,8 +78,9 @@ type restorer struct {
 	root     confine.Dir
 	forRoot  confine.Dir // views of root
 	forNode  confine.Dir
-	owner    owned.Owner       // of the home
-	writeAs  map[string]string // the archive's files that are still to write, with their new names
+	owner    owned.Owner // of the home
+	days     *daymerge.Merge
+	pending  map[string]bool // the archive's files that are still to write
 	replaced []string
 	surplus  []string // directories before their content
 }
@@ -102,27 +104,14 @@ func (c *Contents) CheckEmpty(dir string) error {
 
 // Restore writes the archive that c describes into a home. Before it changes a file, it has
 // copied all that it will replace or delete. An interrupted restore can be repeated.
-func (c *Contents) Restore(ctx context.Context, archive io.Reader, t Target) (_ Result, err error) {
-	r := &restorer{Target: t, archive: c, owner: home.Owner(t.Dir), writeAs: map[string]string{}}
-	if r.root, err = home.Open(t.Dir); err != nil {
+func (c *Contents) Restore(ctx context.Context, archive io.ReadSeeker, t Target) (Result, error) {
+	r, err := c.newRestorer(t)
+	if err != nil {
 		return Result{}, err
 	}
 	defer r.root.Close()
-	r.forRoot, r.forNode = home.ForRoot(r.root), home.ForNode(r.root)
-	if err = r.plan(); err == nil {
-		err = r.checkLinks()
-	}
-	if err == nil {
-		err = r.keepOld(ctx)
-	}
-	if err == nil {
-		err = r.mark()
-	}
-	if err != nil {
-		if r.KeptIn != "" { // the copies may have filled the disk
-			err = errors.Join(err, r.root.RemoveAll(r.KeptIn))
-		}
-		return Result{}, fmt.Errorf("%w; no file was replaced", err)
+	if err := r.prepare(ctx, archive); err != nil {
+		return Result{}, fmt.Errorf("%w; no file was replaced", errors.Join(err, r.discard()))
 	}
 	if err = errors.Join(r.apply(ctx, archive), r.sync()); err == nil {
 		err = r.root.Remove(unfinishedMark)
@@ -136,25 +125,64 @@ func (c *Contents) Restore(ctx context.Context, archive io.Reader, t Target) (_ 
 	return r.Result, err
 }
 
-// Preview returns the home's files that Restore would replace and delete, sorted. It changes
-// nothing, so the node may be running.
+func (c *Contents) newRestorer(t Target) (*restorer, error) {
+	root, err := home.Open(t.Dir)
+	if err != nil {
+		return nil, err
+	}
+	return &restorer{
+		Target: t, archive: c, owner: home.Owner(t.Dir), pending: map[string]bool{},
+		root: root, forRoot: home.ForRoot(root), forNode: home.ForNode(root),
+	}, nil
+}
+
+// prepare takes all steps that leave the home usable if they fail.
+func (r *restorer) prepare(ctx context.Context, archive io.ReadSeeker) error {
+	if err := daymerge.Finish(r.root); err != nil {
+		return err
+	}
+	if err := r.plan(); err != nil {
+		return err
+	}
+	if err := r.checkLinks(); err != nil {
+		return err
+	}
+	if err := r.checkSpace(r.days.Needed); err != nil {
+		return err
+	}
+	if err := r.receiveDays(ctx, archive); err != nil {
+		return err
+	}
+	if err := r.stageDays(ctx); err != nil {
+		return err
+	}
+	return r.mark()
+}
+
+// Preview returns the home's files that Restore would replace and delete, sorted. It fails if the
+// space is too little. It changes nothing, so the node may be running.
 func (c *Contents) Preview(t Target) (replaced, deleted []string, err error) {
 	if _, err := os.Stat(t.Dir); errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, nil
+		r := &restorer{Target: t, archive: c, pending: map[string]bool{}}
+		for name := range c.entries {
+			r.pending[name] = true
+		}
+		return nil, nil, r.checkSpace(nil)
 	}
-	r := &restorer{Target: t, archive: c, writeAs: map[string]string{}}
-	if r.root, err = home.Open(t.Dir); err != nil {
+	r, err := c.newRestorer(t)
+	if err != nil {
 		return nil, nil, err
 	}
 	defer r.root.Close()
 	if err := r.plan(); err != nil {
 		return nil, nil, err
 	}
+	err = r.checkSpace(r.days.Needed)
 	files := func(names []string) []string {
 		slices.Sort(names)
 		return slices.DeleteFunc(names, func(name string) bool { return !r.isReported(name) })
 	}
-	return files(r.replaced), files(r.surplus), nil
+	return files(r.replaced), files(r.surplus), err
 }
 
 // isReported reports whether the home has name, and it is neither a directory nor a database's journal.
@@ -173,9 +201,13 @@ func (r *restorer) mark() error {
 
 // plan decides which files to write and which to delete.
 func (r *restorer) plan() error {
+	if err := r.planDays(); err != nil {
+		return err
+	}
 	for _, name := range slices.Sorted(maps.Keys(r.archive.entries)) {
 		class, e := r.archive.Kind.classOf(name), r.archive.entries[name]
-		if _, isExtra := r.Extra[name]; isExtra || e.isDir || !r.archive.Kind.isContent(name) {
+		_, isExtra := r.Extra[name]
+		if isExtra || e.isDir || r.days.Takes(name) || slices.Contains(r.Drop, name) || !r.archive.Kind.isContent(name) {
 			continue
 		}
 		info, err := r.root.Stat(name)
@@ -183,22 +215,17 @@ func (r *restorer) plan() error {
 		switch {
 		case err != nil && !isMissing:
 			return err
-		case isMissing && isAlertFile(name) && r.exists(name+".gz"): // the node may have compressed the file since
-			if !r.beginsWith(name+".gz", e, true) {
-				r.addConflict(name)
-			}
 		case !isMissing && class == layout.History && (info.Size() > 0 || e.size == 0):
-			if isAlertFile(name) && !r.beginsWith(name, e, false) {
-				r.addConflict(name)
-			}
+		case !isMissing && isBackup(r.root, name, info):
 		case !isMissing && slices.Contains(r.Keep, name):
-		case !isMissing && info.Size() == e.size && !isDatabase(name) && name != senderCounter && r.beginsWith(name, e, false):
+		case !isMissing && info.Size() == e.size && !isDatabase(name) && name != senderCounter && r.beginsWith(name, e):
 		case r.isReadOnly(name):
 			r.ReadOnly = append(r.ReadOnly, name)
 		case isMissing:
-			r.writeAs[name] = name
+			r.pending[name] = true
 		default:
-			r.writeAs[name], r.replaced = name, append(r.replaced, name)
+			r.pending[name] = true
+			r.replaced = append(r.replaced, name)
 		}
 	}
 	r.replaced = slices.AppendSeq(r.replaced, maps.Keys(r.Extra))
@@ -210,7 +237,9 @@ func (r *restorer) plan() error {
 		},
 		visit: func(name string, info fs.FileInfo) error {
 			e, isArchived := r.archive.entries[name]
-			if (!isArchived || e.isDir != info.IsDir()) && name != senderCounter && (info.Mode().IsRegular() || info.IsDir() && strings.Count(name, "/") > 1) {
+			_, isExtra := r.Extra[name]
+			isWanted := isArchived && e.isDir == info.IsDir() && !slices.Contains(r.Drop, name)
+			if !isWanted && !isExtra && name != senderCounter && (info.Mode().IsRegular() || info.IsDir() && strings.Count(name, "/") > 1) {
 				r.surplus = append(r.surplus, name)
 			}
 			return nil
@@ -225,7 +254,7 @@ func (r *restorer) checkLinks() error {
 		return nil
 	}
 	checked := map[string]bool{".": true}
-	for _, name := range slices.Concat(slices.Collect(maps.Values(r.writeAs)), r.replaced, r.surplus, []string{unfinishedMark}) {
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(r.pending)), r.days.Paths(), r.replaced, r.surplus, []string{unfinishedMark}) {
 		for dir := path.Dir(name); !checked[dir]; dir = path.Dir(dir) {
 			checked[dir] = true
 			var s unix.Stat_t
@@ -242,10 +271,6 @@ func (r *restorer) exists(name string) bool {
 	return err == nil
 }
 
-func (r *restorer) addConflict(name string) {
-	r.writeAs[name], r.Conflicts = name+ConflictSuffix, append(r.Conflicts, name)
-}
-
 // isReadOnly reports whether name is on a read-only mount, or would be if it existed.
 func (r *restorer) isReadOnly(name string) bool {
 	err := unix.Access(filepath.Join(r.Dir, name), unix.W_OK)
@@ -256,20 +281,14 @@ func (r *restorer) isReadOnly(name string) bool {
 }
 
 // beginsWith reports whether a file of the home begins with the content of e.
-func (r *restorer) beginsWith(name string, e entry, isCompressed bool) bool {
+func (r *restorer) beginsWith(name string, e entry) bool {
 	f, err := r.root.Open(name)
 	if err != nil {
 		return false
 	}
 	defer f.Close()
-	var data io.Reader = f
-	if isCompressed {
-		if data, err = gzip.NewReader(f); err != nil {
-			return false
-		}
-	}
 	hash := sha256.New()
-	_, err = io.CopyN(hash, data, e.size)
+	_, err = io.CopyN(hash, f, e.size)
 	return err == nil && bytes.Equal(hash.Sum(nil), e.sum[:])
 }
 
@@ -296,6 +315,9 @@ func (r *restorer) keepOld(ctx context.Context) error {
 }
 
 func (r *restorer) apply(ctx context.Context, archive io.Reader) error {
+	if err := r.days.Commit(); err != nil {
+		return err
+	}
 	for _, name := range slices.Backward(r.surplus) {
 		isCounted := r.isReported(name)
 		if err := r.root.Remove(name); err == nil {
@@ -309,24 +331,25 @@ func (r *restorer) apply(ctx context.Context, archive io.Reader) error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Extra)) {
-		if err := r.writeText(name, &tar.Header{Mode: 0o640, Uid: -1}, r.Extra[name]); err != nil {
+		h := &tar.Header{Mode: cmp.Or(r.archive.entries[name].mode, 0o640), Uid: -1}
+		if err := r.writeText(name, h, r.Extra[name]); err != nil {
 			return err
 		}
 	}
 	err := eachMember(ctx, archive, func(name string, h *tar.Header, data io.Reader) error {
-		target, wanted := r.writeAs[name]
-		delete(r.writeAs, name)
+		wanted := r.pending[name]
+		delete(r.pending, name)
 		switch {
 		case h.Typeflag == tar.TypeDir && r.archive.Kind.classOf(name) != layout.LeftOut && !r.exists(name) && !r.isReadOnly(name):
 			return atomicfile.MakeDirs(r.viewFor(name, h), name, fs.FileMode(h.Mode).Perm())
 		case name == senderCounter && wanted:
 			return r.writeText(name, h, []byte(r.nextCounter(data).String()))
 		case wanted:
-			return r.write(target, h, data, r.archive.entries[name])
+			return r.write(name, h, data, r.archive.entries[name])
 		}
 		return nil
 	})
-	if err == nil && len(r.writeAs) > 0 {
+	if err == nil && len(r.pending) > 0 {
 		return errors.New("the archive has changed since it was verified")
 	}
 	return err
@@ -367,7 +390,7 @@ func (r *restorer) write(name string, h *tar.Header, data io.Reader, want entry)
 	o := atomicfile.Options{Mode: fs.FileMode(h.Mode).Perm()}
 	if size, err := atomicfile.WriteFrom(r.viewFor(name, h), name, data, o); err != nil {
 		return err
-	} else if size != want.size || !r.beginsWith(name, want, false) {
+	} else if size != want.size || !r.beginsWith(name, want) {
 		return fmt.Errorf("%s differs from the verified archive; check the disk and the archive", name)
 	}
 	r.Written++

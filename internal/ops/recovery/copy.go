@@ -15,20 +15,25 @@ import (
 )
 
 // AddDatabaseBackup copies a backup of the agent database into the home, because the node reads
-// only its own directory. The same backup may be there already.
-func AddDatabaseBackup(dir string, f *os.File) error {
-	name := filepath.Join(layout.DatabaseBackupDir, filepath.Base(f.Name()))
-	err := writeForNode(dir, name, func(w io.Writer) error {
-		_, err := io.Copy(w, f)
-		return err
-	})
-	if err != nil && !errors.Is(err, os.ErrExist) {
+// only its own directory. The same backup may be there already. base is the name that it gets.
+func AddDatabaseBackup(dir, base string, f *os.File) error {
+	name := filepath.Join(layout.DatabaseBackupDir, base)
+	err := writeForNode(dir, name, CopyOf(f))
+	if !errors.Is(err, os.ErrExist) {
 		return err
 	}
 	if own := filepath.Join(dir, name); !haveSameContent(f.Name(), own) {
 		return fmt.Errorf("%s is another backup with the same name; move it away first", own)
 	}
 	return nil
+}
+
+// CopyOf returns a function that writes the rest of r.
+func CopyOf(r io.Reader) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := io.Copy(w, r)
+		return err
+	}
 }
 
 // writeForNode writes a new file that only the node's account can read. name is relative to dir.

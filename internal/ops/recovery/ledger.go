@@ -42,14 +42,6 @@ func saveLedger(ctx context.Context, s backup.Source) error {
 	})
 }
 
-// IsLedger reports whether a file is a backup of only the replicated state.
-func IsLedger(f io.ReaderAt) bool {
-	const firstName = "backup.json\x00" // in that tar archive
-	head := make([]byte, len(firstName))
-	_, _ = f.ReadAt(head, 0) // a short file is reported as an archive that is cut off
-	return string(head) == firstName
-}
-
 // CheckLedger returns an error unless a node of the given cluster runs in dir. cluster is "" if
 // the backup in file doesn't name it.
 func CheckLedger(ctx context.Context, dir, file, cluster string) error {

@@ -29,6 +29,7 @@ import (
 type Options struct {
 	Dir      string // empty, or the home of the same node
 	KeysFile string // a client.keys that a fixed master gets instead of the archive's, or ""
+	Keys     []byte // the content of KeysFile if that is a pipe; a file is read after the node has stopped
 	Caller   localnode.Caller
 }
 
@@ -55,7 +56,7 @@ func NewPlan(ctx context.Context, archive *Archive, o Options) (p *Plan, err err
 		return nil, fmt.Errorf("the node in %s runs in the foreground, in a container or with flags of its own, so this command couldn't start it again; end it with 'testudo stop' first", o.Dir)
 	}
 	if p.Replaced, p.Deleted, err = archive.Preview(p.target); err != nil {
-		return nil, fmt.Errorf("compare %s with the archive: %w", o.Dir, err)
+		return nil, fmt.Errorf("nothing was changed in %s: %w", o.Dir, err)
 	}
 	return p, nil
 }
@@ -68,29 +69,38 @@ func (p *Plan) UndoesRevocations() bool {
 	return p.archive.Key != "" && !slices.Contains(p.target.Keep, ledger.StorePath(ledger.Identity))
 }
 
-// LostAgents returns the ID and name of each agent whose key the home has now, and won't have
-// afterwards.
-func (p *Plan) LostAgents() []string {
+// ChangedAgents returns the ID and name of each agent that loses its key, and of each removed one
+// that gets its key back. A new disk knows neither.
+func (p *Plan) ChangedAgents() (lost, returning []string) {
 	keys, _ := os.ReadFile(filepath.Join(p.Dir, layout.Keys)) // an empty directory has none
 	newer, restored := agentsIn(keys), p.archive.Keys
 	if p.KeysFile != "" {
 		restored = p.target.Extra[layout.Keys]
 	}
+	knowsRemovals := p.target.IsSameDisk || len(newer) > 0
 	for agent := range agentsIn(restored) {
+		if knowsRemovals && !newer[agent] {
+			returning = append(returning, agent)
+		}
 		delete(newer, agent)
 	}
-	return slices.Sorted(maps.Keys(newer))
+	slices.Sort(returning)
+	return slices.Sorted(maps.Keys(newer)), returning
 }
 
+// IsSameDisk reports whether the home has run on since the backup.
+func (p *Plan) IsSameDisk() bool { return p.target.IsSameDisk }
+
 func (p *Plan) renewTarget() (err error) {
-	if p.target, err = targetFor(p.Dir, p.archive.Contents, p.KeysFile); err != nil {
+	if p.target, err = targetFor(p.Options, p.archive.Contents); err != nil {
 		return fmt.Errorf("can't restore %s: %w", screen.Printable(p.archive.Node), err)
 	}
 	return nil
 }
 
 // targetFor checks that the archive fits the home, and decides which of the home's files stay.
-func targetFor(dir string, b *backup.Contents, keysFile string) (t backup.Target, err error) {
+func targetFor(o Options, b *backup.Contents) (t backup.Target, err error) {
+	dir := o.Dir
 	t = backup.Target{Dir: dir, Extra: map[string][]byte{}}
 	now, hasElection := localnode.Describe(dir), replica.HasState(filepath.Join(dir, layout.MastersDir))
 	isSame := now.Node == b.Node && (now.Kind == "" || now.Cluster == b.Cluster && (now.Kind == backup.Witness) == (b.Kind == backup.Witness))
@@ -107,12 +117,10 @@ func targetFor(dir string, b *backup.Contents, keysFile string) (t backup.Target
 	case b.Kind != backup.Master && now.Kind == backup.Master && isUsed:
 		err = fmt.Errorf("it was a %s then and is a fixed master now, so its cluster would lose its master and the newer keys; "+
 			"use a backup that it made as a fixed master, or, to rebuild the earlier cluster, stop it and give an empty directory with --home", b.Kind)
-	case keysFile != "" && b.Kind != backup.Master:
+	case o.KeysFile != "" && b.Kind != backup.Master:
 		err = errors.New("--keys is only for a fixed master")
-	case keysFile != "":
-		if t.Extra[layout.Keys], err = os.ReadFile(keysFile); err == nil && len(agentsIn(t.Extra[layout.Keys])) == 0 {
-			err = fmt.Errorf("%s has no agents' keys", keysFile)
-		}
+	case o.KeysFile != "":
+		t.Extra[layout.Keys], err = o.readKeys()
 	}
 	if err == nil && !localnode.HasConf(dir) && !identity.Exists(dir) {
 		err = b.CheckEmpty(dir)
@@ -135,7 +143,22 @@ func targetFor(dir string, b *backup.Contents, keysFile string) (t backup.Target
 	if err != nil {
 		return t, err
 	}
+	if err := endTokens(&t, b); err != nil {
+		return t, err
+	}
+	keepUsedIDs(&t, b)
 	return withRecordOfAlerts(t, now, b.Manifest)
+}
+
+func (o Options) readKeys() (keys []byte, err error) {
+	keys = o.Keys
+	if keys == nil {
+		keys, err = os.ReadFile(o.KeysFile)
+	}
+	if err == nil && len(agentsIn(keys)) == 0 {
+		err = fmt.Errorf("%s has no agents' keys", o.KeysFile)
+	}
+	return keys, err
 }
 
 // moveTime is how long a node that was stopped for its backup is assumed to stay stopped.
@@ -149,6 +172,7 @@ func withRecordOfAlerts(t backup.Target, now, b backup.Manifest) (_ backup.Targe
 	switch {
 	case b.Kind == backup.Witness:
 	case isSameDisk && backup.CheckFinished(t.Dir) == nil:
+		t.IsSameDisk = true
 		t.Keep = append(t.Keep, ledger.StorePath(ledger.Holdings), ledger.ChangesPath(ledger.Holdings))
 	case !isMove:
 		note := holdings.Restore{Node: b.Node, Made: b.Made, Restored: time.Now(), HasRecords: b.Kind == backup.Master}

@@ -33,7 +33,7 @@ type Restored struct {
 
 // Apply restores the home from content, the bytes of the plan's archive. It stops a running node
 // and starts it again. If only that start fails, Apply returns the outcome together with the error.
-func (p *Plan) Apply(ctx context.Context, content io.Reader) (*Restored, error) {
+func (p *Plan) Apply(ctx context.Context, content io.ReadSeeker) (*Restored, error) {
 	if p.IsRunning() {
 		if err := p.process.Stop(ctx); err != nil {
 			return nil, err
@@ -66,7 +66,7 @@ func (p *Plan) Apply(ctx context.Context, content io.Reader) (*Restored, error) 
 }
 
 // writeHome creates the home if necessary, and restores its files.
-func writeHome(ctx context.Context, archive *backup.Contents, content io.Reader, t backup.Target) (result backup.Result, err error) {
+func writeHome(ctx context.Context, archive *backup.Contents, content io.ReadSeeker, t backup.Target) (result backup.Result, err error) {
 	isNew := !localnode.HasConf(t.Dir) && !identity.Exists(t.Dir)
 	if err := home.MakeFor(t.Dir, isNew, archive.Kind == backup.Witness); err != nil {
 		return result, err

@@ -177,6 +177,7 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 		}
 		return doctor.Examine(ctx, dir)
 	}
+	r.mergeSetAside(process)
 	for {
 		ctx, stop := context.WithCancel(process)
 		o.Config, o.Metrics, o.StartFailure = r.Config, r.metrics, r.Failure

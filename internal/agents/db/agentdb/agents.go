@@ -78,6 +78,16 @@ func (s *Store) DeleteRemovedAgent(ctx context.Context, id agent.ID) error {
 	return s.write(ctx, true, func(t *tx) error { return t.deleteAgent(id) })
 }
 
+// DeleteFormerHolder is like DeleteRemovedAgent for the id of a key, but keeps a row that has this key.
+func (s *Store) DeleteFormerHolder(ctx context.Context, key agent.Key) error {
+	return s.write(ctx, true, func(t *tx) error {
+		if r, exists := t.get(key.ID); !exists || r.key == HashKey(key.Secret.Reveal()) {
+			return nil
+		}
+		return t.deleteAgent(key.ID)
+	})
+}
+
 func (t *tx) deleteAgent(id agent.ID) error {
 	t.labelsChanged = true
 	if err := t.exec("DELETE FROM agent WHERE id = ?1", int64(id)); err != nil {

@@ -88,6 +88,12 @@ func readBackupComment(path string) (made, order int64, err error) {
 	return made, order, err
 }
 
+// NameForImport returns a free name in dir for a backup that has come without one.
+func NameForImport(dir string) string {
+	others, _ := ListBackups(dir) // writing the backup reports an unusable directory
+	return nextBackup(others, time.Now(), "-imported").Name
+}
+
 // nextBackup returns the description of a new backup that sorts after the others. If
 // the name for the current second is taken, it uses the next free second.
 func nextBackup(others []BackupInfo, now time.Time, tag string) BackupInfo {

@@ -97,6 +97,7 @@ func (r *Reconciler) apply(ctx context.Context, diff *keyDiff, d damage, recent 
 		gone = slices.DeleteFunc(gone, func(id agent.ID) bool { return expected[id] })
 	}
 	gone = r.release(d, gone, r.rows(), now)
+	replaced, replaceErr := r.removeFormerHolders(ctx, diff)
 	// A new worker gets the groups just after the keys. Once they exist, each further row is written
 	// together with its membership, which halves the work.
 	added, addErr := r.insert(ctx, diff, recent, func() error {
@@ -105,13 +106,13 @@ func (r *Reconciler) apply(ctx context.Context, diff *keyDiff, d damage, recent 
 		}
 		return r.updateGroups(ctx, result)
 	})
-	named, nameErr := diff.eachKey(ctx, diff.renamed, func(key agent.Key) error { return r.cfg.Agents.RenameAgent(ctx, key.ID, key.Name) })
+	named, nameErr := r.rename(ctx, diff)
 	keyed, keyErr := diff.eachKey(ctx, diff.newKeys, func(key agent.Key) error { return r.cfg.Agents.SetKey(ctx, key) })
 	removed, removeErr := each(ctx, gone, func(id agent.ID) error { return r.remove(ctx, diff.text, id) })
-	result.AgentsAdded, result.AgentsRenamed, result.AgentsRemoved = len(added), len(named), len(removed)
+	result.AgentsAdded, result.AgentsRenamed, result.AgentsRemoved = len(added), len(named), len(removed)+replaced
 	result.KeysUpdated = len(keyed)
 	forget(r.extra, removed)
-	return errors.Join(wrap("insert agents", addErr), wrap("rename agents", nameErr), wrap("update keys", keyErr), wrap("delete agents", removeErr))
+	return errors.Join(wrap("insert agents", addErr), wrap("rename agents", nameErr), wrap("update keys", keyErr), wrap("delete agents", errors.Join(replaceErr, removeErr)))
 }
 
 // rows returns the number of agents in the database, without agent 0.
@@ -220,10 +221,16 @@ func each(ctx context.Context, ids []agent.ID, do func(id agent.ID) error) (done
 // row is returned; leftover files are harmless and are just logged.
 func (r *Reconciler) remove(ctx context.Context, text *keytable.Text, id agent.ID) error {
 	name, _, _ := r.cfg.Agents.Registration(id)
-	_, used := text.Find(keytable.Name, name, nil)
 	if err := r.cfg.Agents.DeleteAgent(ctx, id); err != nil {
 		return err
 	}
+	r.removeData(ctx, text, id, name)
+	return nil
+}
+
+// removeData deletes everything of an agent but its row.
+func (r *Reconciler) removeData(ctx context.Context, text *keytable.Text, id agent.ID, name string) {
+	_, used := text.Find(keytable.Name, name, nil)
 	var errs []error
 	if r.cfg.Removed != nil {
 		errs = append(errs, r.cfg.Removed(ctx, id))
@@ -239,5 +246,4 @@ func (r *Reconciler) remove(ctx context.Context, text *keytable.Text, id agent.I
 			r.log.Warn("Can't delete some files of a removed agent.", slog.String("agent", id.String()), slog.Any("error", err))
 		}
 	}
-	return nil
 }

@@ -56,7 +56,7 @@ func TestAgents_RowFollowsKey(t *testing.T) {
 		{"appended", "001 web any aaaa\n", "aaaa", Result{KeysUpdated: 1}},
 		{"cut off", "001 web any aaa", "aaaa", Result{}},
 		{"another key", "001 web any bbbb\n", "bbbb", Result{KeysUpdated: 1}},
-		{"another name and key", "001 db any cccc\n", "cccc", Result{AgentsRenamed: 1, KeysUpdated: 1}},
+		{"another name and key", "001 db any cccc\n", "cccc", Result{AgentsRemoved: 1, AgentsAdded: 1}},
 		{"a second line for the id", "001 db any cccc\n1 db any dddd\n", "cccc", Result{}},
 	} {
 		w.put(layout.Keys, step.line)

@@ -251,3 +251,7 @@ func keyLines(first, n int) string {
 	}
 	return b.String()
 }
+
+func (s *fakeDatabase) DeleteFormerHolder(ctx context.Context, key agent.Key) error {
+	return s.DeleteAgent(ctx, key.ID)
+}

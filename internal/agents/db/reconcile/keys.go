@@ -44,6 +44,8 @@ type keyDiff struct {
 	renamed []agent.ID // rows with another name
 	newKeys []agent.ID // rows with another key
 	extra   []agent.ID // rows without a key
+
+	passedOn []agent.ID // rows with another name and key, which belong to former holders of their ids
 }
 
 // suspects compares all rows with all keys, and returns the agents that may differ.
@@ -91,6 +93,10 @@ func (r *Reconciler) compare(text *keytable.Text, ids []agent.ID) *keyDiff {
 			diff.missing = append(diff.missing, id)
 		case hasRow && !hasKey:
 			diff.extra = append(diff.extra, id)
+		case hasRow && key.Name != name && hash != agentdb.HashKey("") && hash != agentdb.HashKey(key.Secret.Reveal()):
+			if l.At+len(l.Text) != size { // see below
+				diff.passedOn = append(diff.passedOn, id)
+			}
 		case hasRow:
 			if key.Name != name {
 				diff.renamed = append(diff.renamed, id)

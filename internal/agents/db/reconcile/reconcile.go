@@ -33,6 +33,8 @@ type Agents interface {
 	// SetKey stores the key and the address of an existing agent.
 	SetKey(ctx context.Context, key agent.Key) error
 	DeleteAgent(ctx context.Context, id agent.ID) error
+	// DeleteFormerHolder deletes the row with the id of a key, unless the row has this key.
+	DeleteFormerHolder(ctx context.Context, key agent.Key) error
 }
 
 // Groups gives access to the group table.
@@ -92,6 +94,8 @@ type Config struct {
 	// Removed is called for each agent whose row was deleted, to delete the agent's own
 	// database. It may be nil.
 	Removed func(ctx context.Context, id agent.ID) error
+	// Renamed gets the earlier names of agents, before their rows are renamed. It may be nil.
+	Renamed func(former map[agent.ID]string) error
 	// Databases gives access to the agents' own databases, to delete leftover ones. It
 	// may be nil.
 	Databases Databases

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 
 	"testudo/internal/platform/sqlitedb"
 )
@@ -29,6 +30,8 @@ var (
 type DB struct {
 	path string
 	turn chan struct{} // holds a token while a request has the file open
+
+	agents atomic.Pointer[map[int32]bool] // the agents that may have tasks; nil if unknown
 }
 
 // New returns the database at path. It doesn't touch the file. If path is empty, every

@@ -49,6 +49,7 @@ func (db *DB) Add(ctx context.Context, t Task) (id int64, err error) {
 		err := sqlitedb.Exec(c, `INSERT INTO TASKS (AGENT_ID, NODE, MODULE, COMMAND, CREATE_TIME, STATUS)
 			VALUES (?1, ?2, ?3, ?4, ?5, ?6)`, t.Agent, t.Node, t.Module, t.Command, t.Created, Pending)
 		id = c.LastInsertRowID()
+		db.agents.Store(nil)
 		return err
 	})
 	return id, err
@@ -163,5 +164,26 @@ func (db *DB) Expire(ctx context.Context, now, limit int64) (next int64, err err
 func (db *DB) DeleteUntil(ctx context.Context, created int64) error {
 	return db.write(ctx, func(c *sqlitedb.Conn) error {
 		return sqlitedb.Exec(c, `DELETE FROM TASKS WHERE CREATE_TIME <= ?1`, created)
+	})
+}
+
+// DeleteOf deletes the tasks of an agent. Most agents have none, and then it rarely opens the file.
+func (db *DB) DeleteOf(ctx context.Context, agent int32) error {
+	if known := db.agents.Load(); known != nil && !(*known)[agent] {
+		return nil
+	}
+	return db.write(ctx, func(c *sqlitedb.Conn) error {
+		if db.agents.Load() == nil {
+			agents := map[int32]bool{}
+			err := sqlitedb.Select(c, `SELECT DISTINCT AGENT_ID FROM TASKS`, func(row *sqlitedb.Stmt) error {
+				agents[int32(row.ColumnInt(0))] = true
+				return nil
+			})
+			if err != nil {
+				return err
+			}
+			db.agents.Store(&agents)
+		}
+		return sqlitedb.Exec(c, `DELETE FROM TASKS WHERE AGENT_ID = ?1`, agent)
 	})
 }

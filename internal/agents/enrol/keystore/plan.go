@@ -38,7 +38,8 @@ type line struct {
 func (*line) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "***") }
 
 func (s *Store) newPlan() *plan {
-	return &plan{s: s, index: map[lookup][]*line{}, gone: map[int]*line{}, highest: s.highest, now: s.o.Now().Truncate(time.Second)}
+	highest := max(s.highest, int(s.reserved.Load()))
+	return &plan{s: s, index: map[lookup][]*line{}, gone: map[int]*line{}, highest: highest, now: s.o.Now().Truncate(time.Second)}
 }
 
 // find returns the line of an agent that the plan hasn't removed, or nil.

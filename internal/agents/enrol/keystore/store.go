@@ -77,6 +77,7 @@ type Store struct {
 	modified  time.Time // if unclean: when client.keys was last written before the crash
 
 	deliveries deliveryQueue
+	reserved   atomic.Int64 // see Reserve
 
 	t       atomic.Pointer[keytable.Text] // the keys; only the writer goroutine changes them
 	recheck chan struct{}                 // Options.Table has found that the file has changed

@@ -27,6 +27,12 @@ func (d Dir) indexPath(id dayfile.ID, isCompressed bool) string {
 	return d.path(d.String() + "/" + indexDir + "/" + indexName(id, isCompressed))
 }
 
+// IndexNames returns the paths in the home that the indexes of a file may have.
+func (d Dir) IndexNames(id dayfile.ID) []string {
+	relative := Dir{Archives: d.Archives}
+	return []string{relative.indexPath(id, false), relative.indexPath(id, true)}
+}
+
 func indexName(id dayfile.ID, isCompressed bool) string {
 	if isCompressed {
 		return fmt.Sprintf("%d-%d.gz.index", id.Day, id.Number)

@@ -58,14 +58,24 @@ func newRelease() *Release {
 
 // Read reads a directory, or a ZIP or tar archive, which may be compressed with gzip.
 func Read(source string) (*Release, error) {
-	info, err := os.Stat(source)
+	file, err := os.Open(source)
 	if err != nil {
 		return nil, fmt.Errorf("%w; give a directory or a downloaded archive", err)
+	}
+	defer file.Close()
+	return ReadFile(source, file)
+}
+
+// ReadFile is like Read for a source that is open.
+func ReadFile(source string, file *os.File) (*Release, error) {
+	info, err := file.Stat()
+	if err != nil {
+		return nil, err
 	}
 	r := newRelease()
 	if info.IsDir() {
 		err = r.readDir(os.DirFS(source))
-	} else if err = r.readArchive(source, info.Size()); err == nil {
+	} else if err = r.readArchive(file, info.Size()); err == nil {
 		r.dropTopFolder()
 	}
 	if err != nil {
@@ -94,12 +104,7 @@ func (r *Release) readDir(dir fs.FS) error {
 	})
 }
 
-func (r *Release) readArchive(name string, size int64) error {
-	file, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
+func (r *Release) readArchive(file *os.File, size int64) error {
 	in := bufio.NewReader(file)
 	head, _ := in.Peek(512) // a shorter file is no tar archive
 	switch {

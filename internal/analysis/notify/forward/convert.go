@@ -13,7 +13,7 @@ import (
 // convertPosition moves the reader from a position in alerts.log to the same alert in
 // alerts.json, so that a destination keeps its backlog when its source changes.
 func (f *Forwarder) convertPosition(ctx context.Context) error {
-	old := reader{dir: f.in.dir, source: Text, lost: f.reportGap, at: f.state.position}
+	old := reader{dir: f.in.dir, source: Text, lost: f.reportGap, at: f.state.position, delivered: f.state.Delivered}
 	defer old.close()
 	record, err := old.next(ctx)
 	if record == nil {

@@ -155,6 +155,8 @@ func (f *Forwarder) deliverFrom(ctx, sending context.Context, first *Alert) bool
 func (f *Forwarder) advance() {
 	f.state.position = f.finished()
 	f.state.Trail = f.in.trail
+	f.state.Delivered = f.state.Delivered.after(f.state.position)
+	f.in.delivered = f.state.Delivered
 	f.mu.Lock()
 	f.done = f.state.position
 	f.isSettled = f.isSettled || f.atEnd

@@ -2,6 +2,7 @@ package forward
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,6 +44,8 @@ type reader struct {
 	lost   func(file string, err error) // reports that the rest of a file can't be read
 	trail  *trail                       // nil if the files are read in the order of their names
 
+	delivered *delivered // the beginnings of files that open skips; may be nil
+
 	began  position    // the start of the last record that next returned
 	at     position    // just after the last record that next returned
 	file   *os.File    // nil if at.File isn't open
@@ -72,12 +75,12 @@ func (r *reader) open(ctx context.Context) error {
 	if err := r.openStream(); err != nil {
 		return err
 	}
-	err := r.skip(ctx, want.Offset)
+	err := r.skip(ctx, cmp.Or(want.Offset, r.delivered.of(want.File)))
 	switch {
 	case err != nil:
 		r.close()
 		r.at = want
-	case r.at.Head != want.Head && want.Offset != endOffset:
+	case r.at.Head != want.Head && want.Offset != 0 && want.Offset != endOffset:
 		r.close()
 		r.at = position{File: want.File}
 		return r.openStream()

@@ -26,6 +26,8 @@ const (
 type state struct {
 	Destination string `json:"destination"` // the destination's name
 	position
+	Delivered *delivered `json:"delivered,omitempty"` // only after a restore
+
 	Trail *trail `json:"trail,omitempty"` // only of a Bulk
 	Hour  int64  `json:"hour,omitempty"`  // start of the hour to which Sent refers, in Unix time
 	Sent  int    `json:"sent,omitempty"`  // number of deliveries in that hour
@@ -106,6 +108,7 @@ func (f *Forwarder) resume() {
 	}
 	f.in.at = f.state.position
 	f.in.trail = f.state.Trail
+	f.in.delivered = f.state.Delivered
 }
 
 // load reads f.state from its file.

@@ -52,6 +52,14 @@ func (s *Store) start(d alertindex.Dir, listing *alertindex.Listing, since time.
 		return midnight, true
 	}
 	if t, ok := oldestIn(d, first); ok && t.After(midnight.Add(-week)) { // else the clock was wrong
+		for _, id := range listing.Files[1:] { // a restore adds older alerts as further files of their day
+			if id.Day != first.Day {
+				break
+			}
+			if other, ok := oldestIn(d, id); ok && other.Before(t) && !other.Before(midnight) {
+				t = other
+			}
+		}
 		return t, false
 	}
 	return midnight, false

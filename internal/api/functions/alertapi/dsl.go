@@ -59,10 +59,11 @@ func oneOf(field string, values []string, absent string) object {
 // translator turns a query into OpenSearch's language. Users' text ends up only in values.
 type translator struct {
 	fields  fieldTypes
-	node    string                                  // the node to which documents without cluster.node belong
-	agents  func(passes func(agent.ID) bool) object // selects the documents of these agents
-	members map[string]func(agent.ID) bool          // of the groups that the query names
-	notes   *problems                               // where the indexer's answer can differ
+	node    string                                    // the node to which documents without cluster.node belong
+	agents  func(passes func(agent.ID) bool) object   // selects the documents of these agents
+	ids     func(passes func(agent.ID) bool) []string // lists the ids that have documents
+	members map[string]func(agent.ID) bool            // of the groups that the query names
+	notes   *problems                                 // where the indexer's answer can differ
 	guards  guards
 
 	wordFields []string
@@ -132,7 +133,7 @@ func (t *translator) expr(e *alertquery.Expr) object {
 		return oneOf(e.Field, e.Parts, agent.Manager.String())
 	case e.Field == alertquery.AgentID:
 		passes := testOf(e)
-		return t.agents(func(id agent.ID) bool { return passes(id.String()) })
+		return oneOf(e.Field, t.ids(func(id agent.ID) bool { return passes(id.String()) }), agent.Manager.String())
 	case e.Field == alertquery.AgentName: // a device without an agent goes by its own name
 		return anyOf(t.condition(e, "agentless.host"), allOf(not(exists("agentless.host")), t.condition(e, e.Field)))
 	case e.Field != "":

@@ -23,11 +23,13 @@ type filter struct {
 
 	visible func(agent.ID) bool            // nil if all agents are visible
 	members map[string]func(agent.ID) bool // of the groups that the query names
+
+	isFormer func(id agent.ID, name string) bool
 }
 
 // newFilter returns the filter of a valid query. It ignores q.Level, which counts need to do.
 func (s *Store) newFilter(ctx context.Context, p rbac.Permissions, q *Query) (f *filter, err error) {
-	f = &filter{dir: s.dir(q.Archives), node: s.cfg.Node, members: map[string]func(agent.ID) bool{}}
+	f = &filter{dir: s.dir(q.Archives), node: s.cfg.Node, members: map[string]func(agent.ID) bool{}, isFormer: s.isFormer}
 	if f.query, err = alertquery.Parse(q.Text); err != nil {
 		return nil, err
 	}
@@ -73,6 +75,7 @@ type scanner struct {
 	hasText   bool
 	rows      []int // the matching rows, in descending order
 	isDamaged bool
+	formers   []alertquery.Truth // by source; see isFromFormer
 
 	isVisible agentSet
 	passes    []agentSet         // for each test that depends only on the agent's ID
@@ -121,6 +124,7 @@ func (s *scanner) match(f *alertindex.File, e alertindex.Extent, hasText bool) (
 	s.hasText = hasText
 	s.rows = s.rows[:0]
 	s.isDamaged = false
+	s.formers = s.formers[:0]
 	if hasText {
 		s.block = s.reader.Build(&s.extent)
 	} else if s.block, err = s.reader.Load(f, e); err != nil {
@@ -138,6 +142,9 @@ func (s *scanner) match(f *alertindex.File, e alertindex.Extent, hasText bool) (
 			continue
 		}
 		if t := b.Time(row); t < first || t > last || s.visible != nil && !s.isVisible.has(b.Agent(b.Source(row))) {
+			continue
+		}
+		if s.visible != nil && s.isFromFormer(row) {
 			continue
 		}
 		if s.level > 0 {
@@ -202,7 +209,8 @@ func (s *scanner) fill(test int, rows []alertquery.Truth) {
 		}
 	case t.Field == alertquery.AgentID || t.Op == alertquery.InGroup:
 		for row := range rows {
-			rows[row] = alertquery.Known(s.passes[test].has(b.Agent(b.Source(row))))
+			passes := s.passes[test].has(b.Agent(b.Source(row)))
+			rows[row] = alertquery.Known(passes && (t.Op != alertquery.InGroup || !s.isFromFormer(row)))
 		}
 	case b.MayHave(t.Required):
 		alertquery.Fill(rows, alertquery.Maybe)

@@ -187,7 +187,7 @@ func (in *indices) alert(ctx context.Context, who User, node string, at Position
 	for _, h := range found.Hits.Hits {
 		a = new(lineReader).alert(clearance(visible).show(restore(h.Source)), at)
 	}
-	if a == nil || visible != nil && !visible(a.Agent) {
+	if a == nil || visible != nil && (!visible(a.Agent) || in.Store.isFormer(a.Agent, a.AgentName)) {
 		if failures := p.all(); len(failures) > 0 {
 			return nil, sentence(failures[0])
 		}
@@ -195,6 +195,8 @@ func (in *indices) alert(ctx context.Context, who User, node string, at Position
 	}
 	groups, err := in.Store.cfg.Agents.GroupsOf(ctx, []agent.ID{a.Agent})
 	a.Node = node
-	a.Groups = groups[a.Agent]
+	if !in.Store.isFormer(a.Agent, a.AgentName) {
+		a.Groups = groups[a.Agent]
+	}
 	return a, err
 }

@@ -23,6 +23,7 @@ type indexerSearch struct {
 	*indices
 	*request
 	types   fieldTypes
+	formers map[string][]string // the names of former holders by id; set by agentIDs
 	visible func(agent.ID) bool // nil if all agents are visible
 	match   object              // the documents that match, whatever their level
 	groups  groupCounter
@@ -47,21 +48,22 @@ func (in *indices) newSearch(ctx context.Context, who User, r *request, supplied
 	scope := allOf(between(selected.since, selected.until), supplied)
 	ids := sync.OnceValues(func() ([]string, error) { return s.agentIDs(ctx, scope) })
 	var listErr error
-	agents := func(passes func(agent.ID) bool) object {
+	passing := func(passes func(agent.ID) bool) []string {
 		var all []string
 		all, listErr = ids()
-		return oneOf(alertquery.AgentID, slices.DeleteFunc(slices.Clone(all), func(text string) bool {
+		return slices.DeleteFunc(slices.Clone(all), func(text string) bool {
 			id, err := agent.ParseID(text)
 			return err != nil || !passes(id)
-		}), agent.Manager.String())
+		})
 	}
+	agents := func(passes func(agent.ID) bool) object { return s.withoutFormers(passing(passes)) }
 	s.visible = selected.visible
 	if s.visible != nil && r.readsQuotes() {
 		if err := s.setGuards(ctx, allOf(scope, agents(s.visible))); err != nil {
 			return nil, err
 		}
 	}
-	t := translator{fields: s.types, node: in.Store.cfg.Node, agents: agents, members: selected.members, notes: &s.notes, guards: s.guards}
+	t := translator{fields: s.types, node: in.Store.cfg.Node, agents: agents, ids: passing, members: selected.members, notes: &s.notes, guards: s.guards}
 	query, err := t.translate(selected.query)
 	s.match = allOf(scope, query)
 	if s.visible != nil {
@@ -103,13 +105,15 @@ func (in *indices) ofNodes(before map[string]time.Time) []object {
 
 // agentIDs lists the agents that have documents. The database can't, because it forgets removed agents.
 func (s *indexerSearch) agentIDs(ctx context.Context, scope object) (ids []string, err error) {
-	isCut, err := s.eachBucket(ctx, scope, []string{alertquery.AgentID}, object{}, bucketsPerPage, maxAgents, func(b tree) {
+	s.formers = map[string][]string{}
+	isCut, err := s.eachBucket(ctx, scope, []string{alertquery.AgentID, alertquery.AgentName}, object{}, bucketsPerPage, maxAgents, func(b tree) {
 		ids = append(ids, cmp.Or(b.at("key").text(alertquery.AgentID), agent.Manager.String()))
+		s.noteHolder(ids[len(ids)-1], b.at("key").text(alertquery.AgentName))
 	})
 	if isCut {
 		return nil, sentence(fmt.Sprintf("The indexer has alerts of more than %d agents in this period. Choose a shorter one.", maxAgents))
 	}
-	return ids, err
+	return slices.Compact(ids), err
 }
 
 // eachBucket visits each combination of the fields' values, page by page, with the aggregations

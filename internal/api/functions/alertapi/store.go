@@ -32,6 +32,9 @@ type StoreConfig struct {
 	IsOff         func(archives bool) bool // reports whether ossec.conf turns the JSON file off
 	RetentionDays func(archives bool) int  // 0 if nothing is deleted
 
+	// IsFormer reports whether an alert with this id and name is from another agent than the id's holder.
+	IsFormer func(id agent.ID, name string) bool
+
 	// Pending reports whether events of a period and of visible agents have been waiting for their
 	// analysis, and whether alerts of the period can't be written.
 	Pending func(since, until time.Time, visible func(agent.ID) bool) (isBehind, isUnwritten bool)
@@ -136,7 +139,9 @@ func (s *Store) addGroups(ctx context.Context, p *problems, rows []*Row) {
 		p.report("It can’t look up the agents’ groups: %v.", err)
 	}
 	for _, row := range rows {
-		row.Groups = groups[row.Agent]
+		if !s.isFormer(row.Agent, row.AgentName) {
+			row.Groups = groups[row.Agent]
+		}
 	}
 }
 
@@ -155,10 +160,12 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at Position) (a *
 		return nil, ctx.Err()
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return nil, fault.New(fault.Unspecified, "It can’t read "+d.StoredName(at.file())+": "+reason(err)+".")
-	case a == nil || visible != nil && !visible(a.Agent):
+	case a == nil || visible != nil && (!visible(a.Agent) || s.isFormer(a.Agent, a.AgentName)):
 		return nil, nil
 	}
 	groups, err := s.cfg.Agents.GroupsOf(ctx, []agent.ID{a.Agent})
-	a.Groups = groups[a.Agent]
+	if !s.isFormer(a.Agent, a.AgentName) {
+		a.Groups = groups[a.Agent]
+	}
 	return a, err
 }

@@ -186,6 +186,7 @@ func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 	if err != nil {
 		return fmt.Errorf("can't read the backup: %w", err)
 	}
+	r.amend(t)
 	reason := byOperator + "restored a backup on " + id.Name
 	if lease != nil {
 		return lease.restore(ctx, t, reason)
@@ -204,6 +205,22 @@ func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 		r.reason = reason
 		return r.replace(id.successor(s.lineage.next()), t, max(header.Term, s.term)+termGap)
 	})
+}
+
+// amend applies Config.Amend to the tables of a backup.
+func (r *Replica) amend(t *tables) {
+	if r.cfg.Amend == nil {
+		return
+	}
+	var changes []ledger.Change
+	for c := range t.all() {
+		if amended := r.cfg.Amend(c); amended.Delete || !bytes.Equal(amended.Value, c.Value) {
+			changes = append(changes, amended)
+		}
+	}
+	for _, c := range changes {
+		t.change(c)
+	}
 }
 
 // keptTables say which nodes may connect, and which alerts they hold. A master that has them keeps

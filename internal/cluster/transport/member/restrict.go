@@ -19,6 +19,8 @@ var workerCommands = []string{
 	// files
 	"syn_i_w_m_p", "syn_i_w_m", "syn_i_w_m_e", "syn_i_w_m_r", "t_in_step", "t_files", "t_failed",
 	"t_keys", "t_keys_list", "t_keys_get",
+	// makes the master skip ids, as enrolments do; see keystore.MaxReserved
+	"t_used_ids",
 	// settings, and the worker's own identity
 	"t_settings", "t_set_get", "t_id_self",
 	// agents' states, groups and events

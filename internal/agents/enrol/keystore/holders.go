@@ -1,0 +1,85 @@
+package keystore
+
+import (
+	"errors"
+	"io/fs"
+	"slices"
+	"strings"
+	"sync"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/statefile"
+)
+
+// maxNames bounds the names that are remembered for one agent.
+const maxNames = 16
+
+// renames is the content of layout.AgentNames.
+type renames struct {
+	Version int                 `json:"version"`
+	Names   map[string][]string `json:"names"` // by id: the names of one agent, the latest last
+}
+
+var renamesFile = statefile.File[renames]{Name: layout.AgentNames, Mode: 0o640, Version: 1}
+
+// Holders tells the agent that has an id now from others that have had it. It goes by the name,
+// because every alert has that, wherever it is stored. It is safe for concurrent use.
+type Holders struct {
+	home confine.Dir
+	keys *keytable.Table
+
+	mu    sync.Mutex
+	names map[string][]string
+}
+
+// OpenHolders reads the renames of a home. After an error, the result knows no renames.
+func OpenHolders(home confine.Dir, keys *keytable.Table) (*Holders, error) {
+	saved, err := renamesFile.Load(home)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	if saved.Names == nil {
+		saved.Names = map[string][]string{}
+	}
+	return &Holders{home: home, keys: keys, names: saved.Names}, err
+}
+
+// IsFormer reports whether an alert with this id and name is from another agent than the id's holder.
+func (h *Holders) IsFormer(id agent.ID, name string) bool {
+	key, exists := h.keys.Text().Key(id)
+	isName := func(known string) bool { return bareName(known) == bareName(name) }
+	if !exists || id == agent.Manager || name == "" || isName(key.Name) {
+		return false
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	names := h.names[id.String()]
+	return !slices.Contains(names, key.Name) || !slices.ContainsFunc(names, isName)
+}
+
+// bareName returns the agent's name in an alert's. That of a forwarded alert is "(NAME) LOCATION".
+func bareName(name string) string {
+	bare, _, _ := strings.Cut(strings.TrimLeft(name, "("), ")")
+	return bare
+}
+
+// Renamed records that agents have kept their keys under new names. former has their earlier names.
+func (h *Holders) Renamed(former map[agent.ID]string) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for id, name := range former {
+		key, _ := h.keys.Text().Key(id)
+		names := h.names[id.String()]
+		if !slices.Contains(names, name) {
+			names = []string{name}
+		}
+		if !slices.Contains(names, key.Name) {
+			names = append(names, key.Name)
+		}
+		h.names[id.String()] = names[max(len(names)-maxNames, 0):]
+	}
+	return renamesFile.Save(h.home, renames{renamesFile.Version, h.names})
+}

@@ -1,0 +1,113 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
+	"golang.org/x/term"
+
+	"testudo/internal/platform/screen"
+)
+
+// spareBytes is the space that the copy of a pipe leaves to a running node.
+const spareBytes = 16 << 20
+
+// IsPipe reports whether an argument is "-", or names a pipe or another stream.
+func IsPipe(name string) bool {
+	info, err := os.Stat(name)
+	return name == "-" || name == os.Stdin.Name() || err == nil && !info.Mode().IsRegular() && !info.IsDir()
+}
+
+// InputName returns the name of an argument's file for messages.
+func InputName(name string) string {
+	if name == "-" {
+		return "standard input"
+	}
+	return name
+}
+
+// OpenInput opens a file, a pipe, or standard input for "-". An interrupt ends a pending read.
+func OpenInput(e *Env, name string) (io.ReadCloser, error) {
+	if !IsPipe(name) {
+		return os.Open(name)
+	}
+	isStdin := name == "-" || name == os.Stdin.Name()
+	if isStdin && term.IsTerminal(int(os.Stdin.Fd())) {
+		return nil, errors.New("standard input is a terminal; redirect it, or give a file. With a container, use -i without -t")
+	}
+	r, w := io.Pipe()
+	go func() { // after an interrupt, this goroutine lives until the process exits
+		defer context.AfterFunc(e.Ctx, func() { w.CloseWithError(e.Ctx.Err()) })()
+		in := os.Stdin
+		var err error
+		if !isStdin {
+			in, err = os.Open(name) // a named pipe blocks until it has a writer
+			defer in.Close()
+		}
+		if err == nil {
+			_, err = io.Copy(w, in)
+		}
+		w.CloseWithError(err)
+	}()
+	return r, nil
+}
+
+// OpenArchive is like OpenInput, but the result can be read at any place. It copies a pipe to a
+// file without a name, preferably in the home, because /tmp may be missing or in memory.
+func OpenArchive(e *Env, name, home string) (*os.File, error) {
+	if !IsPipe(name) {
+		return os.Open(name)
+	}
+	in, err := OpenInput(e, name)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	f, err := createUnnamed(os.Getenv("TMPDIR"), home, filepath.Dir(home), "/tmp")
+	if err != nil {
+		return nil, fmt.Errorf("find a place for a copy of %s: %w; set TMPDIR to a writable directory", InputName(name), err)
+	}
+	if err := fill(f, in); err != nil {
+		return nil, errors.Join(fmt.Errorf("read %s: %w", InputName(name), err), f.Close())
+	}
+	return f, nil
+}
+
+// createUnnamed creates a file in the first usable directory, and deletes its name.
+func createUnnamed(dirs ...string) (f *os.File, err error) {
+	for _, dir := range dirs {
+		if dir == "" {
+			continue
+		}
+		if f, err = os.CreateTemp(dir, ".testudo-backup-"); err == nil {
+			return f, os.Remove(f.Name())
+		}
+	}
+	return nil, err
+}
+
+// fill copies in to f without filling the disk, and rewinds f.
+func fill(f *os.File, in io.Reader) error {
+	room := int64(math.MaxInt64)
+	var disk unix.Statfs_t
+	if unix.Fstatfs(int(f.Fd()), &disk) == nil && disk.Blocks > 0 {
+		free := int64(disk.Bavail) * disk.Bsize
+		room = free - min(spareBytes, free/2)
+	}
+	switch size, err := io.Copy(f, io.LimitReader(in, room)); {
+	case err != nil:
+		return err
+	case size == room:
+		return fmt.Errorf("%s has space for only %s of it; set TMPDIR to a directory on a larger disk, or give a file", filepath.Dir(f.Name()), screen.Size(room))
+	case size == 0:
+		return errors.New("it is empty; with a container, add -i")
+	}
+	_, err := f.Seek(0, io.SeekStart)
+	return err
+}
