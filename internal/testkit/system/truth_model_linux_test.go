@@ -36,6 +36,7 @@ type truth struct {
 	isProxied bool
 	machines  []*machine
 	hosts     []*truthHost
+	visitors  []truthVisitor
 	story     []string // the steps so far
 	rule      int      // the version of the cluster's rule
 	isHealed  bool
@@ -115,6 +116,7 @@ func (w *truth) prepare(n *fleet.Node) error {
 	w.addCollector(n)
 	put(w.t, n, saleRulePath, saleRule(0))
 	put(w.t, n, rushRulePath, rushRule)
+	put(w.t, n, "etc/rules/visits.xml", visitRule)
 	put(w.t, n, config.APIConfPath, readFile(n, config.APIConfPath)+"experimental_features: yes\naccess:\n  max_request_per_minute: 0\n")
 	return editConf(n, ">10m</agents_disconnection_time>", fmt.Sprintf(">%v</agents_disconnection_time>", silenceTime))
 }

@@ -23,6 +23,7 @@ var truthQuestions = []func(*truth, *machine) string{
 	(*truth).askCollector,
 	(*truth).askOldDays,
 	(*truth).askQuotes,
+	(*truth).askVisits,
 	(*truth).askSilences,
 	(*truth).askPackages,
 	(*truth).askAsScript,

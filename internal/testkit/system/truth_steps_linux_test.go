@@ -30,7 +30,7 @@ func (w *truth) steps() []truthStep {
 	steps = append(steps, w.retentionSteps()...)
 	steps = append(steps, w.editSteps()...)
 	for i, m := range w.machines {
-		for _, s := range slices.Concat(w.machineSteps(m), w.hostSteps(w.hosts[i])) {
+		for _, s := range slices.Concat(w.machineSteps(m), w.restoreSteps(m), w.hostSteps(w.hosts[i])) {
 			s.name += fmt.Sprint(" ", i+1)
 			steps = append(steps, s)
 		}
