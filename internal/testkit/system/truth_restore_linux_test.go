@@ -64,6 +64,7 @@ func (w *truth) reuseID(m *machine) {
 	w.loseDisk(master)
 	w.restore(master)
 	w.awaitText(master, layout.KeysMark, `"highest":`+strings.TrimLeft(lost, "0"))
+	w.isInStep.Store(false)
 	w.settle()
 	_, err = session.ListAgents(w.t.Context(), nil) // logs in again if the token is refused
 	check.Must(w.t, err)
