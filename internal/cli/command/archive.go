@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/owned"
 	"testudo/internal/platform/screen"
 )
 
@@ -85,11 +88,29 @@ func createUnnamed(dirs ...string) (f *os.File, err error) {
 		if dir == "" {
 			continue
 		}
-		if f, err = os.CreateTemp(dir, ".testudo-backup-"); err == nil {
-			return f, os.Remove(f.Name())
+		if f, err = createUnnamedIn(dir); err == nil {
+			return f, nil
 		}
 	}
 	return nil, err
+}
+
+// createUnnamedIn keeps the file from the directory's owner, who could otherwise change what root restores.
+func createUnnamedIn(path string) (*os.File, error) {
+	dir, err := confine.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+	name := ".testudo-backup-" + rand.Text()
+	f, err := confine.With(dir, owned.ByCreator()).OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := dir.Remove(name); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
 }
 
 // fill copies in to f without filling the disk, and rewinds f.

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"compress/gzip"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -12,8 +13,6 @@ import (
 	"io/fs"
 	"strings"
 	"time"
-
-	"github.com/klauspost/compress/gzip"
 
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/analysis/spool"
