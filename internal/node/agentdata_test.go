@@ -76,15 +76,20 @@ func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
 	s.awaitDatabases(m, "002.db 003.db 004.db 005.db")
 	s.awaitDatabases(w, "002.db 003.db 004.db 005.db")
 
-	// While the master is down, agent 2 loses its key and agent 4 is renamed. The file
-	// 009.db belongs to no agent.
+	// While the master is down, agent 2 loses its key, agent 4 is renamed, and the id 5 passes to
+	// another agent. The file 009.db belongs to no agent.
 	stopMaster()
 	s.editKeys(m.cfg, 2, "")
-	s.editKeys(m.cfg, 4, "004 renamed any "+strings.Repeat("f", 64)+"\n")
+	kept, _ := m.keys.Text().Key(4)
+	s.editKeys(m.cfg, 4, "004 renamed any "+kept.Secret.Reveal()+"\n")
+	s.editKeys(m.cfg, 5, "005 another any "+strings.Repeat("f", 64)+"\n")
 	s.must(os.WriteFile(filepath.Join(m.cfg.Home, layout.DatabaseDir, "009.db"), nil, 0o640))
 	m, _ = s.start(m.cfg)
-	s.awaitDatabases(m, "003.db 004.db 005.db")
-	s.awaitDatabases(w, "003.db 004.db 005.db")
+	s.awaitDatabases(m, "003.db 004.db")
+	s.awaitDatabases(w, "003.db 004.db")
+	check.Eventually(t, "only the renamed agent keeps its alerts", func() bool {
+		return !w.holders.IsFormer(4, "host3") && w.holders.IsFormer(5, "host4")
+	})
 }
 
 func TestAgentData_IsNotInheritedByANewAgent(t *testing.T) {
