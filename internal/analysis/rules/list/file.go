@@ -73,6 +73,7 @@ func (l *List) doubt(line string) string {
 		return ""
 	}
 	key, value, ok := split(line)
+	first, _ := l.Get(key)
 	padded := func(text string) bool {
 		trimmed := strings.TrimSpace(text)
 		return trimmed != "" && trimmed != text && !strings.Contains(line, `"`+text+`"`)
@@ -90,7 +91,7 @@ func (l *List) doubt(line string) string {
 		return "Blanks around the key or value count as part of it; remove them, or put it in quotes."
 	case line[0] != '"' && strings.ContainsAny(value, `:/\`) && keyWithColon.MatchString(line):
 		return `The key ends at the first colon; put an IPv6 or MAC address, a URL or a Windows path in double quotes, as in "2001:db8::1":VALUE.`
-	case l.values[key] != value:
+	case first != value:
 		return "The line is left out, because an earlier line gives its key another value; remove one of them."
 	}
 	return ""

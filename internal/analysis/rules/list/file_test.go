@@ -27,7 +27,11 @@ func TestRead(t *testing.T) {
 			l, problems := Read("f", []byte(test.text))
 			got := "refused"
 			if problems.Err() == nil {
-				got = fmt.Sprint(l.values)
+				values := map[string]string{}
+				for _, key := range l.Keys() {
+					values[key], _ = l.Get(key)
+				}
+				got = fmt.Sprint(values)
 			}
 			if got != test.want || !strings.Contains(fmt.Sprint(problems), test.says) || test.says == "" && problems != nil {
 				t.Errorf("got  %s, %v\nwant %s, %s", got, problems, test.want, test.says)

@@ -3,15 +3,17 @@
 package list
 
 import (
-	"maps"
 	"slices"
 	"strings"
 )
 
 // List is a parsed, immutable list.
 type List struct {
-	values map[string]string
+	entries *table
 }
+
+// MaxFileBytes limits the size of a list's file, so that its positions fit into a slot.
+const MaxFileBytes = 1 << 30
 
 // maxLine is the maximum line length in bytes. Like Wazuh, Parse treats the rest of a
 // longer line as a new line.
@@ -21,7 +23,7 @@ const maxLine = 65533
 // and can then contain colons. Lines without a colon or with an unclosed quote are
 // skipped. If a key repeats, the first entry wins.
 func Parse(text string) *List {
-	l := &List{values: make(map[string]string, strings.Count(text, "\n")+1)}
+	l := &List{newTable(len(text))}
 	for line := range strings.Lines(text) {
 		for len(line) > maxLine {
 			l.add(line[:maxLine])
@@ -37,12 +39,8 @@ func (l *List) add(line string) {
 	if end := strings.IndexAny(line, "\r\n\x00"); end >= 0 {
 		line = line[:end]
 	}
-	key, value, ok := split(line)
-	if !ok {
-		return
-	}
-	if _, known := l.values[key]; !known {
-		l.values[key] = value
+	if key, value, ok := split(line); ok {
+		l.entries.add(key, value)
 	}
 }
 
@@ -71,19 +69,19 @@ func split(line string) (key, value string, ok bool) {
 }
 
 // Get returns the value of a key. Keys are case-sensitive.
-func (l *List) Get(key string) (value string, ok bool) {
-	value, ok = l.values[key]
-	return value, ok
-}
+func (l *List) Get(key string) (value string, ok bool) { return l.entries.get(key) }
+
+// Size returns the list's memory in bytes.
+func (l *List) Size() int { return l.entries.text.Cap() + 8*len(l.entries.slots) }
 
 // Keys returns the keys, sorted.
-func (l *List) Keys() []string { return slices.Sorted(maps.Keys(l.values)) }
+func (l *List) Keys() []string { return slices.Sorted(l.entries.keys) }
 
 // GetAddress looks up key and then its prefixes that end in a dot, longest first:
 // "10.1.2.3", "10.1.2.", "10.1.", "10.". It returns the first value found.
 func (l *List) GetAddress(key string) (value string, ok bool) {
 	for {
-		if value, ok = l.values[key]; ok {
+		if value, ok = l.Get(key); ok {
 			return value, true
 		}
 		dot := strings.LastIndexByte(strings.TrimSuffix(key, "."), '.')

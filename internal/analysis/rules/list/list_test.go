@@ -1,6 +1,10 @@
 package list
 
-import "testing"
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
 
 func TestParse(t *testing.T) {
 	tests := []struct{ name, text, key, want string }{
@@ -27,7 +31,7 @@ func TestParse(t *testing.T) {
 
 func TestParse_LinesLeftOut(t *testing.T) {
 	for _, text := range []string{"", "\n\n", "a", `"a:1`, `"a" 1`, `a:"1`} {
-		if n := len(Parse(text).values); n != 0 {
+		if n := len(Parse(text).Keys()); n != 0 {
 			t.Errorf("%q has %d entries", text, n)
 		}
 	}
@@ -51,4 +55,42 @@ func TestGetAddress(t *testing.T) {
 			t.Errorf("%q is %q, %t; want %q", test.key, got, ok, test.want)
 		}
 	}
+}
+
+func TestParse_Many(t *testing.T) {
+	var text strings.Builder
+	for i := range 10_000 {
+		fmt.Fprintf(&text, "%d:v%[1]d\n\n%[1]d:again\n", i)
+	}
+	l := Parse(text.String())
+	for i := range 20_000 {
+		if value, ok := l.Get(fmt.Sprint(i)); ok != (i < 10_000) || ok && value != fmt.Sprint("v", i) {
+			t.Fatalf("key %d has %q, %v", i, value, ok)
+		}
+	}
+	if l.Size() > 3*text.Len() {
+		t.Errorf("%d bytes of text take %d", text.Len(), l.Size())
+	}
+}
+
+// BenchmarkGet compares a list with a map. Half of the keys are missing.
+func BenchmarkGet(b *testing.B) {
+	keys, plain := make([]string, 200_000), map[string]string{}
+	for i := range keys {
+		keys[i] = fmt.Sprint("host-", i)
+	}
+	l := Parse(strings.Join(keys[:len(keys)/2], ":\n"))
+	for _, key := range l.Keys() {
+		plain[key] = ""
+	}
+	b.Run("list", func(b *testing.B) {
+		for i := 0; b.Loop(); i++ {
+			l.Get(keys[i%len(keys)])
+		}
+	})
+	b.Run("map", func(b *testing.B) {
+		for i := 0; b.Loop(); i++ {
+			_ = plain[keys[i%len(keys)]]
+		}
+	})
 }
