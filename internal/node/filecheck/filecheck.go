@@ -103,9 +103,5 @@ func checkSigma(content []byte) error {
 
 // readXML reads the ruleset without its Sigma files, which can't keep it from loading.
 func (c *Checker) readXML() (*ruleset.Source, error) {
-	source, err := ruleset.Read(c.cfg.Home, c.settings)
-	if err == nil {
-		source.Sigma = nil
-	}
-	return source, err
+	return ruleset.ReadXML(c.cfg.Home, c.settings)
 }

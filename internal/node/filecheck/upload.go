@@ -28,8 +28,10 @@ func Upload(cfg *config.Config, name string, isDecoder bool, content []byte) err
 	if c.kindOf(name) == ruleset.Sigma {
 		return c.sigmaMistake(ruleset.File{Name: name, Text: content})
 	}
-	if roots, _ := rulexml.Parse(name, content); hasUnsupportedPattern(roots) && !cfg.Runs(config.AnalysisService) {
-		return nil // we can't compile this pattern, but the external wazuh-analysisd may accept it
+	if !cfg.Runs(config.AnalysisService) {
+		if roots, _ := rulexml.Parse(name, content); hasUnsupportedPattern(roots) {
+			return nil // we can't compile this pattern, but the external wazuh-analysisd may accept it
+		}
 	}
 	_, err := c.loadsWith(map[string][]byte{name: append([]byte{}, content...)}, func(string) bool { return isDecoder })
 	return err

@@ -229,3 +229,22 @@ func FuzzAnswer(f *testing.F) {
 		}
 	})
 }
+
+// Sessions that keep earlier rulesets end when these take too much memory.
+func TestSessions_Memory(t *testing.T) {
+	s := plainServer(t)
+	first, _, err := s.open()
+	if err != nil {
+		t.Fatal(err)
+	}
+	first.rules.Size = sessionsBytes() + 1
+	s.open()
+	if s.sessions.find(first.token) == nil {
+		t.Error("a session with the current ruleset has ended")
+	}
+	s.rulesets.rules = nil // as after a change
+	s.open()
+	if open := len(s.sessions.byToken); open != 1 {
+		t.Errorf("%d sessions are open, want only the newest", open)
+	}
+}

@@ -24,6 +24,7 @@ func (r *rulesets) load(home string, s ruleset.Settings) (*ruleset.Ruleset, []*r
 	if r.rules != nil && stamp.Equal(r.stamp) {
 		return r.rules, r.problems, nil
 	}
+	r.rules = nil // frees its memory for the next one
 	rules, problems, err := ruleset.Load(home, s)
 	if err != nil {
 		return nil, problems, err

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -17,12 +18,14 @@ import (
 	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/platform/garbage"
 )
 
 // session is the state of one client's logtest session.
 type session struct {
 	token string
 	used  time.Time // guarded by sessions.mu
+	rules *ruleset.Ruleset
 
 	mu        sync.Mutex // held while an event is processed
 	worker    *engine.Worker
@@ -49,19 +52,29 @@ func (s *sessions) find(token string) *session {
 	return found
 }
 
-// add registers a session. If limit sessions are already open, it ends the one that has
-// been idle the longest.
-func (s *sessions) add(added *session, limit int) {
+// sessionsBytes bounds the estimated memory of the earlier sessions. Each has an engine, and keeps
+// the ruleset with which it began.
+func sessionsBytes() int { return 3 * garbage.Fit(64<<20) }
+
+// nodeBytes estimates an engine's memory for each node of the rule tree, and for each Sigma rule.
+const nodeBytes = 192
+
+// add registers a session. It ends the sessions that have been idle the longest, until at most
+// limit are open and they fit into room bytes. The new session always stays.
+func (s *sessions) add(added *session, limit, room int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.byToken) >= limit {
-		var oldest *session
-		for _, other := range s.byToken {
-			if oldest == nil || other.used.Before(oldest.used) {
-				oldest = other
-			}
+	others := slices.SortedFunc(maps.Values(s.byToken), func(a, b *session) int { return b.used.Compare(a.used) })
+	isCounted := map[*ruleset.Ruleset]bool{added.rules: true} // the cache holds it anyway
+	for i, other := range others {
+		room -= nodeBytes * (other.rules.Rules.Nodes + len(other.rules.Sigma.Rules))
+		if !isCounted[other.rules] {
+			isCounted[other.rules] = true
+			room -= other.rules.Size
 		}
-		delete(s.byToken, oldest.token)
+		if i+1 >= limit || room < 0 {
+			delete(s.byToken, other.token)
+		}
 	}
 	added.used = time.Now()
 	s.byToken[added.token] = added
@@ -107,7 +120,7 @@ func (s *Server) open() (*session, []*ruleset.Problem, error) {
 	token := make([]byte, 4)
 	_, _ = rand.Read(token) // never fails
 	renderer := alert.New(shown)
-	opened := &session{token: hex.EncodeToString(token), worker: e.Worker(), logLevel: settings.LogLevel}
+	opened := &session{token: hex.EncodeToString(token), rules: rules, worker: e.Worker(), logLevel: settings.LogLevel}
 	opened.explainer = explain.Explainer{
 		Worker: opened.worker, Tree: rules.Rules, Sigma: rules.Sigma, Problems: problems,
 		IsAlert: renderer.IsAlert, LogLevel: settings.LogLevel, DropFirewall: s.c.Engine.DropFirewall,
@@ -116,7 +129,7 @@ func (s *Server) open() (*session, []*ruleset.Problem, error) {
 			return alert.InsertPosition(output, gap, s.c.Position())
 		},
 	}
-	s.sessions.add(opened, s.c.MaxSessions)
+	s.sessions.add(opened, s.c.MaxSessions, sessionsBytes())
 	return opened, problems, nil
 }
 

@@ -52,6 +52,10 @@ type selection struct {
 // sigmaKey tells a broken Sigma file from other broken YAML, such as a template.
 var sigmaKey = regexp.MustCompile(`\b(logsource|detection|correlation):`)
 
+// mayBeSigma reports whether a broken file may have been meant as Sigma. Only the start of a file
+// that is too large has been read.
+func mayBeSigma(text []byte) bool { return len(text) > sigma.MaxFileBytes || sigmaKey.Match(text) }
+
 func (r *Release) outlines(names []string) []sigma.Outline {
 	outlines := make([]sigma.Outline, len(names))
 	var parsing errgroup.Group
@@ -83,7 +87,7 @@ func (r *Release) choose(c Choice) *selection {
 		switch name := names[i]; {
 		case !ruleset.IsSigma(name):
 			s.files[name] = r.files[name]
-		case o.Broken != nil && sigmaKey.Match(r.files[name]):
+		case o.Broken != nil && mayBeSigma(r.files[name]):
 			s.broken = append(s.broken, o.Broken)
 		case o.HasSupport || slices.ContainsFunc(o.Rules, func(rule *sigma.Rule) bool { return c.counter(rule, &s.notChosen) == nil }):
 			s.isUsable, pending = true, append(pending, i)

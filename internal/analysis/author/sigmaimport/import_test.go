@@ -218,6 +218,7 @@ func TestImport_Update(t *testing.T) {
 		"no Sigma rules": tree{"LICENSE": "Terms"}.dir(t), "no directory, ZIP or tar": fileWith(t, []byte("<html>")), "no such file": "missing",
 		"damaged": fileWith(t, packed[:len(packed)-4]), "leads out": fileWith(t, tree{"a/../../same.yml": ""}.zip()), "none of the installed": other,
 		"unusual characters": fileWith(t, tree{"a\x1b.yml": ""}.zip()),
+		"larger than 16 MiB": tree{"same.yml": strings.Repeat("#", 17<<20)}.dir(t),
 		"is chosen":          tree{"same.yml": rule("a", "low", "deprecated")}.dir(t), "line 1": tree{"same.yml": "detection: a: b"}.dir(t),
 	} {
 		if _, err := install(t, Options{Home: home}, source); err == nil || !strings.Contains(err.Error(), reason) || !maps.Equal(installed(home), want) {

@@ -26,9 +26,9 @@ import (
 // Limits of a release. SigmaHQ's has about 4,000 rule files with 8 MB.
 const (
 	maxFiles    = 50_000
-	maxBytes    = 256 << 20
-	maxMembers  = 500_000 // of any kind
-	maxUnpacked = 4 << 30 // of a tar archive, whose other members must be unpacked too
+	maxBytes    = 2 * sigma.MaxTotalBytes // only a part may be chosen
+	maxMembers  = 500_000                 // of any kind
+	maxUnpacked = 4 << 30                 // of a tar archive, whose other members must be unpacked too
 	maxDepth    = 16
 )
 

@@ -34,6 +34,7 @@ type parser struct {
 	quoting bool // between \Q and \E
 	depth   int
 	spans   int // ranges in all character classes so far
+	parts   int // see maxParts
 
 	groups   int              // capturing groups opened so far
 	open     map[int]bool     // groups that aren't closed yet
@@ -155,6 +156,12 @@ func (p *parser) sequence() (*node, error) {
 			if n, err = p.quantified(n); err != nil {
 				return nil, err
 			}
+		}
+		if n.kind != kindChar {
+			p.parts++
+		}
+		if p.parts > maxParts {
+			return nil, errManyParts
 		}
 		subs = append(subs, n)
 	}

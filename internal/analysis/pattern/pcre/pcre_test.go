@@ -270,6 +270,7 @@ func TestCompile_Refuses(t *testing.T) {
 		`\N{U+202E}`:                           "needs (*UTF)",
 		strings.Repeat("()", 70_000):           "more than 65535 groups",
 		"(?J)" + strings.Repeat("(?<n>)", 300): "more than 255 groups are named n",
+		strings.Repeat(".", maxParts+1):        "classes, groups and repetitions",
 		strings.Repeat("a", MaxPattern+1):      "longer than 1 MiB",
 		strings.Repeat("(", 300):               "groups are nested more than 250 deep",
 	} {

@@ -34,6 +34,8 @@ type Loader struct {
 	problems rulexml.Problems
 	set      *Set
 	regexes  map[regexKey]*pattern // cache, so that identical patterns are compiled once
+	size     int                   // estimated bytes of decoders and patterns
+	literals int                   // the highest number that Options.Literal has returned
 }
 
 type regexKey struct {
@@ -55,6 +57,16 @@ func NewLoader(o Options) *Loader {
 
 // Problems returns the errors and warnings in the order they were found.
 func (l *Loader) Problems() rulexml.Problems { return l.problems }
+
+// maxSize limits Loader.Size. Wazuh's decoders take about a tenth of it.
+const maxSize = 64 << 20
+
+// decoderBytes estimates the memory of a decoder without its patterns.
+const decoderBytes = 1 << 10
+
+// Size estimates the memory of the decoders that have been read, in bytes. The index has a bit
+// for each literal and each top-level decoder without a program name.
+func (l *Loader) Size() int { return l.size + len(l.set.unnamed)*l.literals/8 }
 
 // file is a decoder file being read.
 type file struct {
@@ -85,6 +97,11 @@ func (l *Loader) Read(name string, text []byte) bool {
 	}
 	for _, root := range roots {
 		if err := f.decoder(root); err != nil && !errors.Is(err, rulexml.ErrSkipped) {
+			return false
+		}
+		l.size += decoderBytes
+		if l.Size() > maxSize {
+			_ = f.RefuseWithOwnText(fmt.Sprintf("With this decoder, all decoders take more than %d MiB of memory; use fewer decoders or shorter patterns", maxSize>>20))
 			return false
 		}
 	}

@@ -1,6 +1,7 @@
 package decoder
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -120,5 +121,15 @@ func TestRead_Faults(t *testing.T) {
 				t.Errorf("got %v, want %s", p, test.want)
 			}
 		})
+	}
+}
+
+func TestRead_TooLarge(t *testing.T) {
+	l := NewLoader(Options{})
+	l.size = maxSize - 100_000
+	isAccepted := l.Read("a.xml", []byte(`<decoder name="a"><prematch>a</prematch></decoder>
+<decoder name="b"><prematch type="pcre2">(a+b){2000}</prematch></decoder>`))
+	if isAccepted || !strings.Contains(fmt.Sprint(l.Problems()), "a.xml:2: With this decoder, all decoders take more than") {
+		t.Errorf("accepted: %v, %v", isAccepted, l.Problems())
 	}
 }

@@ -57,6 +57,7 @@ func (d *draft) node() (*node, error) {
 		if n.program, err = match.Compile(d.program.language, d.program.text); err != nil {
 			return nil, d.wrongPattern("program_name", d.program, err)
 		}
+		d.size += n.program.Size()
 	}
 	if d.regex.present {
 		if n.reader.regex, err = d.compile("regex", d.regex); err != nil {
@@ -146,10 +147,13 @@ func (d *draft) compile(element string, x expression) (*pattern, error) {
 	if err != nil {
 		return nil, d.wrongPattern(element, x, err)
 	}
+	d.size += compiled.Size()
 	p := &pattern{Pattern: compiled}
 	if d.options.Literal != nil {
 		for _, literal := range compiled.Literals() {
-			p.literals = append(p.literals, d.options.Literal(literal))
+			number := d.options.Literal(literal)
+			p.literals = append(p.literals, number)
+			d.literals = max(d.literals, number)
 		}
 	}
 	d.regexes[key] = p

@@ -123,17 +123,27 @@ func (f *file) text(d *draft, i int, e *rulexml.Element) {
 	t.plain = t.plain && e.Is("action")
 }
 
+// joinedText collects the texts of a rule's elements that have the same name.
+type joinedText struct {
+	strings.Builder
+	hasWarned bool
+}
+
 // join appends text, from the element e, to the text of earlier elements with the same name.
 func (f *file) join(to **string, e *rulexml.Element, text string) {
-	before, limit := "", wazuhText
-	if *to != nil {
-		before, limit = **to, wazuhText+1
+	limit := wazuhText + 1
+	if *to == nil {
+		limit = wazuhText
+		f.joined[to] = new(joinedText)
 	}
-	if len(text) > limit || len(before) > limit {
+	all := f.joined[to]
+	if max(len(text), all.Len()) > limit && !all.hasWarned {
+		all.hasWarned = true
 		f.Differs("<%s> has more than %d bytes, so a 4.7.5 node drops it from the rule; for such nodes, shorten it or split the rule.", e.Name, wazuhText)
 	}
-	before += text
-	*to = &before
+	all.WriteString(text)
+	f.size += len(text)
+	*to = new(all.String())
 }
 
 func (f *file) negate(d *draft, e *rulexml.Element) bool {
@@ -170,6 +180,9 @@ func (f *file) description(d *draft, name string, e *rulexml.Element) error {
 	case "description":
 		f.join(&d.description, e, strings.Replace(e.Text, "\n", " ", 1))
 	case "group":
+		if len(d.groups) > maxShown {
+			break // complete refuses the rule
+		}
 		if len(e.Text) > wazuhText+1 || len(d.groups) > wazuhText+1 {
 			f.Differs("The rule's groups have more than %d bytes, so a 4.7.5 node refuses the file; for such nodes, remove some.", wazuhText+1)
 		}

@@ -34,6 +34,8 @@ type Loader struct {
 	lists    []string                // see Tree.Lists
 	patterns map[patternKey]compiled // cache, so that identical patterns are compiled once
 
+	size int // estimated bytes of rules and patterns
+
 	roots    []*place
 	places   int
 	drafts   []*draft // the files' rules in the tree, in the order of loading
@@ -66,11 +68,23 @@ func NewLoader(o Options) *Loader {
 // Problems returns the errors and warnings in the order they were found.
 func (l *Loader) Problems() rulexml.Problems { return l.problems }
 
+// maxSize limits Loader.Size. Wazuh's ruleset takes about a sixth of it.
+const maxSize = 96 << 20
+
+// Estimated memory in bytes, without texts and patterns.
+const ruleBytes, elementBytes, problemBytes = 2048, 128, 256
+
+var errTooLarge = fmt.Errorf("all XML rules take more than %d MiB of memory", maxSize>>20)
+
+// Size estimates the memory of the rules that have been read, in bytes.
+func (l *Loader) Size() int { return l.size + problemBytes*len(l.problems) }
+
 // file is a rule file being read.
 type file struct {
 	*Loader
 	rulexml.Reporter
-	current   *rulexml.Element // the <rule> being read
+	current   *rulexml.Element         // the <rule> being read
+	joined    map[**string]*joinedText // its texts, by their field in the draft
 	isBuiltIn bool
 }
 
@@ -79,7 +93,7 @@ type file struct {
 func (l *Loader) Read(name string, text []byte) bool { return l.newFile(name).read(text) }
 
 func (l *Loader) newFile(name string) *file {
-	return &file{Loader: l, Reporter: rulexml.NewReporter(name, &l.problems)}
+	return &file{Loader: l, Reporter: rulexml.NewReporter(name, &l.problems), joined: map[**string]*joinedText{}}
 }
 
 func (f *file) read(text []byte) bool {
@@ -90,6 +104,7 @@ func (f *file) read(text []byte) bool {
 	if len(text) == 0 {
 		return true
 	}
+	f.size += len(text) // names and attributes keep it in memory
 	return f.groups(roots) == nil
 }
 
@@ -116,7 +131,11 @@ func (f *file) groups(roots []*rulexml.Element) error {
 		}
 		for i, element := range group.Children {
 			f.Line = element.Line
-			if err := f.rule(group.Attrs[0].Value, i, element); err != nil && !errors.Is(err, rulexml.ErrSkipped) {
+			err := f.rule(group.Attrs[0].Value, i, element)
+			if f.Size() > maxSize {
+				return f.RefuseWithOwnText(fmt.Sprintf("With this rule, %v; use fewer rules or shorter patterns, and lists for many values", errTooLarge))
+			}
+			if err != nil && !errors.Is(err, rulexml.ErrSkipped) {
 				return err
 			}
 		}
@@ -134,6 +153,8 @@ func (f *file) rule(group string, position int, element *rulexml.Element) error 
 		return f.Advise(ruleForm).Refuse(fmt.Sprintf("Invalid rule '%d'. You must specify an ID and a level at least.", position))
 	}
 	f.current = element
+	f.size += ruleBytes + elementBytes*len(element.Children)
+	clear(f.joined)
 	d := &draft{groups: group, file: f.File, line: element.Line}
 	if err := f.attributes(d, position, element.Attrs); err != nil {
 		return err
@@ -188,10 +209,16 @@ func (f *file) rule(group string, position int, element *rulexml.Element) error 
 // patterns share one instance.
 func (l *Loader) compile(language match.Language, text string) (*match.Pattern, error) {
 	key := patternKey{language, text}
-	c, ok := l.patterns[key]
-	if !ok {
-		c.pattern, c.err = match.Compile(language, text)
-		l.patterns[key] = c
+	if c, ok := l.patterns[key]; ok {
+		return c.pattern, c.err
 	}
-	return c.pattern, c.err
+	if l.Size() > maxSize {
+		return nil, errTooLarge
+	}
+	pattern, err := match.Compile(language, text)
+	if err == nil {
+		l.size += pattern.Size()
+	}
+	l.patterns[key] = compiled{pattern, err}
+	return pattern, err
 }

@@ -31,7 +31,11 @@ func (f *file) overwrite(old, d *draft) {
 	if old.isBuiltIn {
 		d.inheritBuiltIn(old)
 	}
+	hasNewRank := d.rank != old.rank
 	*old = *d
+	if hasNewRank {
+		f.rerank(old)
+	}
 	clear(f.inGroups) // invalidate the cache: the rule's groups may have changed
 }
 

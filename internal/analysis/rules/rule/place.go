@@ -1,7 +1,9 @@
 package rule
 
 import (
+	"math"
 	"slices"
+	"sort"
 	"strings"
 
 	"testudo/internal/analysis/pattern/match"
@@ -13,6 +15,7 @@ type place struct {
 	*draft
 	parent   *place   // nil for a root
 	children []*place // in matching order: highest rank first, unless an overwriting rule changed a rank
+	lowest   int      // the lowest rank of this place and its earlier siblings
 }
 
 // maxPlaces is the maximum number of nodes in the rule tree. Without a limit the tree
@@ -98,18 +101,31 @@ func (f *file) insertBySID(d *draft) bool {
 // addPlace inserts the rule under parent, or among the roots if parent is nil. It goes
 // before the first sibling of lower rank.
 func (l *Loader) addPlace(d *draft, parent *place) {
-	siblings := &l.roots
-	if parent != nil {
-		siblings = &parent.children
-	}
-	at := slices.IndexFunc(*siblings, func(p *place) bool { return d.rank > p.rank })
-	if at < 0 {
-		at = len(*siblings)
-	}
+	siblings := l.childrenOf(parent)
+	at := sort.Search(len(*siblings), func(i int) bool { return d.rank > (*siblings)[i].lowest })
 	l.places++
-	p := &place{draft: d, parent: parent}
+	p := &place{draft: d, parent: parent, lowest: d.rank}
 	d.places = append(d.places, p)
 	*siblings = slices.Insert(*siblings, at, p)
+}
+
+// childrenOf returns the children of a place, or the roots for nil.
+func (l *Loader) childrenOf(parent *place) *[]*place {
+	if parent == nil {
+		return &l.roots
+	}
+	return &parent.children
+}
+
+// rerank updates place.lowest after the rank of a rule has changed.
+func (l *Loader) rerank(d *draft) {
+	for _, p := range d.places {
+		lowest := math.MaxInt
+		for _, sibling := range *l.childrenOf(p.parent) {
+			lowest = min(lowest, sibling.rank)
+			sibling.lowest = lowest
+		}
+	}
 }
 
 // addUnderRoot adds the rule as a child of the first root rule that has the same

@@ -2,7 +2,7 @@ package rule
 
 import "slices"
 
-// Tree returns the tree of all rules that have been read.
+// Tree returns the tree of all rules that have been read. The loader must not be used afterwards.
 func (l *Loader) Tree() *Tree {
 	drafts := slices.Concat(l.drafts, l.builtIn)
 	t := &Tree{All: make([]*Rule, len(drafts))}
@@ -19,6 +19,7 @@ func (l *Loader) Tree() *Tree {
 	}
 	for i, d := range drafts {
 		t.All[i].CountedBy = counts.of(d)
+		d.places = nil // the rule keeps its draft, but needn't keep a second tree
 	}
 	l.chooseLiterals(t.All)
 	t.Roots = t.nodes(l.roots, finished)

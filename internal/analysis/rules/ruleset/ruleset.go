@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"sync"
 
 	"testudo/internal/analysis/pattern/match"
 	"testudo/internal/analysis/rules/decoder"
@@ -61,6 +62,8 @@ type Ruleset struct {
 	// there are none. That of rule.Log always exists, and also has the decoders' strings. One
 	// scanner for all fields would test each text against the strings of all other fields.
 	Scanners []*match.Scanner
+
+	Size int // estimated memory in bytes
 }
 
 // Load reads and compiles the ruleset of the installation in directory home. It can
@@ -74,8 +77,14 @@ func Load(home string, s Settings) (*Ruleset, []*Problem, error) {
 	return source.Compile()
 }
 
+// compiling lets one ruleset compile at a time. The analysis, the master's check, logtest and the
+// API compile after the same change, and their peaks of memory would add up.
+var compiling sync.Mutex
+
 // Compile builds a ruleset from the files. It returns the same results as Load.
 func (s *Source) Compile() (*Ruleset, []*Problem, error) {
+	compiling.Lock()
+	defer compiling.Unlock()
 	s, displaced := s.WithoutDisplaced()
 	l := loading{source: s, problems: displaced}
 	r, err := l.load()
@@ -86,6 +95,7 @@ func (s *Source) Compile() (*Ruleset, []*Problem, error) {
 type loading struct {
 	source   *Source
 	problems rulexml.Problems
+	size     int // see Ruleset.Size
 
 	literals []literals // by rule.Subject
 }
@@ -147,7 +157,7 @@ func (l *loading) load() (*Ruleset, error) {
 	}
 	set, placeholders := l.sigma(lists)
 	rules.Lists = append(rules.Lists, placeholders...)
-	return &Ruleset{Decoders: decoders, Rules: rules, Sigma: set, Scanners: l.scanners()}, nil
+	return &Ruleset{Decoders: decoders, Rules: rules, Sigma: set, Scanners: l.scanners(), Size: l.size + set.Size}, nil
 }
 
 // lists reads the CDB lists. Rules can name a list with or without .cdb.
@@ -156,7 +166,9 @@ func (l *loading) lists() (map[string]*list.List, error) {
 	for _, f := range l.source.Lists {
 		switch {
 		case f.Err != nil:
-			l.problems = append(l.problems, f.unreadable())
+			if err := l.unread(f); err != nil {
+				return nil, err
+			}
 		case lists[f.Name] == nil:
 			read, problems := list.Read(f.Name, f.Text)
 			l.problems = append(l.problems, problems...)
@@ -164,6 +176,7 @@ func (l *loading) lists() (map[string]*list.List, error) {
 				return nil, fmt.Errorf("%w: list %s", ErrRefused, f.Name)
 			}
 			lists[f.Name], lists[f.Name+".cdb"] = read, read
+			l.size += read.Size()
 		}
 	}
 	return lists, nil
@@ -177,6 +190,7 @@ func (l *loading) decoders() (*decoder.Set, error) {
 	if err := l.readAll("decoder", s.Decoders, loader); err != nil {
 		return nil, err
 	}
+	l.size += loader.Size()
 	set := loader.Set()
 	l.problems = append(l.problems, loader.Problems()...)
 	if set == nil {
@@ -198,6 +212,7 @@ func (l *loading) rules(decoders *decoder.Set, lists map[string]*list.List) (*ru
 		return nil, err
 	}
 	l.problems = append(l.problems, loader.Problems()...)
+	l.size += loader.Size()
 	return loader.Tree(), nil
 }
 
@@ -224,7 +239,9 @@ func (l *loading) readAll(kind string, files []File, to loader) error {
 	for _, f := range files {
 		switch {
 		case f.Err != nil:
-			l.problems = append(l.problems, f.unreadable())
+			if err := l.unread(f); err != nil {
+				return err
+			}
 		case f.isEmptiedExample():
 			l.problems = append(l.problems, &Problem{File: f.Name, Line: 1, Warning: true, OwnText: true,
 				Text: "The file has no " + kind + " and is skipped. Delete it, because a Wazuh node may refuse it."})

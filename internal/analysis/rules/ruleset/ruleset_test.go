@@ -2,6 +2,7 @@ package ruleset
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -136,5 +137,25 @@ func TestLoad_Refused(t *testing.T) {
 				t.Errorf("got %v, problems %v", err, problems)
 			}
 		})
+	}
+}
+
+func TestRead_HugeFiles(t *testing.T) {
+	files := map[string]string{"ruleset/decoders/a.xml": "", "ruleset/rules/a.yml": ""}
+	home := newHome(t, files)
+	for name := range files {
+		if err := os.Truncate(filepath.Join(home, name), 100<<20); err != nil {
+			t.Fatal(err)
+		}
+	}
+	source, err := Read(home, Settings{})
+	if err != nil || source.Decoders[0].Text != nil || source.Sigma[0].Text != nil {
+		t.Fatalf("the files were read: %v", err)
+	}
+	if _, problems, err := source.Compile(); !errors.Is(err, ErrRefused) || !strings.Contains(fmt.Sprint(problems), "a.xml:1: The file is larger than 16 MiB") {
+		t.Errorf("XML: %v, %v", problems, err)
+	}
+	if got := fmt.Sprint(source.CompileSigma().LeftOut); !strings.Contains(got, "left out: it is larger than 16 MiB") {
+		t.Errorf("Sigma: %s", got)
 	}
 }

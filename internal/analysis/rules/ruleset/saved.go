@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,7 +30,13 @@ func (s *Source) kinds() map[string]*[]File {
 // a zip archive, so that an operator can extract single files. Members are named KIND/NAME and
 // stored in load order.
 func (s *Source) Save(home string) error {
+	const perMember = 128 // bytes of headers, without the name
+	size := perMember
+	for _, f := range slices.Concat(s.Decoders, s.Lists, s.Rules, s.Sigma) {
+		size += perMember + 2*len(f.Name) + len(f.Text)
+	}
 	var archive bytes.Buffer
+	archive.Grow(size)
 	if err := s.pack(&archive); err != nil {
 		return err
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -74,17 +73,10 @@ func (s selection) selectsSigma(home, file string) bool {
 	})
 }
 
-// readSigma reads one byte more than a Sigma file may have, so that its size can be reported.
-func readSigma(name string) ([]byte, error) {
-	if info, err := os.Stat(name); err != nil || info.Size() <= sigma.MaxFileBytes {
-		return os.ReadFile(name)
-	}
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, sigma.MaxFileBytes+1))
+// readSigma reads the Sigma files, except for the files that are too large to be loaded.
+func readSigma(home string, names []string) []File {
+	var quota sigma.Quota
+	return readFiles(home, names, quota.Take)
 }
 
 // maxListed is the number of Sigma rules without a source or a placeholder's list from which one
@@ -93,24 +85,16 @@ const maxListed = 6
 
 // sigma compiles the Sigma files. It also returns the lists that their placeholders use.
 func (l *loading) sigma(lists map[string]*list.List) (set *sigma.Set, used []string) {
-	files := make([]sigma.File, len(l.source.Sigma))
-	for i, f := range l.source.Sigma {
-		files[i] = sigma.File(f)
+	set, used = l.source.loadSigma(lists)
+	fileOf := make(map[string]string, len(set.Rules)) // by UUID
+	for _, r := range set.Rules {
+		fileOf[r.Sigma.UUID] = r.File
 	}
-	set = sigma.Load(files, func(placeholder string) ([]string, bool) {
-		for _, f := range l.source.Lists {
-			if found := lists[f.Name]; found != nil && strings.EqualFold(path.Base(f.Name), placeholder) {
-				used = append(used, f.Name)
-				return found.Keys(), true
-			}
-		}
-		return nil, false
-	})
 	var waiting []*Problem
 	for _, o := range set.LeftOut {
 		switch o.Cause {
 		case sigma.Replaced: // as intended, if the copy is the user's own
-			if replacement := set.Find(o.UUID); replacement != nil && strings.Count(replacement.File, "/") == strings.Count(o.File, "/") {
+			if replacement, ok := fileOf[strings.ToLower(o.UUID)]; ok && strings.Count(replacement, "/") == strings.Count(o.File, "/") {
 				l.problems = append(l.problems, o.Problem())
 			}
 		case sigma.BrokenFile, sigma.Mistake:
@@ -131,6 +115,8 @@ func (l *loading) sigma(lists map[string]*list.List) (set *sigma.Set, used []str
 
 // CompileSigma compiles only the Sigma files, which need no decoder and no XML rule.
 func (s *Source) CompileSigma() *sigma.Set {
+	compiling.Lock()
+	defer compiling.Unlock()
 	l := loading{source: s}
 	lists, _ := l.lists() // a broken list leaves the placeholders unresolved
 	set, _ := l.sigma(lists)
@@ -148,7 +134,7 @@ func (s *Source) ReplaceSigma(home, name string, files ...File) {
 // isn't broken too. It returns a warning for each.
 func (s *Source) KeepGoodSigma(set *sigma.Set, good *Source) (kept []*Problem) {
 	for _, o := range set.LeftOut {
-		if o.Cause != sigma.BrokenFile {
+		if o.Cause != sigma.BrokenFile || o.IsBeyondTotal {
 			continue
 		}
 		isIt := func(f File) bool { return f.Name == o.File }

@@ -78,3 +78,20 @@ func TestReadSaved_Version1(t *testing.T) {
 		t.Errorf("got %+v, %v", s, err)
 	}
 }
+
+func TestCompileSigma_Shared(t *testing.T) {
+	s := Source{
+		Sigma: []File{{Name: "a.yml", Text: []byte("title: a")}},
+		Lists: []File{{Name: "etc/lists/a", Text: []byte("a:")}},
+	}
+	for _, f := range []File{s.Sigma[0], s.Lists[0]} {
+		before := s.CompileSigma()
+		if s.CompileSigma() != before {
+			t.Error("the same files are compiled again")
+		}
+		f.Text[0]++
+		if s.CompileSigma() == before {
+			t.Errorf("a change of %s has no effect", f.Name)
+		}
+	}
+}

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 
+	"testudo/internal/analysis/rules/list"
+	"testudo/internal/analysis/rules/rulexml"
 	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 )
@@ -29,12 +31,26 @@ type Source struct {
 type File struct {
 	Name string // path as written in the settings
 	Text []byte
-	Err  error // read error; Compile skips the file with a warning
+	Err  error // read error; Compile skips the file with a warning, but refuses an XML file or list that is too large
 }
 
 // Read reads the files that the settings select. It fails only if a directory
 // can't be listed.
 func Read(home string, s Settings) (*Source, error) {
+	source, err := ReadXML(home, s)
+	if err != nil {
+		return nil, err
+	}
+	names, err := s.rules().sigmaFiles(home)
+	if err != nil {
+		return nil, err
+	}
+	source.Sigma = readSigma(home, names)
+	return source, nil
+}
+
+// ReadXML is like Read, but skips the Sigma files.
+func ReadXML(home string, s Settings) (*Source, error) {
 	decoders, err := s.decoders().files(home)
 	if err != nil {
 		return nil, err
@@ -43,13 +59,10 @@ func Read(home string, s Settings) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	sigma, err := s.rules().sigmaFiles(home)
-	if err != nil {
-		return nil, err
-	}
 	return &Source{
-		Decoders: readFiles(home, decoders, os.ReadFile), Lists: readFiles(home, s.ListPaths(), os.ReadFile),
-		Rules: readFiles(home, rules, os.ReadFile), Sigma: readFiles(home, sigma, readSigma),
+		Decoders:         readFiles(home, decoders, atMost(rulexml.MaxFileBytes)),
+		Rules:            readFiles(home, rules, atMost(rulexml.MaxFileBytes)),
+		Lists:            readFiles(home, s.ListPaths(), atMost(list.MaxFileBytes)),
 		DefaultTimeframe: s.DefaultTimeframe, DecoderOrderSize: s.DecoderOrderSize, Dialect: s.Dialect(),
 	}, nil
 }
@@ -71,13 +84,43 @@ func Shipped() (*Source, error) {
 	return s, err
 }
 
-func readFiles(home string, names []string, read func(string) ([]byte, error)) []File {
+// readFiles reads each file, unless checkSize returns an error for it.
+func readFiles(home string, names []string, checkSize func(int64) error) []File {
 	files := make([]File, len(names))
 	for i, name := range names {
-		text, err := read(InHome(home, name))
-		files[i] = File{Name: name, Text: text, Err: err}
+		f := File{Name: name}
+		if info, err := os.Stat(InHome(home, name)); err == nil {
+			f.Err = checkSize(info.Size())
+		}
+		if f.Err == nil {
+			f.Text, f.Err = os.ReadFile(InHome(home, name))
+		}
+		files[i] = f
 	}
 	return files
+}
+
+// atMost returns a check for readFiles. Its error is a *Problem.
+func atMost(limit int64) func(int64) error {
+	return func(size int64) error {
+		if size > limit {
+			return rulexml.TooLarge("", limit)
+		}
+		return nil
+	}
+}
+
+// unread records why a file wasn't read. It returns an error if that refuses the ruleset.
+func (l *loading) unread(f File) error {
+	tooLarge, ok := errors.AsType[*Problem](f.Err)
+	if !ok {
+		l.problems = append(l.problems, f.unreadable())
+		return nil
+	}
+	problem := *tooLarge
+	problem.File = f.Name
+	l.problems = append(l.problems, &problem)
+	return fmt.Errorf("%w: file %s", ErrRefused, f.Name)
 }
 
 // unreadable returns the warning about a file that can't be read.

@@ -84,6 +84,9 @@ func commentAdvice(body string) string {
 
 // diagnose returns the most likely cause of the syntax error at which the parser stopped.
 func (p *parser) diagnose() cause {
+	if p.elements > maxElements {
+		return p.cause
+	}
 	if p.oddComment.advice != "" && (len(p.open) == 0 || p.open[len(p.open)-1].start < p.oddCommentAt) {
 		return p.oddComment
 	}

@@ -13,6 +13,9 @@ const (
 	maxText  = 20480 // a name must be shorter than this, in bytes; for Wazuh, also a text or attribute value
 	maxDepth = 1024  // maximum nesting depth of elements
 	maxAttrs = 256   // maximum number of attributes in one element
+
+	MaxFileBytes = 16 << 20
+	maxElements  = 500_000
 )
 
 // syntaxError is a syntax error whose text is the same as Wazuh's.
@@ -47,6 +50,8 @@ type parser struct {
 	cause        cause         // of the syntax error, unless diagnose finds an earlier one
 	oddComment   cause         // the last comment that may hide more than intended
 	oddCommentAt int           // its position
+
+	elements int // how many have begun
 
 	text    string
 	pos     int
@@ -177,6 +182,10 @@ func (p *parser) roots() ([]*Element, error) {
 func (p *parser) element() (*Element, error) {
 	if len(p.open) == maxDepth {
 		return nil, p.fail(fmt.Sprintf("Elements can be nested at most %d deep. Add the missing closing tags.", maxDepth), "Max recursion level reached")
+	}
+	p.elements++
+	if p.elements > maxElements {
+		return nil, p.failAt(p.line, "Split the file.", "More than %d elements", maxElements)
 	}
 	e := &Element{Line: p.line}
 	p.open = append(p.open, openElement{e, p.pos})

@@ -89,6 +89,7 @@ func TestParse_Refused(t *testing.T) {
 		{"end in a name", "<a", 1, read + "End of file and some elements were not closed. (line 1)."},
 		{"long name", "<" + long + "/>", 1, read + "String overflow. (line 1)."},
 		{"many attributes", "<a" + attributes(maxAttrs+1) + "/>", 1, read + "Element 'a' has more than 256 attributes. (line 1)."},
+		{"many elements", strings.Repeat("<a/>", maxElements+1), 1, read + "More than 500000 elements (line 1)."},
 		{"deep", strings.Repeat("<a>", maxDepth+1), 1, read + "Max recursion level reached (line 1)."},
 		{"unknown variable", "<var name='X'>1</var>\n<a>\n<b>is $Y</b></a>", 3, apply + "Unknown variable: 'Y'.."},
 		{"dollar before a bracket", "<var name='X'>1</var><a>(x$)</a>", 1, apply + "Unknown variable: ')'.."},

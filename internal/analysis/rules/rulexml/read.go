@@ -35,15 +35,23 @@ func Decode(data []byte) (string, textfile.Form, error) {
 	return "", form, &textfile.Error{Line: textfile.LineAt(text, textfile.IndexLegacy(text)), Cause: cause}
 }
 
+// TooLarge returns the error for a file of more than limit bytes.
+func TooLarge(file string, limit int64) *Problem {
+	return &Problem{File: file, Line: 1, Text: fmt.Sprintf("The file is larger than %d MiB.", limit>>20), Advice: "Split it.", OwnText: true}
+}
+
 // Read returns the root elements of a file, with variables substituted and <var>
 // elements removed. The warnings point out constructs that Wazuh reads differently or
 // rejects. An error is a *Problem, in Wazuh's wording where possible.
 func Read(file string, data []byte) (roots []*Element, warnings Problems, err error) {
+	if len(data) > MaxFileBytes {
+		return nil, nil, TooLarge(file, MaxFileBytes)
+	}
 	text, form, err := Decode(data)
 	damage, _ := errors.AsType[*textfile.Error](err)
 	fresh := parser{notes: notes{file: file}, text: text, line: 1}
 	p := fresh
-	if roots, err = p.roots(); err != nil { // only a second attempt, so that no file that Wazuh loads gets another meaning
+	if roots, err = p.roots(); err != nil && p.elements <= maxElements { // only a second attempt, so that no file that Wazuh loads gets another meaning
 		p = fresh
 		p.pcreGroups = true
 		roots, err = p.roots()
@@ -77,12 +85,18 @@ func Parse(file string, data []byte) ([]*Element, error) {
 // ParseStrict parses XML as Wazuh's daemons and agents do: it doesn't convert encodings
 // or accept an XML declaration. It doesn't substitute variables.
 func ParseStrict(data []byte) ([]*Element, *Problem) {
+	if len(data) > MaxFileBytes {
+		return nil, TooLarge("", MaxFileBytes)
+	}
 	text, form, _ := textfile.Decode(data) // ignore the error about NUL bytes: the parser decides on those
 	if form.Wide != "" {
 		return nil, &Problem{Line: 1, Text: "the file is in " + form.Wide + "; save it as UTF-8."}
 	}
 	p := parser{text: text, line: 1, strict: true}
 	roots, err := p.roots()
+	if p.elements > maxElements {
+		return nil, &Problem{Line: p.line, Text: err.Error(), Advice: p.cause.advice}
+	}
 	if err != nil {
 		c := p.diagnose()
 		lenient := parser{text: text, line: 1, strict: true, pcreGroups: true}

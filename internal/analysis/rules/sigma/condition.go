@@ -67,6 +67,9 @@ func (l *loader) detection(file string, section *yaml.Node, other string) (*node
 	if err := checkKeys(section, "the detection"); err != nil {
 		return nil, err
 	}
+	if len(textOf(section, "condition")) > maxCondition {
+		return nil, mistake(member(section, "condition"), "the condition is longer than %d MiB; use '1 of' or 'all of'", maxCondition>>20)
+	}
 	p := conditionParser{loader: l, definitions: map[string]*yaml.Node{}, compiled: map[string]*node{}, sizes: map[string]int{}}
 	for key, definition := range pairs(section) {
 		if key.Value != "condition" && key.Value != other {

@@ -69,7 +69,7 @@ type Outline struct {
 // Describe returns the outline of a file. That of other YAML than Sigma is empty.
 func Describe(f File) (o Outline) {
 	var roots []*yaml.Node
-	roots, o.Broken = parse(f)
+	roots, o.Broken = parseInTurn(f)
 	for _, root := range roots {
 		if member(root, "action") != nil {
 			return Outline{Broken: &Omission{File: f.Name, Line: root.Line, Cause: BrokenFile, Reason: isCollection}}
@@ -85,7 +85,7 @@ func Describe(f File) (o Outline) {
 
 // JSON returns each document of a file as JSON, or why Load would leave out the whole file.
 func JSON(f File) (documents []json.RawMessage, _ *Omission) {
-	roots, broken := parse(f)
+	roots, broken := parseInTurn(f)
 	for _, root := range roots {
 		documents = append(documents, appendJSON(nil, root))
 	}

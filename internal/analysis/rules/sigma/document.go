@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"regexp"
 	"runtime"
 	"slices"
@@ -15,14 +16,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/platform/textfile"
-)
-
-// Limits of one file.
-const (
-	MaxFileBytes = 16 << 20
-	maxExpanded  = 4 * MaxFileBytes // with all aliases replaced, and nodeBytes added for each node
-	nodeBytes    = 16
-	maxDepth     = 64
 )
 
 // document is a YAML document without aliases and merge keys.
@@ -67,47 +60,130 @@ func (l *loader) leaveOut(d *document, err error) {
 
 const isCollection = "'action' belongs to the rule collections of Sigma 1; write each rule as a complete document"
 
-// parseAll parses the files in parallel, and returns their documents by kind.
-func (l *loader) parseAll(files []File) (documents [kindCount][]*document) {
-	roots, broken := make([][]*yaml.Node, len(files)), make([]*Omission, len(files))
+// parsedFile holds the results of parse.
+type parsedFile struct {
+	name   string
+	roots  []*yaml.Node
+	broken *Omission
+}
+
+// batchBytes bounds the files that are parsed in parallel. A larger file is parsed alone.
+const batchBytes = 512 << 10
+
+// parseEach parses the files in batches, and returns them in their order.
+func parseEach(files []File) iter.Seq[parsedFile] {
+	return func(yield func(parsedFile) bool) {
+		for rest := files; len(rest) > 0; {
+			count, size := 1, len(rest[0].Text)
+			for count < len(rest) && size+len(rest[count].Text) <= batchBytes {
+				size += len(rest[count].Text)
+				count++
+			}
+			for _, f := range parseBatch(rest[:count]) {
+				if !yield(f) {
+					return
+				}
+			}
+			rest = rest[count:]
+		}
+	}
+}
+
+func parseBatch(files []File) []parsedFile {
+	parsed := make([]parsedFile, len(files))
 	var parsing errgroup.Group
 	parsing.SetLimit(runtime.GOMAXPROCS(0))
-	for i := range files {
+	for i, f := range files {
 		parsing.Go(func() error {
-			roots[i], broken[i] = parse(files[i])
+			roots, broken := parse(f)
+			parsed[i] = parsedFile{f.Name, roots, broken}
 			return nil
 		})
 	}
 	_ = parsing.Wait() // no function returns an error
-	for i, f := range files {
-		if broken[i] != nil {
-			l.LeftOut = append(l.LeftOut, broken[i])
-		} else if roots[i] == nil {
-			l.warn(f.Name, 1, "The Sigma file has no rule. Restore its content, or delete it.")
-		}
-		for _, root := range roots[i] {
-			d := &document{root, f.Name}
-			has := func(key string) bool { return member(root, key) != nil }
-			kind := slices.IndexFunc(kindKeys[:], has)
-			switch {
-			case member(roots[i][0], "action") != nil || has("action"):
-				l.leaveOut(d, mistake(root, isCollection))
-			case kind < 0:
-				l.leaveOut(d, mistake(root, "it has none of the keys %s; correct the key, or move the file out of the ruleset", strings.Join(kindKeys[:], ", ")))
-			case slices.ContainsFunc(kindKeys[kind+1:], has):
-				l.leaveOut(d, mistake(root, "it has more than one of the keys %s; separate the documents with a line '---'", strings.Join(kindKeys[:], ", ")))
-			default:
-				documents[kind] = append(documents[kind], d)
-			}
+	return parsed
+}
+
+// kindOf returns the kind of one of the file's documents.
+func (f parsedFile) kindOf(root *yaml.Node) (int, error) {
+	has := func(key string) bool { return member(root, key) != nil }
+	kind := slices.IndexFunc(kindKeys[:], has)
+	switch {
+	case member(f.roots[0], "action") != nil || has("action"):
+		return 0, mistake(root, isCollection)
+	case kind < 0:
+		return 0, mistake(root, "it has none of the keys %s; correct the key, or move the file out of the ruleset", strings.Join(kindKeys[:], ", "))
+	case slices.ContainsFunc(kindKeys[kind+1:], has):
+		return 0, mistake(root, "it has more than one of the keys %s; separate the documents with a line '---'", strings.Join(kindKeys[:], ", "))
+	}
+	return kind, nil
+}
+
+// documents returns the usable documents of a file by kind, and reports the others.
+func (l *loader) documents(f parsedFile) (documents [kindCount][]*document) {
+	size := keptBytes(f.roots)
+	if size > l.budget {
+		f.broken = unread(f.name, errSetSize)
+	}
+	if f.broken != nil {
+		l.LeftOut = append(l.LeftOut, f.broken)
+		return documents
+	}
+	l.budget -= size
+	if f.roots == nil {
+		l.warn(f.name, 1, "The Sigma file has no rule. Restore its content, or delete it.")
+	}
+	for _, root := range f.roots {
+		d := &document{root, f.name}
+		if kind, err := f.kindOf(root); err != nil {
+			l.leaveOut(d, err)
+		} else {
+			documents[kind] = append(documents[kind], d)
 		}
 	}
 	return documents
 }
 
+// addAllSources adds the mappings of all files, which the rules of any file may need. It parses
+// only the files that have the key.
+func (l *loader) addAllSources(files []File) {
+	lacksKey := func(f File) bool {
+		text, _ := textfile.Clean(f.Text) // documents reports the error
+		return !strings.Contains(text, kindKeys[ofSources])
+	}
+	files = slices.DeleteFunc(slices.Clone(files), lacksKey)
+	for f := range parseEach(append(files, builtInSources)) {
+		for _, root := range f.roots {
+			if kind, err := f.kindOf(root); err == nil && kind == ofSources {
+				l.each([]*document{{root, f.name}}, l.addSources)
+			}
+		}
+	}
+}
+
 // Check returns why Load would leave out the whole file, or nil.
 func Check(f File) *Omission {
-	_, broken := parse(f)
+	_, broken := parseInTurn(f)
 	return broken
+}
+
+// parseInTurn is parse for callers that don't hold largeTrees.
+func parseInTurn(f File) ([]*yaml.Node, *Omission) {
+	if len(f.Text) > smallFile {
+		largeTrees.Lock()
+		defer largeTrees.Unlock()
+	}
+	return parse(f)
+}
+
+// unread returns the omission of a file that can't be read, or for which there is no room.
+func unread(file string, err error) *Omission {
+	o := &Omission{File: file, Line: 1, Cause: BrokenFile, Reason: err.Error()}
+	o.IsBeyondTotal = errors.Is(err, errTotalSize) || errors.Is(err, errSetSize)
+	if !o.IsBeyondTotal && !errors.Is(err, errFileSize) {
+		o.Reason = fmt.Sprintf("it can't be read (%v); correct its owner and mode, or remove it", cmp.Or(errors.Unwrap(err), err))
+	}
+	return o
 }
 
 var yamlError = regexp.MustCompile(`(?s)^yaml: (?:line (\d+): )?(.*)`)
@@ -118,14 +194,17 @@ func parse(f File) (roots []*yaml.Node, _ *Omission) {
 		return nil, &Omission{File: f.Name, Line: max(line, 1), Cause: BrokenFile, Reason: reason}
 	}
 	if f.Err != nil {
-		return broken(1, fmt.Sprintf("it can't be read (%v); correct its owner and mode, or remove it", cmp.Or(errors.Unwrap(f.Err), f.Err)))
+		return nil, unread(f.Name, f.Err)
 	}
 	if len(f.Text) > MaxFileBytes {
-		return broken(1, fmt.Sprintf("it is larger than %d MiB; split it", MaxFileBytes>>20))
+		return nil, unread(f.Name, errFileSize)
 	}
 	text, err := textfile.Clean(f.Text)
 	if damage, ok := errors.AsType[*textfile.Error](err); ok {
 		return broken(damage.Line, damage.Cause)
+	}
+	if countItems(text) > maxItems {
+		return broken(1, fmt.Sprintf("it has more than %d keys and values, judging by its commas, colons, dashes, brackets and comments; split it", maxItems))
 	}
 	decoder, room := yaml.NewDecoder(strings.NewReader(text)), maxExpanded
 	for {
@@ -141,6 +220,9 @@ func parse(f File) (roots []*yaml.Node, _ *Omission) {
 		if len(root.Content) > 0 && !isNull(root.Content[0]) {
 			roots = append(roots, root.Content[0])
 		}
+		if len(roots) > maxDocuments {
+			return broken(root.Line, fmt.Sprintf("it has more than %d documents; split it", maxDocuments))
+		}
 	}
 }
 
@@ -153,6 +235,8 @@ func explainSyntax(err error) (line int, reason string) {
 	}
 	advice := "check the indentation from this line on"
 	switch {
+	case strings.Contains(reason, "exceeded max depth"):
+		return line, fmt.Sprintf("it is nested more than %d levels deep; simplify it", maxDepth)
 	case strings.Contains(reason, "tab character"):
 		advice = "indent with spaces"
 	case strings.Contains(reason, "cannot start any token"):

@@ -123,6 +123,7 @@ func (l *loader) newIndex(building *sync.WaitGroup, count int, condition func(i 
 // buildScanner moves the parts to their packed form, and builds the scanner for them.
 func (f *fieldIndex) buildScanner() {
 	texts := make([]string, len(f.parts))
+	f.packed = make([]packedTerm, 0, len(f.parts))
 	for i, t := range f.parts {
 		texts[i] = t.text
 		marks := int32(len(f.numbers))
@@ -175,10 +176,15 @@ func (x *indexer) addTerm(test *node, p position, text string, mark int32) {
 		x.fields[test.field] = f
 	}
 	key := termKey{test.field, p, text}
-	t := x.terms[key]
+	t := f.whole[text]
+	if p != whole {
+		t = x.terms[key]
+	}
 	if t == nil {
 		t = &term{text: text, position: p}
-		x.terms[key] = t
+		if p != whole {
+			x.terms[key] = t
+		}
 		switch {
 		case p == whole:
 			f.whole[text] = t

@@ -242,7 +242,7 @@ func TestRule_Attributes(t *testing.T) {
 func TestLeftOut_TooManyValues(t *testing.T) {
 	many := "[" + strings.Repeat("x,", 3000) + "]"
 	set := loadText(ruleWith("s: {f: "+many+"}\ncondition: s"+strings.Repeat(" or s", 3000)) + "---\n" + ruleWith("s: {f: "+many+"}\ncondition: s"))
-	if len(set.Rules) != 1 || len(set.LeftOut) != 1 || !strings.Contains(set.LeftOut[0].Reason, "more than 256 MiB") {
+	if len(set.Rules) != 1 || len(set.LeftOut) != 1 || !strings.Contains(set.LeftOut[0].Reason, "more than 128 MiB") {
 		t.Errorf("%d rules are active; left out: %v", len(set.Rules), set.LeftOut)
 	}
 }

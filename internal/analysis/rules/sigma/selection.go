@@ -116,7 +116,11 @@ func (l *loader) test(key, values *yaml.Node) (*node, error) {
 	var nodes []*node
 	var test *node
 	for _, item := range items(values) {
-		switch err := l.spend(item, valueBytes); {
+		size := 1 // values counts the rest
+		if test == nil || m.all || isNull(item) {
+			size = testBytes
+		}
+		switch err := l.spend(item, size); {
 		case err != nil:
 			return nil, err
 		case item.Kind != yaml.ScalarNode:

@@ -40,6 +40,8 @@ type Set struct {
 	starts  []int32            // the first step of each detection, by Rule.Index
 	routes  [formatCount]index // of the sources' "when"
 	marks   int32              // the marks that the indexes need; see node.mark
+
+	Size int // estimated memory in bytes
 }
 
 // Omission is a file or a document that can't be used.
@@ -51,6 +53,8 @@ type Omission struct {
 	Cause  Cause  `json:"cause"`
 	Reason string `json:"reason"` // what is wrong, and what to do
 	Rule   *Rule  `json:"-"`      // the attributes of a detection or correlation; else nil
+
+	IsBeyondTotal bool `json:"-"` // the file is left out because the earlier files leave no room for it
 }
 
 // Cause classifies omissions.
@@ -86,7 +90,7 @@ func (o *Omission) Problem() *rulexml.Problem {
 type loader struct {
 	*Set
 	lists   Lists
-	budget  int // bytes that values may still take; see maxValueBytes
+	budget  int // bytes that rules may still take; see maxSetBytes
 	refunds int // bytes that documents which are left out may still give back; it bounds the time
 
 	mappings []*source
@@ -99,17 +103,26 @@ type loader struct {
 // rules have the same UUID, the one in the earlier file counts.
 func Load(files []File, lists Lists) *Set {
 	l := &loader{
-		Set: &Set{names: newNames()}, lists: lists, budget: maxValueBytes, refunds: 8 * maxValueBytes,
+		Set: &Set{names: newNames()}, lists: lists, budget: maxSetBytes, refunds: 8 * maxSetBytes,
 		groups: map[Logsource]*group{}, known: map[string][]*Rule{}, byID: map[int][]*Rule{},
 	}
 	if len(files) == 0 {
 		return l.Set
 	}
-	documents := l.parseAll(append(slices.Clip(files), builtInSources))
-	l.each(documents[ofSources], l.addSources)
-	l.each(documents[ofRule], l.addRule)
-	l.each(documents[ofFilter], l.addFilter)
-	l.addCorrelations(documents[ofCorrelation])
+	largeTrees.Lock()
+	defer largeTrees.Unlock()
+	files = withinQuota(files)
+	l.addAllSources(files)
+	var filters, correlations []*document
+	for f := range parseEach(files) { // a detection's YAML is garbage once it is compiled
+		documents := l.documents(f)
+		l.each(documents[ofRule], l.addRule)
+		filters = append(filters, documents[ofFilter]...)
+		correlations = append(correlations, documents[ofCorrelation]...)
+	}
+	l.each(filters, l.addFilterInBudget)
+	l.addCorrelations(correlations)
+	l.Size = maxSetBytes - l.budget
 	l.bindSources()
 	l.indexAll()
 	slices.SortStableFunc(l.LeftOut, func(a, b *Omission) int { return cmp.Or(cmp.Compare(a.File, b.File), a.Line-b.Line) })

@@ -54,9 +54,9 @@ func (p position) hasExactly(text, part string) bool {
 
 // value is one value of a test.
 type value struct {
-	text      string // in lower case
-	position  position
-	isPattern bool
+	text     string // in lower case
+	position position
+	size     int32 // estimated bytes of its regular expression, if it has one
 
 	check func(m *Matcher, t *text) bool // if not nil, it takes the place of text and position
 	hints []string                       // in lower case; check can hold only if the field has one of them
@@ -69,24 +69,8 @@ func (v *value) matches(m *Matcher, t *text) bool {
 	return v.position.has(t.fold(), v.text)
 }
 
-const (
-	// maxValueBytes bounds the values of all rules, which placeholders, windash and aliases
-	// can multiply. Each value counts valueBytes more than its length, or
-	// patternBytes if it needs a regular expression.
-	maxValueBytes = 256 << 20
-	valueBytes    = 128
-	patternBytes  = 4 << 10
-	// maxVariants bounds the values that one written value can turn into.
-	maxVariants = 1 << 20
-)
-
-func (l *loader) spend(at *yaml.Node, bytes int) error {
-	if bytes > l.budget {
-		return mistake(at, "the values of all Sigma rules take more than %d MiB; use fewer rules, or shorter lists for placeholders", maxValueBytes>>20)
-	}
-	l.budget -= bytes
-	return nil
-}
+// maxVariants bounds the values that one written value can turn into.
+const maxVariants = 1 << 20
 
 // values compiles one written value, which placeholders and modifiers can turn into several.
 func (l *loader) values(item *yaml.Node, m *modifiers) (values []*value, err error) {
@@ -118,11 +102,7 @@ func (l *loader) values(item *yaml.Node, m *modifiers) (values []*value, err err
 		if err != nil {
 			return nil, mistake(item, "the value %.100q can't be used: %v", text, err)
 		}
-		size := valueBytes
-		if v.isPattern {
-			size = patternBytes
-		}
-		if err := l.spend(item, size+len(text)); err != nil {
+		if err := l.spend(item, valueBytes+int(v.size)+len(text)); err != nil {
 			return nil, err
 		}
 		values = append(values, v)
@@ -192,7 +172,7 @@ func patternValue(pattern string, isFolded bool) (*value, error) {
 		}
 		return nil, err
 	}
-	v := &value{isPattern: true, check: func(m *Matcher, t *text) bool {
+	v := &value{size: int32(patternBytes + re.Size()*3/2), check: func(m *Matcher, t *text) bool {
 		subject := t.raw
 		if isFolded {
 			subject = t.fold()

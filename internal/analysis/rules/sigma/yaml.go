@@ -43,8 +43,11 @@ func items(n *yaml.Node) []*yaml.Node {
 }
 
 // textsOf returns the texts that a key has, alone or in a list.
-func textsOf(n *yaml.Node, name string) (texts []string) {
-	for _, item := range items(member(n, name)) {
+func textsOf(n *yaml.Node, name string) []string { return textsIn(member(n, name)) }
+
+// textsIn returns the text of a scalar, or the texts of a list.
+func textsIn(n *yaml.Node) (texts []string) {
+	for _, item := range items(n) {
 		if item.Kind == yaml.ScalarNode && !isNull(item) {
 			texts = append(texts, strings.TrimSpace(item.Value))
 		}
