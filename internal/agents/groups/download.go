@@ -2,8 +2,10 @@ package groups
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -16,6 +18,25 @@ import (
 // to download from a URL.
 const downloadsFile = "files.yml"
 
+// maxDownloadsBytes limits the size of downloadsFile. Its parsed form can be 80 times as large.
+const maxDownloadsBytes = 256 << 10
+
+// parseDownloads returns for each group of a files.yml whether its merged.mg is downloaded.
+func parseDownloads(text []byte) (map[string]bool, error) {
+	if len(text) > maxDownloadsBytes {
+		return nil, fmt.Errorf("it is larger than %d KiB", maxDownloadsBytes>>10)
+	}
+	var parsed struct {
+		Groups map[string]struct{ Files map[string]string }
+	}
+	err := yaml.Unmarshal(text, &parsed)
+	downloaded := map[string]bool{}
+	for name, group := range parsed.Groups {
+		_, downloaded[name] = group.Files[mergedName]
+	}
+	return downloaded, err
+}
+
 // readDownloads reads files.yml and updates s.downloaded, the set of groups whose
 // merged.mg is downloaded from a URL. If files.yml is broken, no group is removed from
 // the set. Otherwise we could overwrite a downloaded merged.mg, and the group's agents
@@ -25,18 +46,14 @@ func (s *scan) readDownloads() {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, openfile.ErrNotRegular) {
 		err = nil
 	}
-	var parsed struct {
-		Groups map[string]struct{ Files map[string]string }
-	}
+	var downloaded map[string]bool
 	if err == nil {
-		err = yaml.Unmarshal(text, &parsed)
+		downloaded, err = parseDownloads(text)
 	}
 	if err == nil {
 		s.downloadFailures.Recovered(s.log, "etc/shared/files.yml is readable again.")
 		clear(s.downloaded)
-		for name, group := range parsed.Groups {
-			_, s.downloaded[name] = group.Files[mergedName]
-		}
+		maps.Copy(s.downloaded, downloaded)
 		return
 	}
 	s.downloadFailures.Fail(s.log, slog.LevelWarn, "Can't read etc/shared/files.yml; groups that it may download keep their merged.mg until it is repaired.", slog.Any("error", err))

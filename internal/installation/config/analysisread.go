@@ -3,7 +3,6 @@ package config
 import (
 	"fmt"
 	"runtime"
-	"slices"
 	"strings"
 	"time"
 
@@ -142,7 +141,6 @@ func inDir(dir, name string) string {
 
 // labels reads <labels>. If a key is repeated, the last label wins.
 func (d *daemonReader) labels(section *ossecxml.Element) {
-	labels := &d.config.Analysis.Labels
 	for _, option := range section.Children {
 		key, _ := option.Attr("key")
 		if option.Name != "label" || key == "" {
@@ -158,21 +156,28 @@ func (d *daemonReader) labels(section *ossecxml.Element) {
 			d.errorf(option.Line, "labels", "hidden must be yes or no, not %.32q", hidden)
 			continue
 		}
-		if slices.ContainsFunc(*labels, func(l Label) bool { return l.Key == key && l != label }) {
-			d.warnf(option.Line, "labels", "overrides the earlier label %.64q; remove one of the two", key)
-		}
-		*labels, d.config.sources["labels"] = withLabel(*labels, label), fmt.Sprintf("%s:%d", d.file, section.Line)
+		d.addLabel(label, option.Line)
+		d.config.sources["labels"] = fmt.Sprintf("%s:%d", d.file, section.Line)
 	}
 }
 
-func withLabel(labels []Label, label Label) []Label {
-	for i := range labels {
-		if labels[i].Key == label.Key {
-			labels[i] = label
-			return labels
+// addLabel adds a label, or replaces the label with the same key.
+func (d *daemonReader) addLabel(label Label, line int) {
+	labels := &d.config.Analysis.Labels
+	if d.labelAt == nil {
+		d.labelAt = map[string]int{}
+		for i, earlier := range *labels {
+			d.labelAt[earlier.Key] = i
 		}
 	}
-	return append(labels, label)
+	switch at, isKnown := d.labelAt[label.Key]; {
+	case !isKnown:
+		d.labelAt[label.Key] = len(*labels)
+		*labels = append(*labels, label)
+	case (*labels)[at] != label:
+		d.warnf(line, "labels", "overrides the earlier label %.64q; remove one of the two", label.Key)
+		(*labels)[at] = label
+	}
 }
 
 func (d *daemonReader) ruleTest(section *ossecxml.Element) {

@@ -19,7 +19,8 @@ type daemonReader struct {
 	newForce bool                // the current <auth> section has a <force> element
 	oldForce []*ossecxml.Element // the deprecated <force_insert> and <force_time>
 
-	rulesetLine int // line number of the latest <ruleset> section
+	rulesetLine int            // line number of the latest <ruleset> section
+	labelAt     map[string]int // index in Analysis.Labels, by key
 }
 
 // tableOf indexes fields by their paths.

@@ -3,6 +3,7 @@ package mitre
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -116,6 +117,13 @@ func TestConvert_WrongFile(t *testing.T) {
 		if _, _, err := Convert(strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
+	}
+}
+
+func TestConvert_TooManyObjects(t *testing.T) {
+	_, _, err := Convert(strings.NewReader(`{"objects":[` + strings.Repeat("{},", maxObjects) + "{}]}"))
+	if !errors.Is(err, errObjects) {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -1,6 +1,7 @@
 package mitre
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -10,8 +11,14 @@ import (
 	"time"
 )
 
-// maxBundle is the size limit of a STIX bundle in bytes. MITRE's has about 50 MB.
-const maxBundle = 512 << 20
+// Limits of a STIX bundle. MITRE's has about 50 MB.
+const (
+	maxBundle    = 100 << 20
+	maxDescribed = 32 << 20 // bytes of all descriptions, which the database holds in several copies
+	maxObjects   = 100_000
+)
+
+var errObjects = fmt.Errorf("the bundle has more than %d objects, or %d MiB of descriptions", maxObjects, maxDescribed>>20)
 
 const (
 	techniqueType = "attack-pattern"
@@ -85,14 +92,38 @@ type reference struct {
 	Description string `json:"description"`
 }
 
+// objectList holds at most maxObjects.
+type objectList []*object
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (l *objectList) UnmarshalJSON(text []byte) error {
+	in := json.NewDecoder(bytes.NewReader(text))
+	if first, _ := in.Token(); first != json.Delim('[') {
+		return errors.New(`"objects" is no list`)
+	}
+	described := 0
+	for in.More() {
+		o := new(object)
+		if err := in.Decode(o); err != nil {
+			return err
+		}
+		described += len(o.Description)
+		if len(*l) == maxObjects || described > maxDescribed {
+			return errObjects
+		}
+		*l = append(*l, o)
+	}
+	return nil
+}
+
 // Convert reads MITRE's bundle of ATT&CK for Enterprise, in STIX 2.0 or 2.1. It returns the
 // content of a mitre.db, and the number of rows in the tables of the main items, such as
 // "technique". The same bundle always gives the same content.
 func Convert(r io.Reader) (content []byte, counts map[string]int, err error) {
 	var bundle struct {
-		Type    string   `json:"type"`
-		Spec    string   `json:"spec_version"` // only in STIX 2.0
-		Objects []object `json:"objects"`
+		Type    string     `json:"type"`
+		Spec    string     `json:"spec_version"` // only in STIX 2.0
+		Objects objectList `json:"objects"`
 	}
 	text, err := io.ReadAll(io.LimitReader(r, maxBundle+1))
 	switch {
@@ -101,7 +132,10 @@ func Convert(r io.Reader) (content []byte, counts map[string]int, err error) {
 	case len(text) > maxBundle:
 		return nil, nil, fmt.Errorf("the file is larger than %d MiB", maxBundle>>20)
 	}
-	if err := json.Unmarshal(text, &bundle); err != nil {
+	switch err := json.Unmarshal(text, &bundle); {
+	case errors.Is(err, errObjects):
+		return nil, nil, err
+	case err != nil:
 		return nil, nil, fmt.Errorf("the file is incomplete or isn't STIX: %w", err)
 	}
 	if bundle.Type != "bundle" {
@@ -128,14 +162,14 @@ func Convert(r io.Reader) (content []byte, counts map[string]int, err error) {
 }
 
 // latest returns the newest version of each object; STIX allows several in a bundle.
-func latest(all []object) (objects []*object) {
+func latest(all []*object) (objects []*object) {
 	index := make(map[string]int, len(all))
 	for i := range all {
 		switch at, seen := index[all[i].ID]; {
 		case !seen:
-			index[all[i].ID], objects = len(objects), append(objects, &all[i])
+			index[all[i].ID], objects = len(objects), append(objects, all[i])
 		case all[i].Modified.After(objects[at].Modified):
-			objects[at] = &all[i]
+			objects[at] = all[i]
 		}
 	}
 	return objects

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"path"
 	"slices"
@@ -24,6 +25,9 @@ import (
 
 // maxGroupFileBytes limits the size of a group file that the API returns.
 const maxGroupFileBytes = 16 << 20
+
+// maxParsedLines limits a group file that the API returns line by line.
+const maxParsedLines = 200_000
 
 type agentConfArgs struct {
 	Groups []string `json:"group_list" required:"true"`
@@ -124,7 +128,7 @@ func (a *API) groupFile(c *dapi.Call, groups []string, name string) ([]byte, err
 		return nil, fault.Wrap(fault.FileUnreadable, file, err)
 	}
 	if len(text) > maxGroupFileBytes {
-		return nil, fault.New(fault.FileUnreadable, file+" is too large")
+		return nil, fault.New(fault.FileUnreadable, fmt.Sprintf("%s is larger than %d MiB", file, maxGroupFileBytes>>20))
 	}
 	return bytes.ToValidUTF8(text, []byte("\uFFFD")), nil
 }
@@ -166,6 +170,10 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 	text = visibleText(c, args.Groups[0], text)
 	if raw {
 		return dataResult(string(text))
+	}
+	lines := max(bytes.Count(text, []byte("\n")), bytes.Count(text, []byte("\r")))
+	if kind != typeConf && lines > maxParsedLines {
+		return nil, fault.New(fault.InvalidFileType, fmt.Sprintf("more than %d lines; ask for the raw text", maxParsedLines))
 	}
 	switch kind {
 	case typeConf:

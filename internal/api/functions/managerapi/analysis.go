@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
 	"path"
 	"time"
@@ -74,11 +75,18 @@ func (a *API) endLogtest(ctx context.Context, c *dapi.Call, args sessionArgs) (r
 	return a.askLogtest(ctx, "remove_session", map[string]any{"token": args.Token})
 }
 
+// maxLogtestBytes is the size of the largest request that the logtest socket answers, if only
+// with an error.
+const maxLogtestBytes = 1 << 20
+
 // askLogtest sends a command to the logtest socket and returns the whole reply.
 func (a *API) askLogtest(ctx context.Context, command string, parameters map[string]any) (result.Result, error) {
 	request, err := newMessage(command, parameters)
 	if err != nil {
 		return nil, err
+	}
+	if len(request) > maxLogtestBytes {
+		return nil, fault.New(fault.LogtestRefused, fmt.Sprintf("the request has %d bytes; shorten the event to less than 64 KiB", len(request)))
 	}
 	answer, err := a.ask(ctx, layout.LogtestSocket, request)
 	if errors.Is(err, errNoSocket) {

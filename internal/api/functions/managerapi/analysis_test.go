@@ -40,6 +40,7 @@ func TestLogtest(t *testing.T) {
 			runLogtest, `{}`, "",
 			`{"error":0,"data":{"output":{"data":{"__callable__":{}}}}}`, "Error 7000 - Error trying to get logtest response: the event has a field name",
 		},
+		{runLogtest, `{"event": "` + strings.Repeat("a", maxLogtestBytes) + `"}`, "", "", "Error 7000 - Error trying to get logtest response: the request has"},
 		{runLogtest, `{}`, "", `nonsense`, "Error 1118"},
 		{
 			endLogtest, `{"token": "t"}`, `"command":"remove_session","parameters":{"token":"t"}}`,

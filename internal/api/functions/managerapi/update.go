@@ -3,6 +3,7 @@ package managerapi
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io/fs"
 
 	"testudo/internal/api/call/dapi"
@@ -55,6 +56,9 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 		return err
 	}
 	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: maxConfBytes})
+	if errors.Is(err, ossecxml.ErrLimit) {
+		return fault.Wrap(fault.InvalidXML, err.Error(), err)
+	}
 	if err != nil {
 		return fault.Wrap(fault.InvalidXML, nil, err) // like Wazuh, don't include the parser's message in the reply
 	}
