@@ -1,11 +1,13 @@
 package groups
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
 	"maps"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -21,20 +23,34 @@ const downloadsFile = "files.yml"
 // maxDownloadsBytes limits the size of downloadsFile. Its parsed form can be 80 times as large.
 const maxDownloadsBytes = 256 << 10
 
-// parseDownloads returns for each group of a files.yml whether its merged.mg is downloaded.
+// parseDownloads returns the groups of a files.yml whose merged.mg is downloaded.
 func parseDownloads(text []byte) (map[string]bool, error) {
 	if len(text) > maxDownloadsBytes {
 		return nil, fmt.Errorf("it is larger than %d KiB", maxDownloadsBytes>>10)
 	}
-	var parsed struct {
-		Groups map[string]struct{ Files map[string]string }
+	var parsed struct{ Groups yaml.Node }
+	if err := yaml.Unmarshal(text, &parsed); err != nil {
+		return nil, err
 	}
-	err := yaml.Unmarshal(text, &parsed)
+	all := cmp.Or(parsed.Groups.Alias, &parsed.Groups)
+	groups := map[string]struct{ Files map[string]string }{}
+	if all.Kind != yaml.MappingNode {
+		return nil, all.Decode(&groups) // an error, unless it is empty
+	}
 	downloaded := map[string]bool{}
-	for name, group := range parsed.Groups {
-		_, downloaded[name] = group.Files[mergedName]
+	for pair := range slices.Chunk(all.Content, 2) { // Decode takes quadratic time in a mapping's keys
+		clear(groups)
+		one := yaml.Node{Kind: yaml.MappingNode, Content: pair}
+		if err := one.Decode(&groups); err != nil {
+			return nil, err
+		}
+		for name, group := range groups {
+			if _, ok := group.Files[mergedName]; ok {
+				downloaded[name] = true
+			}
+		}
 	}
-	return downloaded, err
+	return downloaded, nil
 }
 
 // readDownloads reads files.yml and updates s.downloaded, the set of groups whose

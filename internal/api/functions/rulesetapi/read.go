@@ -187,9 +187,15 @@ func setPage(r *result.Affected, a *query.Args, items []json.RawMessage, rules q
 // failBroken records files that could not be loaded as failed items, if the "chosen"
 // callback accepts them. It ignores files that no longer exist.
 func failBroken[T any](r *result.Affected, k *kind, broken []*parsedFile[T], chosen func(file) bool) {
+	const maxReasons = 100 // Fail compares each reason with all earlier ones
+	further := fault.New(k.unreadable, "further mistakes; 'testudo ruleset check --all' lists them")
 	for _, b := range broken {
-		if chosen(b.file) && !errors.Is(b.err, fs.ErrNotExist) {
+		switch {
+		case !chosen(b.file) || errors.Is(b.err, fs.ErrNotExist):
+		case len(r.Failed) < maxReasons:
 			r.Fail(k.fault(b.file, b.err), fault.TextID(b.file.path()))
+		default:
+			r.Fail(further, fault.TextID(b.file.path()))
 		}
 	}
 }
