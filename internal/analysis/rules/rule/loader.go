@@ -68,8 +68,8 @@ func NewLoader(o Options) *Loader {
 // Problems returns the errors and warnings in the order they were found.
 func (l *Loader) Problems() rulexml.Problems { return l.problems }
 
-// maxSize limits Loader.Size. Wazuh's ruleset takes about a sixth of it.
-const maxSize = 96 << 20
+// maxSize limits Loader.Size. Wazuh's ruleset takes about a fifth of it.
+const maxSize = 80 << 20
 
 // Estimated memory in bytes, without texts and patterns.
 const ruleBytes, elementBytes, problemBytes = 2048, 128, 256
