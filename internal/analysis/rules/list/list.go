@@ -72,7 +72,7 @@ func split(line string) (key, value string, ok bool) {
 func (l *List) Get(key string) (value string, ok bool) { return l.entries.get(key) }
 
 // Size returns the list's memory in bytes.
-func (l *List) Size() int { return l.entries.text.Cap() + 8*len(l.entries.slots) }
+func (l *List) Size() int { return l.entries.text.Cap() + 9*len(l.entries.slots) }
 
 // Keys returns the keys, sorted.
 func (l *List) Keys() []string { return slices.Sorted(l.entries.keys) }

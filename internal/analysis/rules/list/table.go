@@ -2,19 +2,24 @@ package list
 
 import (
 	"hash/maphash"
+	"math/bits"
 	"strings"
 )
 
-// table is a hash table of strings with linear probing. It takes a third of a map's memory, and has
-// no pointers for the garbage collector to follow.
+// table is a hash table of strings. It takes a third of a map's memory, and has no pointers for the
+// garbage collector to follow. As in a Swiss table, a lookup compares eight tags at once.
 type table struct {
 	seed  maphash.Seed
-	text  strings.Builder // each key followed by its value, after one unused byte
+	text  strings.Builder // each key followed by its value
 	slots []slot          // a power of two, at most half of them used
+	tags  []uint64        // a byte for each slot: 0 if it is free, else 0x80 and seven bits of the hash
 	count int
 }
 
-// slot locates an entry in table.text. The zero value is a free slot.
+// The lowest and the highest bit of each tag in a word.
+const lowBits, highBits = 0x0101010101010101, 0x8080808080808080
+
+// slot locates an entry in table.text.
 type slot struct {
 	start      uint32
 	key, value uint16 // lengths; see maxLine
@@ -22,36 +27,56 @@ type slot struct {
 
 // newTable returns an empty table with room for textBytes of keys and values.
 func newTable(textBytes int) *table {
-	t := &table{seed: maphash.MakeSeed(), slots: make([]slot, 8)}
-	t.text.Grow(1 + textBytes)
-	t.text.WriteByte(0)
+	t := &table{seed: maphash.MakeSeed(), slots: make([]slot, 8), tags: make([]uint64, 1)}
+	t.text.Grow(textBytes)
 	return t
 }
 
 func (t *table) keyOf(s slot) string { return t.text.String()[s.start:][:s.key] }
 
-// find returns the slot of a key, or the free slot where it belongs.
-func (t *table) find(key string) *slot {
-	for i := maphash.String(t.seed, key); ; i++ {
-		s := &t.slots[i&uint64(len(t.slots)-1)]
-		if s.start == 0 || t.keyOf(*s) == key {
-			return s
+// find returns the index of a key's slot, or else of the free slot where it belongs.
+func (t *table) find(key string) (at int, tag uint64, ok bool) {
+	hash := maphash.String(t.seed, key)
+	tag = hash>>56 | 0x80
+	for word := int(hash); ; word++ {
+		word &= len(t.tags) - 1
+		difference := t.tags[word] ^ tag*lowBits
+		for equal := (difference - lowBits) &^ difference & highBits; equal != 0; equal &= equal - 1 {
+			at = 8*word + bits.TrailingZeros64(equal)/8
+			if t.keyOf(t.slots[at]) == key {
+				return at, tag, true
+			}
+		}
+		if free := highBits &^ t.tags[word]; free != 0 {
+			return 8*word + bits.TrailingZeros64(free)/8, tag, false
 		}
 	}
 }
 
 func (t *table) get(key string) (value string, ok bool) {
-	s := t.find(key)
-	return t.text.String()[s.start+uint32(s.key):][:s.value], s.start != 0
+	at, _, ok := t.find(key)
+	if !ok {
+		return "", false
+	}
+	s := t.slots[at]
+	return t.text.String()[s.start+uint32(s.key):][:s.value], true
+}
+
+// place stores the slot of a key. It returns false if the key has one already.
+func (t *table) place(key string, s slot) bool {
+	at, tag, isKnown := t.find(key)
+	if !isKnown {
+		t.slots[at] = s
+		t.tags[at/8] |= tag << (at % 8 * 8)
+	}
+	return !isKnown
 }
 
 // add stores an entry, unless the table has the key.
 func (t *table) add(key, value string) {
-	s := t.find(key)
-	if s.start != 0 {
+	if !t.place(key, slot{uint32(t.text.Len()), uint16(len(key)), uint16(len(value))}) {
 		return
 	}
-	*s = slot{uint32(t.text.Len()), uint16(len(key)), uint16(len(value))}
 	t.text.WriteString(key)
 	t.text.WriteString(value)
 	t.count++
@@ -61,19 +86,22 @@ func (t *table) add(key, value string) {
 }
 
 func (t *table) grow() {
-	old := t.slots
-	t.slots = make([]slot, 2*len(old))
-	for _, s := range old {
-		if s.start != 0 {
-			*t.find(t.keyOf(s)) = s
+	old := table{slots: t.slots, tags: t.tags}
+	t.slots = make([]slot, 2*len(old.slots))
+	t.tags = make([]uint64, 2*len(old.tags))
+	for at, s := range old.slots {
+		if old.isUsed(at) {
+			t.place(t.keyOf(s), s)
 		}
 	}
 }
 
+func (t *table) isUsed(at int) bool { return byte(t.tags[at/8]>>(at%8*8)) != 0 }
+
 // keys is an iterator over the keys, in no order.
 func (t *table) keys(yield func(string) bool) {
-	for _, s := range t.slots {
-		if s.start != 0 && !yield(t.keyOf(s)) {
+	for at, s := range t.slots {
+		if t.isUsed(at) && !yield(t.keyOf(s)) {
 			return
 		}
 	}
