@@ -2,7 +2,6 @@ package rulecheck
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"testudo/internal/analysis/rules/ruleset"
@@ -15,7 +14,7 @@ var sigmaNames = map[sigma.Cause]Name{
 }
 
 // checkSigma reports the Sigma rules that are left out, and the warnings about the others. It
-// returns source without the files that it has checked, because load may compile it many times.
+// returns source without its Sigma files, because load may compile it many times.
 func (c *checker) checkSigma(source ruleset.Source) ruleset.Source {
 	set := source.CompileSigma()
 	places := map[string]Place{} // by UUID
@@ -38,7 +37,7 @@ func (c *checker) checkSigma(source ruleset.Source) ruleset.Source {
 	for _, f := range set.Filters {
 		c.noteFilter(f)
 	}
-	source.Sigma = slices.DeleteFunc(slices.Clone(source.Sigma), func(f ruleset.File) bool { return f.Err == nil })
+	source.Sigma = nil
 	return source
 }
 
