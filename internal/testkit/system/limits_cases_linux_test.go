@@ -56,7 +56,7 @@ var xmlLimits = []limitCase{
 	{"xml/rules", xmlFile, shape{groupHead, smallRule, 28_000, "</group>"}, allLoaded},
 	{"xml/files", inRuleset(9_800, "etc/rules/*.xml"), shape{groupHead, smallRule, 1, "</group>"}, allLoaded},
 	{"xml/decoders", decoderFile, shape{"", `<decoder name="d§"><prematch>^text§</prematch></decoder>` + "\n", 15_000, ""}, allLoaded},
-	{"xml/tree", xmlFile, shape{groupHead + `<rule id="199999" level="3"><match>text</match><description>a</description></rule>`, `<rule id="§" level="3"><if_group>large</if_group><description>a</description></rule>`, 19, "</group>"}, allLoaded},
+	{"xml/tree", xmlFile, shape{shape{groupHead, smallRule, 15, ""}.nth(2), `<rule id="§" level="3"><if_group>large</if_group><description>a</description></rule>`, 15, "</group>"}, allLoaded},
 	{"xml/joined-elements", xmlUpload, shape{ruleHead, "<match>|§</match>", 199_000, ruleTail}, wasUploaded},
 	{"xml/beyond-variables", xmlUpload, shape{`<var name="v">` + strings.Repeat("x", 65_000) + "</var>" + groupHead, `<rule id="§" level="3"><match>§ $v</match><description>a</description></rule>`, 1000, "</group>"}, "all XML rules"},
 	{"xml/beyond-elements", xmlUpload, filled(10<<20, ruleHead, "<a/>", ruleTail), "elements"},

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime/debug"
 	"slices"
 	"time"
 )
@@ -157,6 +158,7 @@ func Convert(r io.Reader) (content []byte, counts map[string]int, err error) {
 			metadata["copyright"] = cmp.Or(metadata["copyright"], o.Definition.Statement)
 		}
 	}
+	debug.FreeOSMemory() // SQLite allocates outside Go's heap, so it can't reuse the text's memory
 	content, err = database(objects, metadata)
 	return content, counts, err
 }

@@ -21,7 +21,7 @@ type place struct {
 // maxPlaces is the maximum number of nodes in the rule tree. Without a limit the tree
 // could grow exponentially. A rule whose <if_group> names its own group is added under
 // every node of that group, which doubles their number.
-const maxPlaces = 1_000_000
+const maxPlaces = 500_000
 
 // insert adds a new rule under its parents. If it has none, insert records a warning
 // and returns false.

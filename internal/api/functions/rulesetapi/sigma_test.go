@@ -104,3 +104,11 @@ func TestSigma_Files(t *testing.T) {
 		t.Error("the file isn't deleted")
 	}
 }
+
+func TestSigma_ManyMistakes(t *testing.T) {
+	w := newFixture(t)
+	w.write("etc/rules/many.yml", strings.Repeat("--- a\n", 500))
+	if reasons := len(w.list("rule.get_rules", "{}").Failed); reasons != 101 {
+		t.Errorf("%d reasons, want 100 and one for the rest", reasons)
+	}
+}
