@@ -275,7 +275,7 @@ func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.T
 	}
 	explanation := fmt.Sprintf("The keys, groups, synchronised files and users of the whole cluster become those in %s,\n"+
 		"a file of %s. Later changes are lost: agents that have enrolled since then must enrol again.\n",
-		path, date) + UsersGoBack
+		path, date) + UsersGoBack + retentionGoesBack
 	if s.Master == "" {
 		explanation += "That includes changes which other members still have. To keep those, use 'testudo ctl masters promote' instead.\n" + NodesGoBack + LaterChangesUnknown
 	}
@@ -286,7 +286,8 @@ func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.T
 const (
 	UsersGoBack = "The API's users go back: newer users are deleted, and deleted users and old passwords work again; check 'testudo users' afterwards. Removed agents can connect again.\n" +
 		"All login tokens end, so that revoked ones stay revoked.\n"
-	NodesGoBack = "Revocations of nodes since the backup are undone, and so are rotations. Repeat them with 'testudo ctl forget NAME' and the rotations of secrets. " +
+	retentionGoesBack = "If the backup has a shorter retention, that waits a day before it deletes alerts; 'testudo status' then says which.\n"
+	NodesGoBack       = "Revocations of nodes since the backup are undone, and so are rotations. Repeat them with 'testudo ctl forget NAME' and the rotations of secrets. " +
 		"The backup's invitations are revoked; make new ones with 'testudo ctl invite'.\n"
 	LaterChangesUnknown = "This home can't know which users and agents were removed since the backup, or whether the enrolment password was changed; repeat those changes. " +
 		"It may give the ids of newer agents again until a worker that knew them has connected.\n"

@@ -106,6 +106,15 @@ func Add(dir string, limits []config.Limit) error {
 	return save(dir, waits)
 }
 
+// AddAll makes all limits of a restored home wait. Even an unchanged one could delete the days that
+// the backup has brought.
+func AddAll(dir string) error {
+	// Other problems of the files don't affect these settings.
+	own, _ := config.Load(config.LoadOptions{Home: dir})
+	shared, _ := config.Load(config.LoadOptions{Home: dir, Files: map[string][]byte{layout.Overrides: nil}}) // for the followers
+	return Add(dir, slices.Concat(own.RetentionLimits(), shared.RetentionLimits()))
+}
+
 // Begin is like Load, but also starts the day of each new limit.
 func Begin(dir string) (Waits, error) {
 	changing.Lock()

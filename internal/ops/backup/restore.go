@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/agents/link/envelope"
+	"testudo/internal/installation/grace"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/ops/daymerge"
@@ -113,7 +114,11 @@ func (c *Contents) Restore(ctx context.Context, archive io.ReadSeeker, t Target)
 	if err := r.prepare(ctx, archive); err != nil {
 		return Result{}, fmt.Errorf("%w; no file was replaced", errors.Join(err, r.discard()))
 	}
-	if err = errors.Join(r.apply(ctx, archive), r.sync()); err == nil {
+	err = errors.Join(r.apply(ctx, archive), r.sync())
+	if err == nil && c.Kind != Witness {
+		err = grace.AddAll(t.Dir)
+	}
+	if err == nil {
 		err = r.root.Remove(unfinishedMark)
 	}
 	if err == nil {

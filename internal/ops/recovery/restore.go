@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/grace"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/node/failover"
@@ -97,6 +98,9 @@ func nextSteps(ctx context.Context, before *config.Config, archive *Archive, sta
 	}
 	if (!holder.Has() || archive.Kind == backup.Master) && before.Cluster.NodeName == archive.Node && before.Cluster.Key != "" && before.Cluster.Key != cfg.Cluster.Key {
 		steps = append(steps, "The cluster's key in etc/ossec.conf has gone back. If it was rotated since, set the present one again.")
+	}
+	if notice := grace.Notice(cfg.Testudo.Retention.Limits()); notice != "" {
+		steps = append(steps, notice)
 	}
 	if !archive.Alerts {
 		steps = append(steps, "The backup has no alerts. On a new machine, their destinations begin with the next alert.")
