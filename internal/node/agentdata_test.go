@@ -88,7 +88,7 @@ func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
 	s.awaitDatabases(m, "003.db 004.db")
 	s.awaitDatabases(w, "003.db 004.db")
 	check.Eventually(t, "only the renamed agent keeps its alerts", func() bool {
-		return !w.holders.IsFormer(4, "host3") && w.holders.IsFormer(5, "host4")
+		return !w.holders.IsFormer(4, agent.HashName("host3")) && w.holders.IsFormer(5, agent.HashName("host4"))
 	})
 }
 

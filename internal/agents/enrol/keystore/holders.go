@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io/fs"
 	"slices"
-	"strings"
 	"sync"
 
 	"testudo/internal/installation/agent"
@@ -48,22 +47,16 @@ func OpenHolders(home confine.Dir, keys *keytable.Table) (*Holders, error) {
 }
 
 // IsFormer reports whether an alert with this id and name is from another agent than the id's holder.
-func (h *Holders) IsFormer(id agent.ID, name string) bool {
+func (h *Holders) IsFormer(id agent.ID, name agent.NameHash) bool {
 	key, exists := h.keys.Text().Key(id)
-	isName := func(known string) bool { return bareName(known) == bareName(name) }
-	if !exists || id == agent.Manager || name == "" || isName(key.Name) {
+	isName := func(known string) bool { return agent.HashName(known) == name }
+	if !exists || id == agent.Manager || name == 0 || isName(key.Name) {
 		return false
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	names := h.names[id.String()]
 	return !slices.Contains(names, key.Name) || !slices.ContainsFunc(names, isName)
-}
-
-// bareName returns the agent's name in an alert's. That of a forwarded alert is "(NAME) LOCATION".
-func bareName(name string) string {
-	bare, _, _ := strings.Cut(strings.TrimLeft(name, "("), ")")
-	return bare
 }
 
 // Renamed records that agents have kept their keys under new names. former has their earlier names.

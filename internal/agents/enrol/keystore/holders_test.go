@@ -31,11 +31,11 @@ func TestHolders(t *testing.T) {
 	check.Must(t, open("001 web any aaaa\n").Renamed(map[agent.ID]string{1: "www"}))
 	h := open("001 web any newkey\n")
 	for name, want := range map[string]bool{"web": false, "www": false, "(web) any->alerts.log|x": false, "payroll": true} {
-		if got := h.IsFormer(1, name); got != want {
+		if got := h.IsFormer(1, agent.HashName(name)); got != want {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}
-	if !open("001 db any bbbb\n").IsFormer(1, "www") {
+	if !open("001 db any bbbb\n").IsFormer(1, agent.HashName("www")) {
 		t.Error("the next holder has inherited an earlier name")
 	}
 }

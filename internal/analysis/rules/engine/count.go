@@ -83,13 +83,9 @@ func (w *Worker) count(c *rule.Counts) bool {
 	if c.Regex {
 		shown = min(shown, c.Earlier)
 	}
-	own := w.event.Origin()
 	for i := len(w.earlier); i < shown; i++ { // keep the logs that a parent frequency rule has added, and fill up to shown
 		w.earlier = append(w.earlier, k.counted[i].Text)
-		w.origins[i] = own
-		if c.Global {
-			w.origins[i] = k.counted[i].Origin
-		}
+		w.origins[i] = k.counted[i].Origin
 	}
 	return true
 }
@@ -152,9 +148,7 @@ func (w *Worker) remember(r *rule.Rule) {
 	w.event.BuildText()
 	e := frequency.Event{Time: w.now, Text: strings.Clone(w.event.Full), Mark: new(atomic.Int32), Sender: senderHash(w.event.AgentID)}
 	e.Mark.Store(int32(w.mark))
-	if len(k.global) > 0 || w.forCluster {
-		e.Origin = w.event.Origin()
-	}
+	e.Origin = w.event.Origin()
 	if len(k.global) > 0 {
 		w.lockGlobal() // before the id is drawn, so that ids follow the order in the shared store
 	}

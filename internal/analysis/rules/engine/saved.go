@@ -71,8 +71,8 @@ func (c *changes) begin(numbers ...int) bool {
 }
 
 func (c *changes) origin(o event.Origin) {
-	if o != event.UnknownOrigin {
-		c.begin(originChange, int(o))
+	if o != event.UnknownOrigin && c.begin(originChange) {
+		c.hash(uint64(o))
 	}
 }
 
@@ -237,7 +237,7 @@ func (r *restorer) apply(records []byte) error {
 		case seedChange:
 			r.useSeed(r.hash())
 		case originChange:
-			r.origin = event.Origin(r.number())
+			r.origin = event.Origin(r.hash())
 		case eventChange:
 			r.event()
 		case markChange:

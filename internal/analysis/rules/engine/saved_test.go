@@ -78,8 +78,30 @@ func TestMemory_KeepsOrigins(t *testing.T) {
 		r.restart(2)
 		got = r.send(agent, agent, fmt.Sprint("login x from ", agent))
 	}
-	if want := "12 [login x from 2 login x from 1 login x from 0] [3 2 1]"; got != want {
+	origins := []event.Origin{originOf("002", "host-2"), originOf("001", "host-1"), originOf("000", "")}
+	if want := fmt.Sprint("12 [login x from 2 login x from 1 login x from 0] ", origins); got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func originOf(id, name string) event.Origin {
+	return (&event.Event{AgentID: id, Hostname: name}).Origin()
+}
+
+// A rule that counts by agent also counts the events of the id's former holder.
+func TestOrigins_FormerHolder(t *testing.T) {
+	r := &restarting{t: t}
+	r.restart(1)
+	var got []event.Origin
+	for _, name := range []string{"payroll", "web", "web"} {
+		e := new(event.Event)
+		if err := e.Parse("1:[001] ("+name+") any->/log:login x from 1", testStart, "vm"); err != nil {
+			t.Fatal(err)
+		}
+		got = r.workers[0].Process(e).Origins
+	}
+	if want := []event.Origin{originOf("001", "web"), originOf("001", "payroll")}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 

@@ -36,7 +36,7 @@ type Event struct {
 	ID     uint64
 	Sender uint32
 
-	Origin event.Origin // set only if a rule may count the event for other agents
+	Origin event.Origin
 
 	// Mark makes counting start afresh after an alert. When a frequency rule fires, its
 	// level is stored here, both for the event that triggered it and for the newest

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/analysis/alerts/alertindex"
@@ -24,7 +25,9 @@ type filter struct {
 	visible func(agent.ID) bool            // nil if all agents are visible
 	members map[string]func(agent.ID) bool // of the groups that the query names
 
-	isFormer func(id agent.ID, name string) bool
+	isFormer   func(id agent.ID, name string) bool
+	clearance  clearance
+	hasFormers atomic.Bool // set by the scanners; see reply.HasFormers
 }
 
 // newFilter returns the filter of a valid query. It ignores q.Level, which counts need to do.
@@ -37,6 +40,7 @@ func (s *Store) newFilter(ctx context.Context, p rbac.Permissions, q *Query) (f 
 		return nil, err
 	}
 	f.visible, err = s.visibleTo(ctx, p, "")
+	f.clearance = s.clearanceFor(f.visible)
 	f.query.Conditions(func(e *alertquery.Expr) {
 		if e.Op == alertquery.InGroup && err == nil {
 			f.members[e.Parts[0]], err = s.visibleTo(ctx, p, e.Parts[0])
@@ -78,6 +82,7 @@ type scanner struct {
 	formers   []alertquery.Truth // by source; see isFromFormer
 
 	isVisible agentSet
+	isMember  agentSet           // of any group that the query names
 	passes    []agentSet         // for each test that depends only on the agent's ID
 	truths    []alertquery.Truth // by kind or by source
 	digits    []byte
@@ -85,6 +90,7 @@ type scanner struct {
 
 func newScanner(f *filter, r *alertindex.Reader) *scanner {
 	s := &scanner{filter: f, reader: r, matcher: alertquery.NewMatcher(f.query), isVisible: agentSet{test: f.visible}}
+	s.isMember.test = f.isInNamedGroup
 	s.passes = make([]agentSet, len(s.matcher.Tests))
 	for i := range s.passes {
 		if t := &s.matcher.Tests[i]; t.Op == alertquery.InGroup {
@@ -130,6 +136,7 @@ func (s *scanner) match(f *alertindex.File, e alertindex.Extent, hasText bool) (
 	} else if s.block, err = s.reader.Load(f, e); err != nil {
 		return err
 	}
+	s.noteFormers()
 	b := s.block
 	first, last := s.period()
 	for row, truth := range slices.Backward(s.matcher.Rows(b.Rows(), s.fill)) {
@@ -175,7 +182,7 @@ func (s *scanner) readText() (err error) {
 
 // line returns the text of a row, without the data of hidden agents. It needs readText.
 func (s *scanner) line(row int) []byte {
-	line, _ := clearance(s.visible).reduce(s.storedLine(row))
+	line, _ := s.clearance.reduce(s.storedLine(row))
 	return line
 }
 

@@ -29,6 +29,8 @@ type followCursor struct {
 	Start time.Time              `json:"s"` // where a node begins that hasn't answered yet
 	Nodes map[string]followPlace `json:"n"`
 	Away  map[string]time.Time   `json:"a,omitempty"` // since when each failing node hasn't answered
+
+	HasFormers bool `json:"f,omitempty"` // an earlier Feed had formersNote
 }
 
 // missed notes which nodes fail now, and returns the losses that others have had while they were failing.
@@ -65,6 +67,8 @@ type followReply struct {
 	Next     Position `json:"next"`
 	More     bool     `json:"more"`
 	Problems []string `json:"problems"`
+
+	HasFormers bool `json:"has_formers,omitempty"` // as in reply
 
 	Withholds bool `json:"withholds"` // false from an older node; see withholdold.go
 }
@@ -119,6 +123,10 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 	}
 	gaps, notes := describeLosses(lossesIn(known.Losses, q.Text, places.Start, time.Time{}))
 	feed.Gaps, feed.Notes = append(feed.Gaps, gaps...), notes
+	if !places.HasFormers && slices.ContainsFunc(replies, func(r followReply) bool { return r.HasFormers }) {
+		places.HasFormers = true
+		feed.Notes = append(feed.Notes, formersNote)
+	}
 	slices.SortStableFunc(feed.Rows, byTime)
 	text, err := json.Marshal(places)
 	feed.Cursor = base64.RawURLEncoding.EncodeToString(text)
@@ -198,6 +206,7 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 	}
 	s.addGroups(ctx, &f.scan.problems, rows)
 	f.Problems = f.scan.all()
+	f.HasFormers = selected.hasFormers.Load()
 	return &f.followReply, ctx.Err()
 }
 
@@ -280,7 +289,7 @@ func (f *follower) readBlock(ctx context.Context, file *alertindex.File, e alert
 			f.Next.Offset = at.Offset
 			return
 		}
-		described, _ := f.lines.row(clearance(s.visible).show(s.storedLine(row)), at, true) // the block has only records as rows
+		described, _ := f.lines.row(s.clearance.show(s.storedLine(row)), at, true) // the block has only records as rows
 		f.Rows = append(f.Rows, described)
 		f.room -= len(described.JSON)
 	}

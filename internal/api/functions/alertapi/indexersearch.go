@@ -29,6 +29,9 @@ type indexerSearch struct {
 	groups  groupCounter
 	guards  guards
 
+	clearance  clearance
+	hasFormers bool // see reply.HasFormers
+
 	problems          // what is missing
 	notes    problems // what can differ
 }
@@ -58,6 +61,7 @@ func (in *indices) newSearch(ctx context.Context, who User, r *request, supplied
 	}
 	agents := func(passes func(agent.ID) bool) object { return s.withoutFormers(passing(passes)) }
 	s.visible = selected.visible
+	s.clearance = selected.clearance
 	if s.visible != nil && r.readsQuotes() {
 		if err := s.setGuards(ctx, allOf(scope, agents(s.visible))); err != nil {
 			return nil, err
@@ -154,7 +158,7 @@ func fromLevel(level int) object {
 func (s *indexerSearch) run(ctx context.Context) (r reply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, indexerTimeout)
 	defer cancel()
-	r = reply{Done: true, Progress: 1, Top: make([]nodeTop, len(s.Top))}
+	r = reply{Done: true, Progress: 1, Top: make([]nodeTop, len(s.Top)), HasFormers: s.hasFormers}
 	for _, step := range []func(context.Context, *reply) error{s.addRows, s.addCounts, s.addTops, s.countGroups, s.addGroups} {
 		if err := step(ctx, &r); err != nil {
 			return reply{}, err

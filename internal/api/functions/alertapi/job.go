@@ -63,6 +63,7 @@ func (j *job) run(ctx context.Context) {
 	j.checkFiles()
 	if r.Rows > 0 || r.readsAll() {
 		j.scan.run(ctx)
+		j.findOlderFormers(ctx)
 	}
 	if r.Groups > 0 {
 		past := j.store.history(ctx, r)
@@ -157,6 +158,7 @@ func (j *job) reply(ctx context.Context, w wanted) *reply {
 		r.Groups.List[i].Latest.JSON = ""
 	}
 	r.Problems = j.scan.all()
+	r.HasFormers = j.scan.filter.hasFormers.Load()
 	return r
 }
 
@@ -173,7 +175,7 @@ func (j *job) describe(ctx context.Context, rows []*Row, isPatient bool) (lost m
 		}
 	}
 	j.mu.Unlock()
-	read := j.store.readRows(ctx, &j.scan.problems, j.scan.filter.visible, slices.Collect(maps.Values(unread)), j.tally.JSON, isPatient)
+	read := j.store.readRows(ctx, &j.scan.problems, j.scan.filter.clearance, slices.Collect(maps.Values(unread)), j.tally.JSON, isPatient)
 	maps.Copy(known, read)
 	j.mu.Lock()
 	if len(j.rows) > 4*len(rows) { // the newest alerts have changed often

@@ -120,6 +120,9 @@ func (r *Result) add(p *part, lost []Loss) {
 	if len(problems) > 0 {
 		r.Gaps = append(r.Gaps, Gap{Node: p.node.Name, Partial: true, Reason: strings.Join(problems, " ")})
 	}
+	if p.HasFormers && !slices.Contains(r.Notes, formersNote) {
+		r.Notes = append(r.Notes, formersNote)
+	}
 	if p.Groups.Forgotten {
 		r.Notes = append(r.Notes, p.node.Name+" has too many groups to count them all, so some counts may be too low. Narrow the search.")
 	}

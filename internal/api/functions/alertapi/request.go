@@ -124,5 +124,9 @@ type reply struct {
 
 	Problems []string `json:"problems"` // sentences about files that weren't fully searched
 
+	// HasFormers says that the period has alerts of a former holder of a selected id, whether or
+	// not they match the query.
+	HasFormers bool `json:"has_formers,omitempty"`
+
 	Withholds bool `json:"withholds"` // false from an older node; see withholdold.go
 }

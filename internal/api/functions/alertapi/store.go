@@ -33,7 +33,7 @@ type StoreConfig struct {
 	RetentionDays func(archives bool) int  // 0 if nothing is deleted
 
 	// IsFormer reports whether an alert with this id and name is from another agent than the id's holder.
-	IsFormer func(id agent.ID, name string) bool
+	IsFormer func(id agent.ID, name agent.NameHash) bool
 
 	// Pending reports whether events of a period and of visible agents have been waiting for their
 	// analysis, and whether alerts of the period can't be written.
@@ -56,6 +56,9 @@ func NewStore(cfg StoreConfig) *Store {
 	}
 	if cfg.RetentionDays == nil {
 		cfg.RetentionDays = func(bool) int { return 0 }
+	}
+	if cfg.IsFormer == nil {
+		cfg.IsFormer = func(agent.ID, agent.NameHash) bool { return false }
 	}
 	s := &Store{
 		cfg: cfg, jobs: jobs{byKey: map[string]*job{}},
@@ -154,7 +157,7 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at Position) (a *
 	}
 	var r lineReader
 	d := s.dir(at.Archive)
-	err = r.each(ctx, d, at.file(), []int64{at.Offset}, true, func(_ int, line []byte) { a = r.alert(clearance(visible).show(line), at) })
+	err = r.each(ctx, d, at.file(), []int64{at.Offset}, true, func(_ int, line []byte) { a = r.alert(s.clearanceFor(visible).show(line), at) })
 	switch {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()

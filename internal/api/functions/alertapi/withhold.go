@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/analysis/event"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/jsontext"
 )
@@ -53,7 +54,7 @@ func mayQuoteOthers(line []byte) bool {
 
 // quotes holds the parts of an alert that can come from other agents.
 type quotes struct {
-	agent            string
+	agent, name      string
 	log, previousLog string
 	earlier, origins []string
 	hasMeasure       bool
@@ -67,6 +68,8 @@ func readQuotes(text []byte) (q quotes, isWhole bool) {
 		switch string(path) {
 		case alertquery.AgentID:
 			q.agent = string(value)
+		case alertquery.AgentName:
+			q.name = string(value)
 		case logField:
 			q.log = string(value)
 		case "previous_log":
@@ -87,12 +90,22 @@ func readQuotes(text []byte) (q quotes, isWhole bool) {
 }
 
 // clearance accepts the agents that a user may read. It is nil if the user may read all.
-type clearance func(agent.ID) bool
+type clearance func(agent.ID, agent.NameHash) bool
 
-func (c clearance) hides(id string) bool {
-	parsed, err := agent.ParseID(id)
-	return err != nil || !c(parsed)
+// clearanceFor accepts the present holders of the visible ids.
+func (s *Store) clearanceFor(visible func(agent.ID) bool) clearance {
+	if visible == nil {
+		return nil
+	}
+	return func(id agent.ID, name agent.NameHash) bool { return visible(id) && !s.cfg.IsFormer(id, name) }
 }
+
+func (c clearance) accepts(o event.Origin) bool {
+	return o != event.UnknownOrigin && c(o.ID(), o.Name())
+}
+
+// hides reports whether a value of previous_agents names a hidden or unknown agent.
+func (c clearance) hides(origin string) bool { return !c.accepts(event.ParseOrigin(origin)) }
 
 // hidesOrigin reports whether a rule has counted an event of a hidden or unknown agent.
 func (c clearance) hidesOrigin(q *quotes) bool {
@@ -113,7 +126,8 @@ func (c clearance) hidesEcho(text string) bool {
 	if q.agent == "" && q.log == "" { // a user of the API has sent the command
 		return false
 	}
-	return c.hides(q.agent) || (q.earlier != nil || q.hasMeasure) && c.hidesOrigin(&q)
+	sender := event.NewOrigin(q.agent, agent.HashName(q.name))
+	return !c.accepts(sender) || (q.earlier != nil || q.hasMeasure) && c.hidesOrigin(&q)
 }
 
 // reduce returns an alert without the data of hidden agents, and the fields that it has changed.

@@ -18,7 +18,8 @@ import (
 
 const withoutAgent2 = `{"rbac_mode":"black","agent:read":{"agent:id:002":"deny"}}`
 
-// quotingLines returns alerts of agent 001. The data of agent 002 is "secret" and 4711.
+// quotingLines returns alerts of agent 001. The data of agent 002 and of the former holder
+// "payroll" is "secret" and 4711.
 func quotingLines() (lines []string) {
 	add := func(a testAlert, members string) {
 		a.agent, a.age = 1, time.Duration(len(lines))*time.Second
@@ -28,19 +29,23 @@ func quotingLines() (lines []string) {
 		command := `{"command":"add","parameters":{"extra_args":[],"alert":` + strings.TrimSpace(alert) + `}}`
 		add(testAlert{name: name, log: "active-response/bin/block: " + command, data: command}, "")
 	}
+	origin := func(id, name string) string { return fmt.Sprintf(`"%s/%x"`, id, agent.HashName(name)) }
 	add(testAlert{name: "mixed", data: `{"sigma":{"group":"g","measure":"4711"}}`}, `"previous_output":"secret\nmine\nsecret","previous_agents":["002","003","?"],`)
-	add(testAlert{name: "own", data: `{"sigma":{"measure":"12"}}`}, `"previous_output":"mine","previous_agents":["003","001"],`)
+	add(testAlert{name: "own", data: `{"sigma":{"measure":"12"}}`}, `"previous_output":"mine","previous_agents":[`+origin("003", "Web-003")+`,"001"],`)
 	add(testAlert{name: "released"}, `"previous_output":"secret\nmine",`)
 	add(testAlert{name: "sum", data: `{"sigma":{"measure":"4711"}}`}, `"previous_agents":["001","002"],`)
 	add(testAlert{name: "diff"}, `"previous_output":"Previous output:\nports","previous_log":"ports",`)
 	echo("echo", testAlert{agent: 2, log: "secret", data: `{"user":"secret"}`}.line())
 	echo("mixed-echo", lines[0])
 	echo("own-echo", testAlert{agent: 1, log: "mine"}.line())
+	add(testAlert{name: "former", data: `{"sigma":{"measure":"4711"}}`}, `"previous_output":"secret","previous_agents":[`+origin("001", "payroll")+`],`)
+	echo("former-lines-echo", lines[len(lines)-1])
+	echo("former-echo", strings.Replace(testAlert{agent: 1, log: "secret"}.line(), "Web-001", "payroll", 1))
 	add(testAlert{name: "plain", log: "mine"}, "")
 	return lines
 }
 
-// wantNoSecret checks that the data of agent 002 is neither shown, nor changes an answer.
+// wantNoSecret checks that the hidden data is neither shown, nor changes an answer.
 func (w *world) wantNoSecret(t *testing.T) {
 	t.Helper()
 	reader := user(t, withoutAgent2)
@@ -77,6 +82,7 @@ func (w *world) wantNoSecret(t *testing.T) {
 
 func TestWithhold_Files(t *testing.T) {
 	w := newWorld(t, "a", "b")
+	w.retirePayroll()
 	w.nodes[1].write(daysAgo(0), strings.Join(quotingLines(), ""))
 	w.wantNoSecret(t)
 	w.nodes[1].compress(daysAgo(0))
@@ -85,6 +91,7 @@ func TestWithhold_Files(t *testing.T) {
 	reader := user(t, withoutAgent2)
 	wantNames(t, w.find(reader, "mine", 20, ""), "mixed own own-echo plain")
 	wantNames(t, w.find(reader, "data.sigma.measure:* or previous_output:ports or withheld", 20, ""), "own diff")
+	wantNames(t, w.find(reader, "previous_agents:003/* or previous_agents:001/*", 20, ""), "own")
 }
 
 // olderNodes answers like nodes that don't withhold anything.
@@ -101,6 +108,7 @@ func (o olderNodes) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 
 func TestWithhold_OlderNode(t *testing.T) {
 	w := newWorld(t, "a", "b")
+	w.retirePayroll()
 	w.cfg.Calls = olderNodes{w}
 	w.nodes[1].write(daysAgo(0), strings.Join(quotingLines(), ""))
 	w.wantNoSecret(t)
@@ -116,6 +124,7 @@ func TestWithhold_OlderNode(t *testing.T) {
 
 func TestOpenSearch_Withhold(t *testing.T) {
 	w := newIndexedWorld(t, "a", "b")
+	w.retirePayroll()
 	w.send("prod", "b", strings.Join(quotingLines(), ""))
 	w.nodes[1].Connected = false
 	w.wantNoSecret(t)
@@ -130,7 +139,7 @@ func FuzzWithhold(f *testing.F) {
 		f.Add([]byte(line))
 	}
 	f.Fuzz(func(t *testing.T, line []byte) {
-		reduced, _ := clearance(func(agent.ID) bool { return false }).reduce(line)
+		reduced, _ := clearance(func(agent.ID, agent.NameHash) bool { return false }).reduce(line)
 		if _, isAlert := readQuotes(line); isAlert && json.Valid(line) && !json.Valid(reduced) {
 			t.Errorf("%s becomes %s", line, reduced)
 		}

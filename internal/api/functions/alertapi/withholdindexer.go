@@ -103,8 +103,8 @@ func (s *indexerSearch) ofVisibleOrigins(ctx context.Context, scope object) (obj
 	}
 	visible := map[string]bool{}
 	_, err := s.eachBucket(ctx, allOf(scope, exists(originsField)), []string{originsField}, object{}, bucketsPerPage, maxAgents, func(b tree) {
-		if id := b.at("key").text(originsField); !clearance(s.visible).hides(id) {
-			visible[id] = true
+		if origin := b.at("key").text(originsField); !s.clearance.hides(origin) {
+			visible[origin] = true
 		}
 	})
 	script := object{"source": originsScript, "params": object{"field": originsField, "visible": visible}}

@@ -98,7 +98,9 @@ func (c *Cluster) alertOn(ctx context.Context, who User, n Node, at Position) (*
 
 // reduce removes the data of all agents but the row's own.
 func (r *Row) reduce() {
-	own := clearance(func(id agent.ID) bool { return id == r.Agent })
+	own := clearance(func(id agent.ID, name agent.NameHash) bool {
+		return id == r.Agent && (name == 0 || name == agent.HashName(r.AgentName))
+	})
 	r.JSON = string(own.show([]byte(r.JSON)))
 	r.Hint, _, _ = strings.Cut(r.Hint, echoStart)
 }
