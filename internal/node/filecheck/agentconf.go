@@ -41,16 +41,35 @@ func BrokenAgentConfs(home string) iter.Seq2[string, error] {
 		files := os.DirFS(home)
 		names, _ := fs.Glob(files, "etc/shared/[^.]*/"+agentConf) // ignore the error: the pattern is constant and valid
 		for _, name := range names {
-			if info, err := fs.Stat(files, name); err != nil || !info.Mode().IsRegular() {
-				continue
-			}
-			if text, err := fs.ReadFile(files, name); err == nil {
-				if err := AgentConf(text); err != nil && !yield(name, err) {
-					return
-				}
+			if err := agentConfFile(files, name); err != nil && !yield(name, err) {
+				return
 			}
 		}
 	}
+}
+
+// agentConfFile is AgentConf for a file. It returns nil if the file can't be read.
+func agentConfFile(files fs.FS, name string) error {
+	info, err := fs.Stat(files, name)
+	if err != nil || !info.Mode().IsRegular() {
+		return nil //nolint:nilerr // the master's file scan reports unreadable files
+	}
+	if err := agentConfSize(info.Size()); err != nil {
+		return err
+	}
+	if text, err := fs.ReadFile(files, name); err == nil {
+		return AgentConf(text)
+	}
+	return nil
+}
+
+// agentConfSize returns the error of AgentConf for a content that is too large to parse.
+func agentConfSize(size int64) error {
+	if size <= rulexml.MaxFileBytes {
+		return nil
+	}
+	problem := rulexml.TooLarge("", rulexml.MaxFileBytes)
+	return problemError(problem, problem.Text)
 }
 
 // checkMerged checks the agent.conf inside a merged.mg, if there is one.

@@ -4,6 +4,7 @@ package filecheck
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"strings"
@@ -26,6 +27,8 @@ type Checker struct {
 	settings ruleset.Settings
 	kindOf   func(path string) ruleset.Kind
 	compiled compilation
+
+	oversized map[string]error // see ruleset.Oversized; nil until CheckSize needs it after a Select
 }
 
 // New returns the Checker of a node. Set foreignMerger if another program writes the
@@ -46,6 +49,7 @@ func (c *Checker) Select() func(path string) bool {
 		}
 	}
 	c.kindOf = c.settings.Kinds(c.cfg.Home)
+	c.oversized = nil
 	return func(file string) bool {
 		return file == layout.Keys || isAgentConf(file) || c.isForeignMerged(file) || c.kindOf(file) != ruleset.Unused
 	}
@@ -61,11 +65,34 @@ func (c *Checker) isForeignMerged(file string) bool {
 	return c.foreignMerger && path.Base(file) == "merged.mg"
 }
 
+// CheckSize implements integrity.Checker. Select must be called first.
+func (c *Checker) CheckSize(file string, size int64) error {
+	if isAgentConf(file) {
+		return agentConfSize(size)
+	}
+	if c.kindOf(file) == ruleset.Unused {
+		return nil
+	}
+	if c.oversized == nil {
+		c.oversized = ruleset.Oversized(c.cfg.Home, c.settings)
+	}
+	err := c.oversized[file]
+	if err == nil {
+		return nil
+	}
+	if problem, ok := errors.AsType[*ruleset.Problem](err); ok {
+		return problemError(problem, problem.Text)
+	}
+	return lineError(1, err.Error())
+}
+
 // Check implements integrity.Checker. Select must be called first.
 func (c *Checker) Check(ctx context.Context, changes []*integrity.Change) {
 	var ofRuleset []*integrity.Change
 	for _, change := range changes {
 		switch {
+		case change.Err != nil: // the rules must compile with the previous version of an oversized file
+			ofRuleset = append(ofRuleset, change)
 		case change.Path == layout.Keys:
 			change.Err = checkKeys(change)
 		case isAgentConf(change.Path):

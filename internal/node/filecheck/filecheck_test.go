@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"testing"
 
@@ -155,4 +156,38 @@ func FuzzCheck(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestChecker_CheckSize(t *testing.T) {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(800 << 20))
+	c := newChecker(t)
+	for _, file := range []struct {
+		path string
+		size int64
+		want string
+	}{
+		{decoderPath, 16 << 20, "<nil>"},
+		{"etc/rules/a.xml", 300 << 20, "larger than 16 MiB"},
+		{"etc/rules/b.xml", 16 << 20, "all decoder and rule files have more than 32 MiB"},
+		{"etc/rules/c.xml", 15 << 20, "<nil>"},
+		{"etc/rules/a.yml", 16 << 20, "<nil>"},
+		{"etc/rules/b.yml", 16 << 20, "<nil>"},
+		{"etc/rules/c.yml", 1, "all Sigma files"},
+		{listPath, 100 << 20, "<nil>"},
+		{listPath, 100<<20 + 1, "all lists have more than 100 MiB"},
+		{confPath, 16<<20 + 1, "larger than 16 MiB"},
+		{keysPath, 300 << 20, "<nil>"},
+	} {
+		put(t, c.cfg.Home, file.path, "")
+		if err := os.Truncate(filepath.Join(c.cfg.Home, file.path), file.size); err != nil {
+			t.Fatal(err)
+		}
+		c.Select()
+		if err := c.CheckSize(file.path, file.size); !strings.Contains(fmt.Sprint(err), file.want) {
+			t.Errorf("%s of %d bytes: got %v, want %s", file.path, file.size, err, file.want)
+		}
+	}
+	if err := Upload(c.cfg, rulePath, false, make([]byte, 2<<20)); !strings.Contains(fmt.Sprint(err), "more than 32 MiB") {
+		t.Errorf("an upload beyond the limit of all files: %v", err)
+	}
 }

@@ -96,7 +96,7 @@ func (c *Checker) checkRuleset(ctx context.Context, changes []*integrity.Change)
 	}
 	if now.stamp.Equal(c.compiled.stamp) && maps.Equal(now.changes, c.compiled.changes) {
 		for _, change := range changes {
-			change.Err = c.compiled.errs[change.Path]
+			change.Err = cmp.Or(change.Err, c.compiled.errs[change.Path])
 		}
 		return
 	}
@@ -160,6 +160,7 @@ func (c *Checker) asSent(files []ruleset.File, changes map[string]*integrity.Cha
 			f.Text, f.Err = change.Content, nil
 		default:
 			f.Text, exists = change.Previous()
+			f.Err = nil
 		}
 		if exists {
 			sent = append(sent, f)

@@ -139,6 +139,9 @@ func (l *literals) number(text string) int {
 }
 
 func (l *loading) load() (*Ruleset, error) {
+	if err := l.checkXMLSize(); err != nil {
+		return nil, err
+	}
 	decoders, err := l.decoders()
 	if err != nil {
 		return nil, err

@@ -2,12 +2,10 @@ package ruleset
 
 import (
 	"archive/zip"
-	"bytes"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -30,23 +28,17 @@ func (s *Source) kinds() map[string]*[]File {
 // a zip archive, so that an operator can extract single files. Members are named KIND/NAME and
 // stored in load order.
 func (s *Source) Save(home string) error {
-	const perMember = 128 // bytes of headers, without the name
-	size := perMember
-	for _, f := range slices.Concat(s.Decoders, s.Lists, s.Rules, s.Sigma) {
-		size += perMember + 2*len(f.Name) + len(f.Text)
-	}
-	var archive bytes.Buffer
-	archive.Grow(size)
-	if err := s.pack(&archive); err != nil {
-		return err
-	}
 	dir, name := filepath.Split(filepath.Join(home, layout.LastGoodRuleset))
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	return atomicfile.Write(root, name, archive.Bytes(), atomicfile.Options{Mode: 0o640, Sync: true})
+	r, w := io.Pipe()
+	defer r.Close() // ends the goroutine
+	go func() { w.CloseWithError(s.pack(w)) }()
+	_, err = atomicfile.WriteFrom(root, name, r, atomicfile.Options{Mode: 0o640, Sync: true})
+	return err
 }
 
 func (s *Source) pack(to io.Writer) error {

@@ -11,8 +11,6 @@ import (
 	"strings"
 	"syscall"
 
-	"testudo/internal/analysis/rules/list"
-	"testudo/internal/analysis/rules/rulexml"
 	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 )
@@ -59,10 +57,11 @@ func ReadXML(home string, s Settings) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
+	xml := xmlQuota()
 	return &Source{
-		Decoders:         readFiles(home, decoders, atMost(rulexml.MaxFileBytes)),
-		Rules:            readFiles(home, rules, atMost(rulexml.MaxFileBytes)),
-		Lists:            readFiles(home, s.ListPaths(), atMost(list.MaxFileBytes)),
+		Decoders:         readFiles(home, decoders, xml.take),
+		Rules:            readFiles(home, rules, xml.take),
+		Lists:            readFiles(home, s.ListPaths(), listQuota().take),
 		DefaultTimeframe: s.DefaultTimeframe, DecoderOrderSize: s.DecoderOrderSize, Dialect: s.Dialect(),
 	}, nil
 }
@@ -88,26 +87,13 @@ func Shipped() (*Source, error) {
 func readFiles(home string, names []string, checkSize func(int64) error) []File {
 	files := make([]File, len(names))
 	for i, name := range names {
-		f := File{Name: name}
-		if info, err := os.Stat(InHome(home, name)); err == nil {
-			f.Err = checkSize(info.Size())
-		}
+		f := File{Name: name, Err: sizeError(home, name, checkSize)}
 		if f.Err == nil {
 			f.Text, f.Err = os.ReadFile(InHome(home, name))
 		}
 		files[i] = f
 	}
 	return files
-}
-
-// atMost returns a check for readFiles. Its error is a *Problem.
-func atMost(limit int64) func(int64) error {
-	return func(size int64) error {
-		if size > limit {
-			return rulexml.TooLarge("", limit)
-		}
-		return nil
-	}
 }
 
 // unread records why a file wasn't read. It returns an error if that refuses the ruleset.

@@ -1,11 +1,13 @@
 package integrity
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
+	"strings"
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/layout"
@@ -17,8 +19,11 @@ type Checker interface {
 	// Select returns a function that reports whether Check validates the file at path.
 	// The set of such files can change with the configuration.
 	Select() func(path string) bool
+	// CheckSize returns an error if a selected file is too large for its reader. That file
+	// counts as broken, and isn't read.
+	CheckSize(path string, size int64) error
 	// Check validates the files that differ from their last good versions. It sets Err
-	// for each broken file.
+	// for each broken file. The files of groups may come in separate calls.
 	Check(ctx context.Context, changes []*Change)
 }
 
@@ -30,12 +35,67 @@ type Change struct {
 	Content []byte
 	// Previous returns the version that workers have, if it is known.
 	Previous func() (content []byte, known bool)
-	Err      error // why the file is broken, with the line number; never contains secrets
+	// Err says why the file is broken, with the line number; it never contains secrets. If
+	// CheckSize has refused the file, Err is set before Check, and Content is nil.
+	Err error
+
+	entry    manifest.Entry
+	original []byte // Content before the check; nil if the file isn't in memory
 }
 
 // maxChecked is the size of the largest file that is validated. Larger files pass
-// unchecked.
+// unchecked, unless CheckSize refuses them.
 const maxChecked = 256 << 20
+
+// maxGroupBytes limits the content of groups' files that a changeSet keeps in memory. CheckSize
+// limits the ruleset, whose files must be checked together.
+const maxGroupBytes = 8 << 20
+
+// changeSet reads changed files for a Checker.
+type changeSet struct {
+	checker Checker
+	tree    Tree
+
+	changes    []*Change
+	unchecked  []*Change
+	groupBytes int64
+}
+
+// add reads the file of c, unless c.Err is set. It returns false if the file has changed since the
+// scan. Beyond maxGroupBytes, it checks a group's file at once and frees the content.
+func (s *changeSet) add(ctx context.Context, c *Change) bool {
+	if c.Err == nil {
+		content, ok := readEntry(s.tree, c.entry)
+		if !ok {
+			return false
+		}
+		c.Content, c.original = content, content
+	}
+	s.changes = append(s.changes, c)
+	size := int64(len(c.Content))
+	switch {
+	case !strings.HasPrefix(c.Path, layout.SharedDir+"/") && !strings.HasPrefix(c.Path, layout.MultigroupsDir+"/"):
+		s.unchecked = append(s.unchecked, c)
+	case s.groupBytes+size <= maxGroupBytes:
+		s.groupBytes += size
+		s.unchecked = append(s.unchecked, c)
+	default:
+		s.checker.Check(ctx, []*Change{c})
+		if !c.isConverted() {
+			c.Content, c.original = nil, nil
+		}
+	}
+	return true
+}
+
+// check validates the remaining changes, and returns all changes.
+func (s *changeSet) check(ctx context.Context) []*Change {
+	s.checker.Check(ctx, s.unchecked)
+	return s.changes
+}
+
+// isConverted reports whether the Checker has replaced the content.
+func (c *Change) isConverted() bool { return !bytes.Equal(c.Content, c.original) }
 
 // readEntry returns the content of a scanned file, or false if the file has changed
 // since the scan.

@@ -1,7 +1,6 @@
 package integrity
 
 import (
-	"bytes"
 	"context"
 	"log/slog"
 	"maps"
@@ -52,6 +51,7 @@ type inspection struct {
 	changes   []*Change
 	versions  map[string]released // by path: versions of files that changed or that the Checker converted
 	broken    map[string]string   // maps the path of each invalid file to the reason
+	oversized map[string]bool     // files that are too large to be read, and so get no copy
 	unsettled []string            // files that have changed since the scan
 }
 
@@ -81,38 +81,57 @@ func (g *gate) inspect(ctx context.Context, files *manifest.Manifest, paths []st
 		return in
 	}
 	in.selected = g.cfg.Checker.Select()
-	var originals [][]byte
+	in.oversized = map[string]bool{}
+	set := changeSet{checker: g.cfg.Checker, tree: g.tree}
 	refillBy := time.Now().Add(refillTime)
 	for _, path := range paths {
 		e, there := files.Lookup(path)
-		if !there || !in.selected(e.Path) || e.Size > maxChecked {
+		if !there || !in.selected(path) {
 			continue
 		}
-		if last, ok := g.copies.lookup(e.Path); ok && last.source == e.Digest {
+		last, hasCopy := g.copies.lookup(path)
+		if hasCopy && last.source == e.Digest {
 			if last.Digest != e.Digest {
-				in.versions[e.Path] = last
+				in.versions[path] = last
 			}
-		} else if ok && e.Size == 0 && e.Path != layout.Keys && !g.staysEmpty(ctx, e.Path, refillBy) {
-			in.unsettled = append(in.unsettled, e.Path)
-		} else if content, ok := readEntry(g.tree, e); ok {
-			in.changes = append(in.changes, &Change{Path: e.Path, Content: content, Previous: func() ([]byte, bool) { return g.copies.read(e.Path) }})
-			in.versions[e.Path], originals = released{e, e.Digest}, append(originals, content)
-		} else {
-			in.unsettled = append(in.unsettled, e.Path)
+			continue
+		}
+		c := &Change{Path: path, Previous: func() ([]byte, bool) { return g.copies.read(path) }, entry: e}
+		c.Err = g.cfg.Checker.CheckSize(path, e.Size)
+		in.oversized[path] = c.Err != nil || e.Size > maxChecked
+		switch {
+		case c.Err == nil && e.Size > maxChecked:
+		case c.Err != nil && hasContent(g.guard.accepted, e): // the workers have it already
+		case hasCopy && e.Size == 0 && path != layout.Keys && !g.staysEmpty(ctx, path, refillBy), !set.add(ctx, c):
+			in.unsettled = append(in.unsettled, path)
 		}
 	}
-	g.cfg.Checker.Check(ctx, in.changes)
-	for i, c := range in.changes {
+	in.changes = set.check(ctx)
+	for _, c := range in.changes {
 		if c.Err != nil {
 			in.broken[c.Path] = c.Err.Error()
 		}
-		v := in.versions[c.Path]
-		if !bytes.Equal(c.Content, originals[i]) {
+		v := released{c.entry, c.entry.Digest}
+		if c.isConverted() {
 			v.Digest, v.Size = manifest.DigestOf(c.Content), int64(len(c.Content))
-			in.versions[c.Path] = v
 		}
+		in.versions[c.Path] = v
 	}
 	return in
+}
+
+// saveCopy saves an accepted change as the last good version. It reads the file again if its
+// content was freed. If the file has changed since, it only deletes the outdated copy.
+func (g *gate) saveCopy(c *Change, version released) {
+	content, ok := c.Content, true
+	if c.original == nil {
+		content, ok = readEntry(g.tree, c.entry)
+	}
+	if !ok {
+		g.copies.prune([]string{c.Path}, func(string) bool { return false })
+		return
+	}
+	g.copies.save(version, content)
 }
 
 // refillTime is how long a file must stay empty before the gate accepts that. "cp" and editors
@@ -226,12 +245,12 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 		g.inspected = nil
 	}
 	g.copies.prune(paths, func(path string) bool {
-		e, there := scan.Manifest.Lookup(path)
-		return held[path] != "" || there && in.selected(path) && e.Size <= maxChecked
+		_, there := scan.Manifest.Lookup(path)
+		return held[path] != "" || there && in.selected(path) && !in.oversized[path]
 	})
 	for _, c := range in.changes {
-		if held[c.Path] == "" {
-			g.copies.save(in.versions[c.Path], c.Content)
+		if held[c.Path] == "" && !in.oversized[c.Path] {
+			g.saveCopy(c, in.versions[c.Path])
 		}
 	}
 	g.copies.saveInherited(held)

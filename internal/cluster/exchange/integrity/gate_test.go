@@ -25,6 +25,16 @@ type wordChecker struct{}
 
 func (wordChecker) Select() func(string) bool { return func(string) bool { return true } }
 
+const limitedRule = "etc/rules/limited.xml"
+
+// CheckSize refuses limitedRule above 100 bytes.
+func (wordChecker) CheckSize(path string, size int64) error {
+	if path == limitedRule && size > 100 {
+		return errors.New("line 1: too large")
+	}
+	return nil
+}
+
 func (wordChecker) Check(_ context.Context, changes []*integrity.Change) {
 	for _, c := range changes {
 		if c.Content = bytes.ReplaceAll(c.Content, []byte("\r"), nil); string(c.Content) == "broken" {
@@ -179,5 +189,41 @@ func TestGate_OnlyFileOfADirectory(t *testing.T) {
 		}
 		c.StartMaster()
 		settles(t, worker, map[string]string{ruleB: ""})
+	})
+}
+
+func TestGate_OversizedFile(t *testing.T) {
+	run(t, func(t *testing.T, c *clustertest.Cluster) {
+		c.Checker = wordChecker{}
+		master, worker := c.StartMaster(), c.StartWorker("1")
+		master.Write(limitedRule, "good")
+		settles(t, worker, map[string]string{limitedRule: "good"})
+
+		large := strings.Repeat("a\r", 100) // Check would convert it, if the gate read it
+		master.Write(limitedRule, large)
+		settles(t, worker, map[string]string{limitedRule: "good"})
+		master.Store.AcceptShrink()
+		settles(t, worker, map[string]string{limitedRule: large})
+
+		master.Stop()
+		c.StartMaster()
+		settles(t, c.StartWorker("2"), map[string]string{limitedRule: large})
+	})
+}
+
+// The gate frees the content of large files of groups, but still keeps their last good versions.
+func TestGate_LargeGroupFile(t *testing.T) {
+	run(t, func(t *testing.T, c *clustertest.Cluster) {
+		const conf = "etc/shared/web/agent.conf"
+		c.Checker = wordChecker{}
+		master := c.StartMaster()
+		large := strings.Repeat("a", 9<<20)
+		for _, content := range []string{large, "broken"} {
+			master.Write(conf, content)
+			settles(t, master, nil)
+		}
+		if got := master.Read("queue/db/testudo-released/" + conf); got != large {
+			t.Errorf("the copy has %d bytes: %.80s", len(got), got)
+		}
 	})
 }

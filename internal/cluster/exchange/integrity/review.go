@@ -39,21 +39,21 @@ func (w *Worker) reviewFiles(ctx context.Context, log *slog.Logger) {
 	}
 	next := review{manifest: own, good: map[string]manifest.Digest{}, broken: map[string]string{}}
 	selected := w.cfg.Checker.Select()
-	var changes []*Change
+	set := changeSet{checker: w.cfg.Checker, tree: w.tree}
 	for _, e := range own.Entries() {
-		if !selected(e.Path) || e.Size > maxChecked {
+		if !selected(e.Path) {
 			continue
 		}
 		if w.review.good[e.Path] != e.Digest {
-			content, ok := readEntry(w.tree, e)
-			if !ok {
+			c := &Change{Path: e.Path, Previous: func() ([]byte, bool) { return nil, false }, entry: e}
+			c.Err = w.cfg.Checker.CheckSize(e.Path, e.Size)
+			if c.Err == nil && e.Size > maxChecked || !set.add(ctx, c) {
 				continue
 			}
-			changes = append(changes, &Change{Path: e.Path, Content: content, Previous: func() ([]byte, bool) { return nil, false }})
 		}
 		next.good[e.Path] = e.Digest
 	}
-	w.cfg.Checker.Check(ctx, changes)
+	changes := set.check(ctx)
 	if ctx.Err() != nil {
 		return
 	}
