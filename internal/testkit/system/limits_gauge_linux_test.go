@@ -37,21 +37,26 @@ type gauge struct {
 	program string
 	client  *http.Client
 	token   string
+	worker  *gauge // nil if the master is alone
 
 	cpu     time.Duration // of the costliest step
 	peak    int64         // resident bytes
 	answers strings.Builder
 }
 
-// newGauge installs a master with the shipped rules. It doesn't start the node.
-func newGauge(t testing.TB) *gauge {
+// newGauge installs a master and at most one worker, with the shipped rules. It starts no node.
+func newGauge(t testing.TB, workers int) *gauge {
 	self, err := os.Executable()
 	check.Must(t, err)
 	program := os.Getenv("TESTUDO_MEASURED_BINARY")
-	f, err := fleet.New(t.Context(), fleet.Options{API: true, Program: program})
+	f, err := fleet.New(t.Context(), fleet.Options{Workers: workers, API: true, Program: program})
 	check.Must(t, err)
 	t.Cleanup(func() { f.Close() })
-	return &gauge{TB: t, fleet: f, node: f.Master(), program: cmp.Or(program, self)}
+	g := &gauge{TB: t, fleet: f, node: f.Master(), program: cmp.Or(program, self)}
+	if workers > 0 {
+		g.worker = &gauge{TB: t, fleet: f, node: f.Workers()[0]}
+	}
+	return g
 }
 
 // step measures a process while work runs.
@@ -81,7 +86,7 @@ func (g *gauge) step(pid int, work func()) {
 			case <-time.After(10 * time.Millisecond):
 			}
 		}
-		g.Errorf("the process has taken %v and %d MiB", g.cpu, g.peak>>20)
+		g.Errorf("%s: the process has taken %v and %d MiB", g.node.Name, g.cpu, g.peak>>20)
 		syscall.Kill(pid, syscall.SIGKILL)
 	})
 	work()
@@ -119,6 +124,16 @@ func (g *gauge) startIdle() {
 
 // call sends a request such as "GET /rules" as a step, and returns the start of the answer.
 func (g *gauge) call(request, contentType, body string) string {
+	var head, summary string
+	g.step(g.node.PID(), func() { head, summary = g.request(request, contentType, body) })
+	if g.token != "" {
+		g.answers.WriteString(summary)
+	}
+	return head
+}
+
+// request returns the start of the answer, and a line with the method, the status and that start.
+func (g *gauge) request(request, contentType, body string) (head, summary string) {
 	method, target, _ := strings.Cut(request, " ")
 	r, err := http.NewRequestWithContext(g.Context(), method, g.node.APIURL()+target, strings.NewReader(body))
 	check.Must(g, err)
@@ -130,18 +145,15 @@ func (g *gauge) call(request, contentType, body string) string {
 		r.Header.Set("Content-Type", contentType)
 		r.Header.Set("Expect", "100-continue")
 	}
-	var head []byte
-	g.step(g.node.PID(), func() {
-		answer, err := g.client.Do(r)
-		check.Must(g, err)
-		defer answer.Body.Close()
-		head, _ = io.ReadAll(io.LimitReader(answer.Body, 4<<10))
-		io.Copy(io.Discard, answer.Body)
-		if g.token != "" {
-			fmt.Fprintf(&g.answers, "%s %d %s\n", method, answer.StatusCode, head)
-		}
-	})
-	return string(head)
+	answer, err := g.client.Do(r)
+	if err != nil {
+		g.Error(err)
+		return "", ""
+	}
+	defer answer.Body.Close()
+	start, _ := io.ReadAll(io.LimitReader(answer.Body, 4<<10))
+	io.Copy(io.Discard, answer.Body)
+	return string(start), fmt.Sprintf("%s %d %s\n", method, answer.StatusCode, start)
 }
 
 // run runs a command in the node's home as a step.

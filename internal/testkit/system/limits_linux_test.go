@@ -27,19 +27,28 @@ func BenchmarkLimits(b *testing.B) {
 	b.Setenv("GOGC", "")
 	b.Setenv("GOMEMLIMIT", "358MiB") // a node chooses this in a cgroup of 512 MiB
 	for _, c := range slices.Concat(sigmaLimits, xmlLimits, settingsLimits, apiLimits, eventLimits, commandLimits) {
-		b.Run(c.name, func(b *testing.B) {
-			g := c.measure(b)
-			b.ReportMetric(0, "ns/op")
-			b.ReportMetric(g.cpu.Seconds(), "CPU-s")
-			b.ReportMetric(float64(g.peak>>20), "MiB")
-		})
+		b.Run(c.name, func(b *testing.B) { c.report(b, 0) })
+	}
+	for _, c := range clusterLimits {
+		b.Run(c.name, func(b *testing.B) { c.report(b, 1) })
+	}
+}
+
+func (c limitCase) report(b *testing.B, workers int) {
+	g := c.measure(b, workers)
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(g.cpu.Seconds(), "CPU-s")
+	b.ReportMetric(float64(g.peak>>20), "MiB")
+	if g.worker != nil {
+		b.ReportMetric(g.worker.cpu.Seconds(), "worker-CPU-s")
+		b.ReportMetric(float64(g.worker.peak>>20), "worker-MiB")
 	}
 }
 
 // A node starts, reloads and raises alerts beside a Sigma file whose tree would fill its memory.
 func TestLimits_DenseSigmaFile(t *testing.T) {
 	t.Parallel()
-	denseSigma.measure(t)
+	denseSigma.measure(t, 0)
 }
 
 // limitCase is an input at a limit, or beyond it.
@@ -50,8 +59,8 @@ type limitCase struct {
 	want  string // a part of the answers
 }
 
-func (c limitCase) measure(t testing.TB) *gauge {
-	g := newGauge(t)
+func (c limitCase) measure(t testing.TB, workers int) *gauge {
+	g := newGauge(t, workers)
 	c.via(g, c.input)
 	if answers := g.answers.String(); !strings.Contains(answers, c.want) {
 		t.Errorf("after %v and %d MiB, the answers lack %q:\n%.700s\n…\n%s", g.cpu, g.peak>>20, c.want, answers, answers[max(0, len(answers)-700):])
