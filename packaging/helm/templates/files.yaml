@@ -9,7 +9,7 @@ metadata:
   name: {{ $name }}
   labels: {{- include "testudo.labels" . | nindent 4 }}
 data:
-  testudo.yaml: {{ with .Values.settings }}{{ printf "%s\n" (toYaml .) | toJson }}{{ else }}""{{ end }}
+  testudo.yaml: {{ with .Values.settings }}{{ printf "%s\n" (toYaml .) | toJson }}{{ else }}"# No settings. An empty file would be held back.\n"{{ end }}
   {{- range $path, $content := .Values.files }}
   {{- if not (kindIs "invalid" $content) }}
   {{- if not (kindIs "string" $content) }}
