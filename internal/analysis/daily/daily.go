@@ -38,6 +38,8 @@ type Options struct {
 	// OwnsFiles says that the node's own analysis writes the files. Only then may the finished files of
 	// today go: after a restart, wazuh-analysisd would use their numbers again.
 	OwnsFiles bool
+	// IsStopped says that no node runs in the home, so that the open files may go too.
+	IsStopped bool
 
 	Reports []config.Report
 	Mail    func(ctx context.Context, to, subject, body string) error // sends a report

@@ -123,7 +123,7 @@ func (w *worker) removeDay(d *day, cause string) error {
 		w.reportDeleted(name, waiting)
 	}
 	w.removeIndexes(d)
-	w.Log.Info("Deleted the logs of a day that is too old.", "path", d.name(d.date, d.lastID().Number), "by", cause)
+	w.Log.Info("Deleted old logs.", "path", d.name(d.date, d.lastID().Number), "by", cause)
 	if markErr != nil { // the deletion may have made room
 		markErr = w.markPruned(d)
 	}
@@ -156,6 +156,12 @@ func (w *worker) removeIndexes(d *day) {
 }
 
 func (w *worker) removePart(d *day, p part) error {
+	if w.IsStopped && w.isLinked(d, p) {
+		if err := w.remove(d.Current); err != nil {
+			return err
+		}
+		_ = owned.WriteFile(w.path(d.name(d.date, p.number+1)), nil, fileMode) // without it, the node uses the deleted name again
+	}
 	for _, suffix := range p.suffixes() {
 		if err := w.remove(d.name(d.date, p.number) + suffix); err != nil {
 			return err

@@ -2,6 +2,7 @@ package daily
 
 import (
 	"crypto/rand"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -98,6 +99,47 @@ func TestFit_DeletesOnlyEnoughForACompressionOnAFullDisk(t *testing.T) {
 	wantKept(t, w, d+"15.json", false)
 	wantKept(t, w, d+"16.json", true)
 	wantKept(t, w, d+"18.json", true)
+}
+
+func TestFit_ShortensTheOnlyFileOfAFullDisk(t *testing.T) {
+	const d = december
+	var text strings.Builder
+	for at := today; text.Len() < 3900<<10; at = at.Add(time.Second) {
+		fmt.Fprintf(&text, `{"timestamp":%q,"full_log":"%x%6000s"}`+"\n", at.Format("2006-01-02T15:04:05.000-0700"), noise(1), "")
+	}
+	w := onSmallDisk(t, "4m")
+	put(t, w, files{d + "18.json": text.String(), d + "18-001.json": ""})
+	writing(t, w, d+"18-001.json")
+	w.Retention.MaxSize = "50%"
+	check.Must(t, runRound(t, w.finishDays, today))
+	kept := read(t, w, d+"18.json.gz")
+	if !strings.HasSuffix(text.String(), "\n"+kept) || len(kept) < text.Len()*7/10 {
+		t.Errorf("%d of %d bytes are left, from %.60q on", len(kept), text.Len(), kept)
+	}
+	deleted := strings.Count(text.String(), "\n") - strings.Count(kept, "\n")
+	mark := alertindex.Dir{Home: w.Home}.Pruned()
+	if !mark.Precedes(dayfile.ID{Day: 20261218}) || mark.Until.Sub(today) != time.Duration(deleted+1)*time.Second {
+		t.Errorf("after %d records, the mark is %+v", deleted, mark)
+	}
+}
+
+func TestPrune_TakesTheOpenFileOnlyOfAStoppedNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, date := journalSeries[0], dateOf(time.Now())
+		w := newWorker(t, files{s.name(date, 0): noise(1100)})
+		writing(t, w, s.name(date, 0))
+		order := Order{Keep: []string{"1MiB"}}
+		if plan, err := NewKeeper(w.Options).Prune(t.Context(), order); err != nil || plan.Heaps != nil || !plan.IsOver {
+			t.Errorf("a running node plans %+v, %v", plan, err)
+		}
+		w.IsStopped = true
+		plan, err := NewKeeper(w.Options).Prune(t.Context(), order)
+		check.Must(t, err)
+		order.Consent = plan.Consent()
+		_, err = NewKeeper(w.Options).Prune(t.Context(), order)
+		check.Must(t, err)
+		wantFiles(t, w, files{s.name(date, 1): ""})
+	})
 }
 
 func TestFit_WarnsBeforeItDeletesUndeliveredAlerts(t *testing.T) {

@@ -39,6 +39,10 @@ type trend struct {
 
 // After returns by how many bytes the files will have grown at their peak, within some days.
 func (g Growth) After(days float64) int64 {
+	isHeld := g.limit > 0 && g.Stored > g.limit+g.limit/8
+	if isHeld { // files wait for a destination or a confirmation, for a day at most
+		days = min(days, 1)
+	}
 	var sum float64
 	for _, t := range g.trends {
 		added := t.kept * days
@@ -47,7 +51,7 @@ func (g Growth) After(days float64) int64 {
 		}
 		sum += added + min(t.pending, t.written*days) - t.freed
 	}
-	if g.limit > 0 {
+	if g.limit > 0 && !isHeld {
 		return min(int64(sum), max(0, g.limit-g.Stored))
 	}
 	return int64(sum)

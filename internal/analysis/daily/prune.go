@@ -156,7 +156,8 @@ func (k *Keeper) MakeRoom() (deleted Plan, err error) {
 	waits, waitsErr := grace.Load(w.Home)
 	stays := map[series]bool{}
 	for _, s := range w.unkept(st, w.Retention, today, !w.Settings.Sign) {
-		if stays[s.series] || waitsErr != nil || waits.Has(s.limit) || w.undelivered(s.day) != nil || !isNeeded(s.series) {
+		mayShrink := s.limit.Setting == config.MaxSizeSetting && s.Ext == "json" && s.hasPlain() // the running node compresses it
+		if stays[s.series] || mayShrink || waitsErr != nil || waits.Has(s.limit) || w.undelivered(s.day) != nil || !isNeeded(s.series) {
 			stays[s.series] = true
 			continue
 		}

@@ -126,7 +126,7 @@ func (w *worker) loadNotices() {
 
 // retain deletes the files that have expired, unless their limit waits. A file that a destination
 // hasn't finished stays until the time that a warning has announced. With onlySome, retain stops
-// once it has doubled the free space.
+// once it has doubled the free space, or has shortened a file.
 func (w *worker) retain(ctx context.Context, all []surplus, today time.Time, onlySome bool) (hasDeleted bool, err error) {
 	var failed failures
 	var freed int64
@@ -138,6 +138,11 @@ func (w *worker) retain(ctx context.Context, all []surplus, today time.Time, onl
 		if isHeld := w.announce(s.day, midnight(today, s.daysLeft)); isHeld || s.daysLeft > 0 || stays[s.series] || ctx.Err() != nil {
 			stays[s.series] = true
 			continue
+		}
+		if onlySome && w.undelivered(s.day) == nil {
+			if isDone, err := w.shorten(ctx, s.day); isDone || err != nil {
+				return isDone, err
+			}
 		}
 		err := w.removeDay(s.day, s.limit.String())
 		failed.add(err)

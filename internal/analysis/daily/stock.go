@@ -69,17 +69,27 @@ func (w *worker) shelve(s series, days []*day, today time.Time) *shelf {
 
 // findOpen sets sh.open and sh.cut, which share the parts of d.
 func (w *worker) findOpen(sh *shelf, d *day) {
-	link := w.linked(d.series)
-	open := slices.IndexFunc(d.names(), func(name string) bool {
-		info, err := os.Stat(w.path(name))
-		return err == nil && os.SameFile(link, info)
-	})
-	if open >= 0 {
+	open := slices.IndexFunc(d.parts, func(p part) bool { return w.isLinked(d, p) })
+	if open < 0 {
+		return
+	}
+	if w.IsStopped && d.parts[open].bytes > 0 {
+		open++
+	} else {
 		sh.open = &d.parts[open]
 	}
 	if open > 0 {
 		sh.cut = d.with(d.parts[:open:open]...)
 	}
+}
+
+// isLinked reports whether a file is the one to which the analysis appends.
+func (w *worker) isLinked(d *day, p part) bool {
+	if !p.plain {
+		return false
+	}
+	info, err := os.Stat(w.path(d.name(d.date, p.number)))
+	return err == nil && os.SameFile(w.linked(d.series), info)
 }
 
 // with returns a day that has only some of d's files.

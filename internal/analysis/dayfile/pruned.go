@@ -18,6 +18,19 @@ type Pruned struct {
 	Version int       `json:"version"`
 	File    ID        `json:"file"`
 	Until   time.Time `json:"until"` // no deleted record is newer
+
+	IsShortened bool `json:"shortened,omitempty"` // only the first records of File were deleted
+}
+
+// Precedes reports whether records were deleted before the first one of an existing file.
+func (p Pruned) Precedes(file ID) bool {
+	return !p.Until.IsZero() && (p.File.Compare(file) < 0 || p.File == file && p.IsShortened)
+}
+
+// IsShortened reports whether a retention has deleted the first records of a file below dir.
+func IsShortened(dir, name string) bool {
+	pruned, _ := Series{Dir: "."}.PrunedFile().LoadFrom(dir) // without it, no file is
+	return pruned.IsShortened && pruned.File == IDOf(name)
 }
 
 // PrunedFile describes the file of the series' Pruned. Only the JSON series have one. It lies

@@ -168,7 +168,8 @@ func planLine(n pruning.Result) string {
 		line = " has nothing to delete, and keeps " + screen.Size(n.Stored) + "."
 	}
 	if n.IsOver {
-		line += " It stays above the limit, because the other files are still being written; the setting " + config.MaxSizeSetting + " closes them."
+		line += " Today's open files alone exceed the limit. This command leaves them, but the setting " + config.MaxSizeSetting +
+			" would compress them, and delete as much of them as is necessary."
 	}
 	for _, l := range n.Waiting {
 		line += fmt.Sprintf(" The waiting %q would come into force.", l)

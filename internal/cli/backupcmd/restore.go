@@ -182,8 +182,12 @@ func restoredText(r *recovery.Restored) string {
 	if r.KeptIn != "" {
 		lines = append(lines, "The earlier files are in "+filepath.Join(r.Home, r.KeptIn)+"; delete them when all is well.")
 	}
-	for _, name := range r.Merged {
-		lines = append(lines, "Merged a day that both sides have; the missing records are now in "+name+".")
+	if len(r.Merged) > 0 {
+		where := r.Merged[0]
+		if len(r.Merged) > 1 {
+			where += " and " + screen.Plural(len(r.Merged)-1, "further file")
+		}
+		lines = append(lines, "Merged the backup's days with the home's; the missing records are now in "+where+".")
 	}
 	for _, name := range r.Repaired {
 		lines = append(lines, "Repaired "+name+".")

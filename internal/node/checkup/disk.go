@@ -19,7 +19,7 @@ var (
 	inodesLow = status.Declaration{Name: "inodes-low:", Subject: "DIRECTORY", Severity: status.Warning, Title: "The disk has room for few more files"}
 )
 
-const freeSpace = "Free disk space, starting with old files below logs/ and backup/."
+const freeSpace = "Free disk space: look at other programs' files, and at old files below logs/ and backup/."
 
 // The free amounts below which a file system is short, or nearly full, if their share is small too.
 const (
@@ -74,7 +74,7 @@ func listDisks(home string) (disks []Disk) {
 func (d Disk) String() string {
 	text := fmt.Sprintf("%s has %s of %s left.", d.name(), screen.Size(d.Bytes.Free), screen.Size(d.Bytes.Total))
 	switch {
-	case d.Lasts == nil:
+	case d.Lasts == nil, d.Bytes.Free == 0:
 		return text
 	case reserve.Space(d.Bytes).Room() <= 0:
 		return text + " That is only the node's reserve."

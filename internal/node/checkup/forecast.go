@@ -111,7 +111,7 @@ func (d Disk) remedy() string {
 	if isNegligible := d.Stored*100 < d.Bytes.Total-d.Bytes.Free; isNegligible || fitting < 1 {
 		return freeSpace
 	}
-	return fmt.Sprintf("Alerts and archives take %s. Enlarge the disk, or set %s to at most %d%%, which deletes the oldest.",
+	return fmt.Sprintf("Alerts and archives take %s. Enlarge the disk, or set %s to at most %d%% and run 'testudo reload'; that deletes the oldest.",
 		screen.Size(d.Stored), config.MaxSizeSetting, fitting)
 }
 

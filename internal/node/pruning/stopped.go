@@ -19,6 +19,7 @@ import (
 func Stopped(cfg *config.Config) Node {
 	o := daily.OptionsOf(cfg)
 	o.Log = slog.New(slog.DiscardHandler)
+	o.IsStopped = true
 	o.Deliveries = forward.LoadPositions(cfg.Home)
 	keeper := daily.NewKeeper(o)
 	return Node{Name: cfg.Cluster.NodeName, Keeper: func() *daily.Keeper { return keeper }}
@@ -52,6 +53,9 @@ func MakeRoom(o config.LoadOptions) (notes []string) {
 	}
 	if err != nil {
 		notes = append(notes, "the disk is full, and the retention can't be applied before the start: "+err.Error())
+	}
+	if isExhausted() {
+		notes = append(notes, "the disk is full; if the node can't start, free space, such as with 'testudo alerts prune --keep 50%'")
 	}
 	return notes
 }

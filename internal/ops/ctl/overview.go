@@ -185,9 +185,9 @@ func (o Overview) DiskText() string {
 	text := fmt.Sprintf("The disk of %s lasts %s", printable(first.Node), *first.DiskDays)
 	switch {
 	case slices.ContainsFunc(o.Nodes, func(n NodeState) bool { return n.DiskDays == nil && n.Role != "witness" }):
-		text += "; not all nodes have told theirs"
+		text += ". Some nodes have no forecast"
 	case len(known) > 1:
-		text += ", and the others at least as long"
+		text += ". No other node's fills sooner"
 	}
 	return text + ".\n"
 }

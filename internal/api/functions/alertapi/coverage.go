@@ -45,7 +45,7 @@ func (s *Store) start(d alertindex.Dir, listing *alertindex.Listing, since time.
 	if since.After(midnight.Add(2 * day)) {
 		return midnight, false
 	}
-	if pruned := d.Pruned(); !pruned.Until.IsZero() && pruned.File.Compare(first) < 0 {
+	if pruned := d.Pruned(); pruned.Precedes(first) {
 		return slices.MaxFunc([]time.Time{midnight, pruned.Until.UTC()}, time.Time.Compare), true
 	}
 	if keep := s.cfg.RetentionDays(d.Archives); listing.IsPruned() || keep > 0 && time.Since(midnight) >= time.Duration(keep)*day {
@@ -126,15 +126,18 @@ func (s *Store) checkDays(sc *scan, lost []Loss) (oldest time.Time, pruned bool)
 	} else if len(days) > 1 {
 		sc.report("The files of %d days from %s to %s in %s were deleted.", len(days), days[0].Format(time.DateOnly), days[len(days)-1].Format(time.DateOnly), f.dir)
 	}
-	checkPrunedSince(sc)
+	checkPruned(sc)
 	return oldest, pruned
 }
 
-// checkPrunedSince reports the pruned files between older ones, which have come back from a
-// backup, and the rest.
-func checkPrunedSince(sc *scan) {
+// checkPruned reports the deletions that the date of the oldest file doesn't reveal: a part of that
+// day, or files after older ones that have come back from a backup.
+func checkPruned(sc *scan) {
 	f := sc.filter
 	pruned := f.dir.Pruned()
+	if files := sc.listing.Files; f.since.IsZero() && len(files) > 0 && pruned.Precedes(files[0]) && pruned.File.Day == files[0].Day {
+		sc.report(prunedFormat, minute(pruned.Until))
+	}
 	older, isBack := slices.BinarySearchFunc(sc.listing.Files, pruned.File, dayfile.ID.Compare)
 	if isBack || older == 0 || f.since.After(pruned.Until) {
 		return

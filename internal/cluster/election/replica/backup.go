@@ -118,7 +118,7 @@ func addToArchive(archive *tar.Writer, name string, size int64, data io.Reader) 
 func (r *Replica) readBackup(ctx context.Context, from io.Reader) (header backupHeader, t *tables, err error) {
 	archive := tar.NewReader(from)
 	if member, err := archive.Next(); err != nil || member.Name != backupHeaderName {
-		return header, nil, errors.New("it isn't a backup of the replicated state")
+		return header, nil, errors.New("it isn't a backup of the replicated state; an archive of 'testudo backup' needs 'testudo restore FILE --cluster'")
 	}
 	if err := json.NewDecoder(archive).Decode(&header); err != nil {
 		return header, nil, err

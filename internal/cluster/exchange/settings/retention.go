@@ -37,8 +37,11 @@ func (h *home) delayLimits(old, next Set, mustWait func(config.Limit) bool) erro
 func anyLimit(config.Limit) bool { return true }
 
 // mustWait reports whether a limit of the master's offer waits on this follower. The alerts of a
-// node that begins to follow were kept under another retention.
-func (w *Worker) mustWait(l config.Limit) bool { return w.installed == nil || w.masterWaits.Has(l) }
+// node that begins to follow were kept under another retention, and an older master doesn't say how
+// a limit has come.
+func (w *Worker) mustWait(l config.Limit) bool {
+	return w.installed == nil || w.masterWaits == nil || w.masterWaits.Has(l)
+}
 
 // NewLimits returns the limits of retention that Restore would bring with these files.
 func (m *Master) NewLimits(files Set) []config.Limit {

@@ -50,7 +50,7 @@ type offer struct {
 	Digests digests `json:"digests"`          // empty if the master has no settings to offer
 	Faults  int     `json:"faults,omitempty"` // how many faults the settings have on the master, with or without its overrides
 
-	Waits grace.Waits `json:"waits,omitempty"` // the limits of retention that wait on the master
+	Waits grace.Waits `json:"waits"` // the limits of retention that wait on the master; nil if it doesn't know
 }
 
 // publish makes e the edition that followers get.
@@ -113,7 +113,9 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		if e := m.current(isPlain(s)); e != nil {
 			reply.Digests = e.id
 		}
-		reply.Waits, _ = grace.Load(m.options.Home) // the daily work reports the error
+		if waits, err := grace.Load(m.options.Home); err == nil { // the daily work reports the error
+			reply.Waits = append(grace.Waits{}, waits...)
+		}
 		text, err := json.Marshal(reply)
 		return session.OK(text), err
 	})
