@@ -123,7 +123,7 @@ func (s *Service) reportFolder(folder string, err error) {
 	}
 	remedy := "Free disk space, or make the directory writable for the node's account. Events wait until then"
 	if errors.Is(err, syscall.ENOSPC) {
-		remedy = "Free disk space: set " + config.MaxSizeSetting + ", or run 'testudo alerts prune --keep LIMIT'. Events wait until then"
+		remedy = "Free disk space: set " + config.MaxSizeSetting + ", or run 'testudo alerts prune --keep 50%'. Events wait until then"
 	}
 	if folder != "alerts" {
 		remedy += " if the disk of the alerts is full. Otherwise they are left out of these files after 30 seconds"

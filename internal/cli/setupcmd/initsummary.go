@@ -29,7 +29,7 @@ type madeHome struct {
 func (m madeHome) summary(verbose bool) string {
 	title := fmt.Sprintf("Home of %s %s: %s", ctl.ConfiguredRole(m.Config), m.Config.Cluster.NodeName, m.Config.Home)
 	paragraphs := []string{
-		lines(title, m.files(verbose)) + m.ports() + lines(m.localLogs(), m.retention(), mastersSummary(m.Config)),
+		lines(title, m.files(verbose)) + m.ports() + lines(m.localLogs(), strings.TrimSpace(mastersSummary(m.Config)+" "+m.retention())),
 		m.secrets(),
 		m.next(),
 	}

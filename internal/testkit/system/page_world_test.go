@@ -28,6 +28,7 @@ import (
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/reserve"
 )
 
 // world is a fake of all the services that the page uses. A test sets its fields before the
@@ -57,7 +58,7 @@ func newWorld() *world {
 			Name: name, Address: fmt.Sprint("192.0.2.", i+1), Version: "4.7.5", Master: i == 0, Testudo: true,
 			State: why.Well, Since: hourAgo(), Agents: 1200, InStep: i > 0,
 			Vitals: &survey.Vitals{
-				Version: "1.0", Started: hourAgo(), DiskFree: 612e9, DiskTotal: 960e9, Measured: true, Events: 8412, CPU: 0.41,
+				Version: "1.0", Started: hourAgo(), DiskFree: 612e9, DiskTotal: 960e9, DiskDays: new(reserve.Days(212)), Measured: true, Events: 8412, CPU: 0.41,
 				History: []float32{7900, 8900}, Ruleset: &survey.Ruleset{Rules: 626, Loaded: hourAgo()},
 			},
 		})
