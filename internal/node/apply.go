@@ -119,7 +119,7 @@ func (b *base) Reload(ctx context.Context) error {
 	}
 	defer b.recheck() // it raises the condition for invalid files
 	files := lastgood.Read(b.cfg)
-	wanted, problems := lastgood.Reread(b.cfg)
+	wanted, problems := files.Parse(b.cfg)
 	if err := config.Error(problems); err != nil {
 		problems = slices.DeleteFunc(problems, func(p config.Problem) bool { return p.Severity != config.SeverityError })
 		for _, p := range problems {

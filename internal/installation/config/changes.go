@@ -103,8 +103,13 @@ func pathOf(parent string, f reflect.StructField) string {
 // Reread loads the files of a running node's configuration again. The result has the same embedded
 // and external services as c, so that Load reads the same sections. Changes names the services
 // whose setting differs in the files.
-func (c *Config) Reread() (*Config, []Problem) {
-	next, problems := Load(LoadOptions{Home: c.Home, ConfFile: c.ConfFile, External: c.external, AsClusterd: c.asClusterd, running: c})
+func (c *Config) Reread() (*Config, []Problem) { return c.RereadFrom(nil) }
+
+// RereadFrom is like Reread, for a caller that has read some files itself; see LoadOptions.Files.
+func (c *Config) RereadFrom(files map[string][]byte) (*Config, []Problem) {
+	next, problems := Load(LoadOptions{
+		Home: c.Home, ConfFile: c.ConfFile, Files: files, External: c.external, AsClusterd: c.asClusterd, running: c,
+	})
 	for s := range serviceCount {
 		if c.yielded[s] != "" {
 			next = next.WithExternal(s)

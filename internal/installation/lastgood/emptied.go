@@ -56,8 +56,10 @@ func (f Files) AcceptEmptied(dir string) (names []string, err error) {
 }
 
 // Check returns an error for each of cfg's files that is emptied on disk.
-func Check(cfg *config.Config) []config.Problem {
-	emptied := Read(cfg).Emptied(cfg.Home)
+func Check(cfg *config.Config) []config.Problem { return Read(cfg).check(cfg) }
+
+func (f Files) check(cfg *config.Config) []config.Problem {
+	emptied := f.Emptied(cfg.Home)
 	problems := make([]config.Problem, len(emptied))
 	for i, name := range emptied {
 		text := "the file was emptied or deleted; put it back, as 'testudo config rollback' does on a master"
@@ -71,6 +73,12 @@ func Check(cfg *config.Config) []config.Problem {
 
 // Reread is like [config.Config.Reread], but an emptied file is an error too.
 func Reread(running *config.Config) (*config.Config, []config.Problem) {
-	next, problems := running.Reread()
-	return next, append(Check(running), problems...)
+	return Read(running).Parse(running)
+}
+
+// Parse is like Reread for files that were read before. It checks and loads the same bytes, because
+// a file is empty for a moment while an editor saves it.
+func (f Files) Parse(running *config.Config) (*config.Config, []config.Problem) {
+	next, problems := running.RereadFrom(f)
+	return next, append(f.check(running), problems...)
 }

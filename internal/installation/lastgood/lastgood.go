@@ -23,6 +23,9 @@ var paths = []string{
 	config.ConfPath, config.OptionsPath, config.OwnJSONPath, config.APIConfPath, layout.LocalInternalOptions, layout.Settings, layout.Overrides,
 }
 
+// maxBytes is the limit of ossec.conf, the largest of these files.
+const maxBytes = 16 << 20
+
 // Covers reports whether a path of the home is a file of settings.
 func Covers(name string) bool { return slices.Contains(paths, name) }
 
@@ -30,11 +33,14 @@ func Covers(name string) bool { return slices.Contains(paths, name) }
 // config.LoadOptions.Files.
 type Files map[string][]byte
 
-// Read returns the present contents of cfg's files. It omits unreadable files; a missing file is
-// nil.
+// Read returns the present contents of cfg's files. It omits unreadable and oversized files; a
+// missing file is nil.
 func Read(cfg *config.Config) Files {
 	files := Files{}
 	for _, name := range paths {
+		if info, err := os.Stat(locate(cfg, name)); err == nil && info.Size() > maxBytes {
+			continue
+		}
 		if content, err := os.ReadFile(locate(cfg, name)); err == nil || errors.Is(err, fs.ErrNotExist) {
 			files[name] = content
 		}

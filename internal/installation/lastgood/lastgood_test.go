@@ -101,3 +101,17 @@ func TestAcceptEmptied(t *testing.T) {
 		t.Errorf("accepted %q, and left %q", accepted, left)
 	}
 }
+
+func TestParse_FileIsSavedMeanwhile(t *testing.T) {
+	cfg := newHome(t)
+	whole := Read(cfg)
+	write(t, cfg.Home, layout.Settings, "")
+	empty := Read(cfg)
+	if next, problems := whole.Parse(cfg); config.HasErrors(problems) || cfg.Changes(next) != nil {
+		t.Errorf("the whole file changes %q: %v", cfg.Changes(next), problems)
+	}
+	write(t, cfg.Home, layout.Settings, goodTexts[layout.Settings])
+	if _, problems := empty.Parse(cfg); !config.HasErrors(problems) {
+		t.Error("the empty file is accepted")
+	}
+}
