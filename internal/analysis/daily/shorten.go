@@ -30,7 +30,7 @@ func (w *worker) shorten(ctx context.Context, d *day) (isDone bool, err error) {
 	name := d.names()[0]
 	file, err := os.OpenFile(w.path(name), os.O_RDWR|unix.O_NOFOLLOW, 0)
 	if err != nil {
-		return false, nil //nolint:nilerr // a read-only file can still be deleted
+		return false, nil // a read-only file can still be deleted
 	}
 	defer file.Close()
 	info, err := file.Stat()

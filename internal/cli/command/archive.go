@@ -48,14 +48,16 @@ func OpenInput(e *Env, name string) (io.ReadCloser, error) {
 	go func() { // after an interrupt, this goroutine lives until the process exits
 		defer context.AfterFunc(e.Ctx, func() { w.CloseWithError(e.Ctx.Err()) })()
 		in := os.Stdin
-		var err error
 		if !isStdin {
-			in, err = os.Open(name) // a named pipe blocks until it has a writer
-			defer in.Close()
+			named, err := os.Open(name) // a named pipe blocks until it has a writer
+			if err != nil {
+				w.CloseWithError(err)
+				return
+			}
+			defer named.Close()
+			in = named
 		}
-		if err == nil {
-			_, err = io.Copy(w, in)
-		}
+		_, err := io.Copy(w, in)
 		w.CloseWithError(err)
 	}()
 	return r, nil

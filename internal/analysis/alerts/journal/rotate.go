@@ -29,13 +29,14 @@ func (j *Journal) Rotate(now time.Time) {
 	// alerts.json contain offsets into alerts.log.
 	for i, f := range j.files {
 		var err error
-		if due, newDay := j.isDue(f, now); due {
+		switch due, newDay := j.isDue(f, now); {
+		case due:
 			err = j.rotate(f, now, newDay, &reports)
-		} else if deleted[i] {
+		case deleted[i]:
 			err = j.reopen(f)
-		} else if j.isPartFull(f) {
+		case j.isPartFull(f):
 			err = j.cut(f, now, &reports)
-		} else {
+		default:
 			continue
 		}
 		if err != nil && f.openErr == nil {

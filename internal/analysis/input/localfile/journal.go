@@ -60,16 +60,17 @@ func newJournal(c *Collector, keepUnknown bool) *journal {
 		return nil
 	}
 	at := new(cursor)
-	if spooled != "" {
+	switch {
+	case spooled != "":
 		at = &cursor{Version: formatVersion, Cursor: spooled, spooled: spooled}
 		j.save(at)
-	} else if !load(c, cursorFile, at) {
+	case !load(c, cursorFile, at):
 		at = cursorAt(c.started)
 		if !c.files.hasRun && slices.ContainsFunc(j.sections, func(s *section) bool { return s.ReadsPast }) {
 			at = &cursor{Version: formatVersion}
 		}
 		save(c, cursorFile, *at)
-	} else if at.boot() == "" && at.Since > c.started.UnixMicro() { // an earlier release saved it, before the clock was set back
+	case at.boot() == "" && at.Since > c.started.UnixMicro(): // an earlier release saved it, before the clock was set back
 		at = cursorAt(c.started)
 		save(c, cursorFile, *at)
 	}

@@ -170,7 +170,7 @@ func (s *setup) prepare(ctx context.Context, index string) error {
 		}
 		err = read() // also after a refusal, because another node may have been faster
 		if isMissingIndex(err) && refusal != nil {
-			return nil // the bulk request reports the cause, or creates a data stream
+			return nil //nolint:nilerr // the bulk request reports the cause, or creates a data stream
 		}
 	}
 	if err != nil {
