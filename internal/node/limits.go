@@ -1,6 +1,7 @@
 package node
 
 import (
+	"math"
 	"runtime"
 	"time"
 
@@ -25,7 +26,7 @@ func (s *roleRunner) sessionConfig(uploadBytes int64) session.Config {
 		RequestTimeout: s.cfg.Intervals.Communication.TimeoutRequest,
 		Limits: session.Limits{
 			HelloTimeout: l.HelloTimeout, HelloBytes: int(l.HelloBytes), FrameTimeout: l.FrameTimeout,
-			DividedMessages: l.DividedMessages, DividedBytes: int64(l.DividedBytes), DividedAge: l.DividedAge,
+			DividedMessages: l.DividedMessages, DividedBytes: dividedBytes(s.cfg), DividedAge: l.DividedAge,
 			Uploads: l.Uploads, UploadBytes: min(uploadBytes, int64(l.UploadBytes)), UploadAge: l.UploadAge,
 			Strings: l.Strings, StringBytes: int64(l.StringBytes), StringAge: l.StringAge,
 			QueueBytes: int64(l.QueueBytes), TokenAge: l.TokenAge,
@@ -56,11 +57,27 @@ func correlationBytes(cfg *config.Config) int64 {
 	return min(size, 2*garbage.Fit(size*processors)/processors)
 }
 
-// answerBytes returns the memory for answers of the API. A memory limit lowers only the default.
-func answerBytes(cfg *config.Config) int64 {
-	size := cfg.Testudo.Requests.AnswerBytes
-	if size == config.Default("").Testudo.Requests.AnswerBytes {
-		size = garbage.Fit(size)
+// fitted returns a limit of memory. Under a memory limit, a default shrinks to the size of some
+// queues; a value that the operator has set doesn't.
+func fitted(set, usual config.ByteSize, queues float64) int64 {
+	if set != usual {
+		return int64(set)
 	}
-	return int64(size)
+	return int64(min(float64(set), queues*float64(garbage.Fit[int64](math.MaxInt64))))
+}
+
+// answerBytes returns the memory for answers of the API.
+func answerBytes(cfg *config.Config) int64 {
+	return fitted(cfg.Testudo.Requests.AnswerBytes, config.Default("").Testudo.Requests.AnswerBytes, 1)
+}
+
+// dividedBytes returns the limit of a peer's divided messages, which take three times their size.
+func dividedBytes(cfg *config.Config) int64 {
+	return fitted(cfg.Testudo.Limits.DividedBytes, config.Default("").Testudo.Limits.DividedBytes, 6)
+}
+
+// localMessageBytes returns the limit of a request on the local socket. A list of ids takes twenty
+// times its size.
+func localMessageBytes(cfg *config.Config) int64 {
+	return fitted(cfg.Testudo.Local.MessageBytes, config.Default("").Testudo.Local.MessageBytes, 0.75)
 }

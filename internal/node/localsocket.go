@@ -29,7 +29,7 @@ func newLocalSocket(b *base, functions *apiFunctions, roles *roleSwitch, handler
 	}
 	server := localsock.NewServer(localsock.Options{
 		Path:        b.path(home.LocalSocket),
-		Connections: set.Connections, Requests: set.Requests, MessageBytes: int64(set.MessageBytes),
+		Connections: set.Connections, Requests: set.Requests, MessageBytes: localMessageBytes(b.cfg),
 		MessageTime: set.MessageTime, Idle: set.IdleTime, ReplyTime: b.cfg.Intervals.Communication.TimeoutRequest,
 		Log: b.options.Log, Metrics: b.metrics, Descriptors: b.budget,
 	}, commands(roles.latest()))

@@ -38,12 +38,13 @@ var clusterLimits = []limitCase{
 	{"sync/beyond-xml", synchronised(40, "etc/rules/*.xml"), longRules, "all decoder and rule files"},
 	{"sync/beyond-sigma", synchronised(40, "etc/rules/*.yml"), filled(15<<20, "", "#"+longComment, ""), "all Sigma files"},
 	{"sync/beyond-list", synchronised(1, "etc/lists/large"), filled(250<<20, "", "§:"+longComment, ""), "all lists"},
-	{"local/request", toLocalSocket, shape{dapiHead, `"§",`, 1_000_000, dapiTail}, "AffectedItems"},
+	{"local/request", toLocalSocket, shape{dapiHead, `"§",`, 1_780_000, dapiTail}, "AffectedItems"},
 	{"local/beyond", toLocalSocket, filled(40<<20, dapiHead, `"§",`, dapiTail), "Error 3009"},
-	{"peer/divided", fromPeers(asDivided), shape{"", "a", 95 << 20, ""}, "unknown command"}, // 127 MiB when encrypted
+	{"peer/divided", fromPeers(asDivided), shape{"", "a", 100 << 20, ""}, "unknown command"}, // 133 MiB when encrypted
 	{"peer/string", fromPeers(asString), shape{"", "a", 256 << 20, ""}, "String updated"},
 	{"peer/beyond-string", fromPeers(asString), shape{"", "a", 256<<20 + 1, ""}, "err"},
 	{"parallel/bodies", atOnce("PUT /logtest", asJSON), filled(5<<20, logtestHead+`a"`, `,"§":1`, "}"), "Invalid field"},
+	{"parallel/reads", readAtOnce, shape{"", "§:a value of forty bytes, for each of them\n", 170_000, ""}, "affected_items"},
 	{"parallel/uploads", atOnce("PUT /lists/files/large?overwrite=true&wait_for_complete=true", asFile), shape{"", "§:\n", 1_200_000, ""}, wasUploaded},
 }
 
@@ -106,6 +107,12 @@ func atOnce(request, contentType string) inputPath {
 		})
 		g.answers.WriteString(strings.Join(answers, ""))
 	}
+}
+
+// readAtOnce stores the input as a list, and reads it with atOnce.
+func readAtOnce(g *gauge, input shape) {
+	g.write("etc/lists/large", input.nth(0))
+	atOnce("GET /lists/files/large", asJSON)(g, shape{})
 }
 
 // fakeNode is one end of a connection between nodes.

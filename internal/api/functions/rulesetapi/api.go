@@ -43,7 +43,8 @@ type API struct {
 	decoders *fileCache[decoder]
 	lists    *fileCache[list]
 
-	writing sync.Mutex // serialises uploads and deletions
+	writing     sync.Mutex // serialises uploads and deletions
+	readingList sync.Mutex // a parsed list takes ten times the size of its file
 }
 
 // New returns an API for the node that cfg describes.

@@ -98,7 +98,7 @@ type listFileArgs struct {
 	Raw  bool         `json:"raw"`
 }
 
-func (a *API) getListFile(_ context.Context, c *dapi.Call, args listFileArgs) (result.Result, error) {
+func (a *API) getListFile(ctx context.Context, c *dapi.Call, args listFileArgs) (result.Result, error) {
 	r := &result.Affected{AllMsg: "CDB list was returned", NoneMsg: "No list was returned"}
 	name := string(args.Name)
 	if err := checkRead(c, listKind, name); err != nil {
@@ -108,6 +108,11 @@ func (a *API) getListFile(_ context.Context, c *dapi.Call, args listFileArgs) (r
 	if problem != nil {
 		r.Fail(problem, fault.TextID(name))
 		return r, nil
+	}
+	a.readingList.Lock()
+	defer a.readingList.Unlock()
+	if err := ctx.Err(); err != nil {
+		return nil, err
 	}
 	text, _, err := a.disk.readFile(f.path(), a.cfg.FileBytes)
 	switch {
