@@ -34,7 +34,7 @@ var mappingsWrong = status.Declaration{
 const (
 	uncheckedDetail = "Can't make sure that the indexer's templates give the right mappings"
 	uncheckedRemedy = "Give the node's user indices:admin/mappings/get and indices:admin/mapping/put on the indices."
-	wrongRemedy     = "Correct any template that sets these types. Then reindex these indices, or delete them and fill them with 'testudo alerts resend --since TIME'."
+	wrongRemedy     = "Correct any template that sets these types. Then reindex these indices, or delete them and fill them again, as with 'testudo alerts resend --since 30d'."
 
 	maxNamedIndices = 3
 
