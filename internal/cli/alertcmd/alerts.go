@@ -19,7 +19,7 @@ type Alerts struct {
 	Show   alertsShowCmd   `cmd:"" help:"Show one alert with all its fields."`
 	Follow alertsFollowCmd `cmd:"" help:"Print the matching alerts of all nodes as they are raised."`
 	Gaps   alertsGapsCmd   `cmd:"" help:"List the periods whose alerts are gone, and accept their loss."`
-	Prune  alertsPruneCmd  `cmd:"" help:"Show the old alerts and archives that a retention doesn't keep, and delete them. The exit code is 3 if a node is left out."`
+	Prune  alertsPruneCmd  `cmd:"" help:"Show the alerts and archives beyond a retention, and delete them. The exit code is 3 if a node is left out."`
 	Test   alertsTestCmd   `cmd:"" help:"Send a sample alert to each destination, and print its answer. The exit code is 1 if one fails."`
 	Resend alertsResendCmd `cmd:"" help:"Send stored alerts to a destination again. Only the indexer recognises alerts that it has already, unless the node's name or the indices' suffixes have changed since. For the indexer, the command refuses if it finds indices of another period or Filebeat's alerts; if it may not look, it only warns."`
 	Verify alertsVerifyCmd `cmd:"" help:"Compare old alerts and archives with their checksums. The exit code is 1 if they differ."`
