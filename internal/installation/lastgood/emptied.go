@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
 
 // blanks are the characters that a failed write or a power cut can leave in a file.
@@ -35,8 +36,14 @@ func (f Files) Emptied(dir string) []string {
 }
 
 func (f Files) emptiedSince(before Files) []string {
-	return slices.DeleteFunc(f.Changed(before), func(name string) bool { return !IsEmptied(before[name], f[name]) })
+	return slices.DeleteFunc(f.Changed(before), func(name string) bool {
+		isRemoved := f[name] == nil && isOptional(name)
+		return isRemoved || !IsEmptied(before[name], f[name])
+	})
 }
+
+// isOptional reports whether deleting a file is the usual way to undo its settings.
+func isOptional(name string) bool { return name != config.ConfPath && name != layout.Settings }
 
 // AcceptEmptied records that the files in f were emptied on purpose, and returns their names. It
 // never accepts ossec.conf, which every node needs.

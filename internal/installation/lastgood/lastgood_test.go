@@ -57,7 +57,11 @@ func TestSubstitute_EachEmptiedFile(t *testing.T) {
 				check.Must(t, os.Remove(filepath.Join(want.Home, name)))
 			}
 			got, cause := substitute(want.Home)
-			if got == nil || !strings.Contains(cause.Error(), name) || len(want.Changes(got)) > 0 || got.ServesAPI() != want.ServesAPI() {
+			if text == "deleted" && name != config.ConfPath && name != layout.Settings {
+				if cause != nil {
+					t.Errorf("the optional %s can't be deleted: %v", name, cause)
+				}
+			} else if got == nil || !strings.Contains(cause.Error(), name) || len(want.Changes(got)) > 0 || got.ServesAPI() != want.ServesAPI() {
 				t.Errorf("%s as %q doesn't give the last good settings; the cause is %v", name, text, cause)
 			}
 		}

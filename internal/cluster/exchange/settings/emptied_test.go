@@ -32,13 +32,15 @@ func TestEmptiedFile_OnTheMaster(t *testing.T) {
 		aSecond()
 		a.remember()
 		b.remember()
-		check.Must(t, os.Remove(a.path(layout.LocalInternalOptions)))
+		check.Must(t, os.Truncate(a.path(layout.LocalInternalOptions), 0))
 		aWhile()
 		a.wantCondition(condHeld.Name, layout.LocalInternalOptions+" was emptied")
 		b.wantFile(layout.LocalInternalOptions, "debug=1")
 		a.acceptEmptied()
 		a.wantCondition(condHeld.Name, "")
-		b.wantNoFile(layout.LocalInternalOptions)
+		if text, _ := os.ReadFile(b.path(layout.LocalInternalOptions)); len(text) > 0 {
+			t.Errorf("the follower still has %q", text)
+		}
 		b.wantCondition(condUnusable.Name, "")
 	})
 }
