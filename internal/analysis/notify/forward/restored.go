@@ -2,6 +2,7 @@ package forward
 
 import (
 	"cmp"
+	"context"
 	"io/fs"
 	"maps"
 	"path"
@@ -162,6 +163,9 @@ func (r Restore) join(source Source, own, archived *state) *state {
 	if own == nil && archived == nil {
 		return nil
 	}
+	if own != nil && r.isReplaced(source, own.position) {
+		own.position = position{File: own.File}
+	}
 	base := cmp.Or(own, archived)
 	offsets := map[string]int64{}
 	names, _ := listFiles(filepath.Join(r.Home.Name(), source.dir()), source) // the reader reports unreadable directories
@@ -182,6 +186,17 @@ func (r Restore) join(source Source, own, archived *state) *state {
 		return nil
 	}
 	return withOffsets(*base, offsets)
+}
+
+// isReplaced reports whether a position refers to an earlier file of its name. The node may have
+// stopped before the destination noticed the new one.
+func (r Restore) isReplaced(source Source, at position) bool {
+	if slices.ContainsFunc(r.Arrivals, func(a Arrival) bool { return a.File == at.File }) {
+		return false // the earlier content comes back
+	}
+	in := reader{dir: filepath.Join(r.Home.Name(), source.dir()), source: source, at: at}
+	defer in.close()
+	return in.hasPlainFile() && in.open(context.Background()) == nil && in.at.Offset == 0
 }
 
 // reachedIn returns how much of an arriving file a destination has got. current is the file of its position.
