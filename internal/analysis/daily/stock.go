@@ -206,7 +206,7 @@ func (w *worker) oversize(st stock, limit config.SizeLimit, gone []surplus) (fou
 	return found
 }
 
-// deletable returns each finished file as a day of its own, in the order of deletion, and the size
+// deletable returns one day value for each finished file, in the order of deletion, and the size
 // of all files. Within one date, alerts.json comes last, because searches read it.
 func (st stock) deletable(isGone map[*day]bool) (files []*day, used int64) {
 	for _, sh := range slices.Backward(st) {

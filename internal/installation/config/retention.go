@@ -44,7 +44,7 @@ func (l SizeLimit) IsSet() bool { return l != "" && l != "0" }
 
 // On returns the limit in bytes on a disk of the given size, or 0 for no limit.
 func (l SizeLimit) On(diskBytes int64) int64 {
-	size, percent, _ := l.parse() // an invalid limit is none
+	size, percent, _ := l.parse() // an invalid limit gives 0
 	return int64(size) + int64(float64(diskBytes)*percent/100)
 }
 

@@ -1,5 +1,5 @@
-// Package grace delays a retention that nobody has typed: one that arrives with a restore, a
-// rollback or a join (docs/reference/disk.md#a-retention-that-waits).
+// Package grace delays a retention that arrives with a restore, a rollback or a join
+// (docs/reference/disk.md#a-retention-that-waits).
 //
 // The code that brings such a limit into a home records it here before it writes the settings.
 // While the node has that setting with that value, the limit deletes nothing for a day.
