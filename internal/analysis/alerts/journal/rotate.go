@@ -154,8 +154,15 @@ func (j *Journal) complete(f *file, reports *[]func()) error {
 			return err
 		}
 	}
-	if f.isDirty {
-		_ = spool.SyncFile(f.open) // a failing disk must not keep the file in use
+	if !f.isDirty {
+		return nil
+	}
+	// A failing disk must not keep the file in use. EINVAL means that the file is a device.
+	if err := spool.SyncFile(f.open); err != nil && !errors.Is(err, syscall.EINVAL) {
+		path := f.path
+		*reports = append(*reports, func() {
+			j.o.Log.Warn("Can't write a finished log file to disk; a power failure could lose its last records.", "path", path, "err", err)
+		})
 	}
 	return nil
 }
