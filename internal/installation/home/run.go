@@ -34,7 +34,7 @@ func (e *InUseError) Error() string {
 func (e *InUseError) Unwrap() error { return ErrInUse }
 
 // CleanQueue removes what a crash may have left: everything in queue/cluster except the
-// local socket, and the temporary files of package atomicfile in queue/db and var/run.
+// local socket, and the temporary files of package atomicfile in the node's own directories.
 // It creates queue/cluster if that is missing. The caller must hold the lock on dir;
 // see Lock.
 func CleanQueue(dir string) error {
@@ -64,26 +64,29 @@ func CleanQueue(dir string) error {
 			failed = append(failed, fmt.Errorf("clean %s: %w", layout.ClusterDir, err))
 		}
 	}
-	for _, d := range []string{layout.DatabaseDir, layout.RunDir} {
-		failed = append(failed, cleanTemporary(root, d))
+	for _, d := range ownDirectories {
+		cleanTemporary(root, d)
 	}
 	return errors.Join(failed...)
 }
 
-// cleanTemporary removes the temporary files in dir, if dir exists.
-func cleanTemporary(root confine.Dir, dir string) error {
-	entries, err := fs.ReadDir(root.FS(), dir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("clean %s: %w", dir, err)
-	}
-	var failed []error
+// ownDirectories lists the trees that are written only under the home's lock.
+var ownDirectories = []string{
+	layout.DatabaseDir, layout.RunDir, layout.FirstSeenDir, "stats",
+	layout.DatabaseBackupDir, layout.GroupBackupDir, layout.UndoneDir,
+}
+
+// cleanTemporary removes the temporary files below dir. It ignores errors, because a leftover
+// only wastes space, and mustn't keep a node from starting.
+func cleanTemporary(root confine.Dir, dir string) {
+	entries, _ := fs.ReadDir(root.FS(), dir)
 	for _, e := range entries {
-		if !e.Type().IsRegular() || !atomicfile.IsTemporary(e.Name()) {
-			continue
-		}
-		if err := root.Remove(dir + "/" + e.Name()); err != nil {
-			failed = append(failed, fmt.Errorf("clean %s: %w", dir, err))
+		name := dir + "/" + e.Name()
+		switch {
+		case e.IsDir():
+			cleanTemporary(root, name)
+		case e.Type().IsRegular() && atomicfile.IsTemporary(e.Name()):
+			_ = root.Remove(name)
 		}
 	}
-	return errors.Join(failed...)
 }

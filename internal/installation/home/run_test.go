@@ -386,7 +386,12 @@ func TestIsOriginal(t *testing.T) {
 
 func TestCleanQueue_TemporaryFilesOfOwnWritings(t *testing.T) {
 	dir := t.TempDir()
-	gone := []string{"queue/db/.testudo-accepted.json.2FMNMCWGOVZ6.tmp~", "var/run/.wazuh-clusterd-31889.pid.G4HXJJ5OIIRX.tmp~"}
+	gone := []string{
+		"queue/db/.testudo-accepted.json.2FMNMCWGOVZ6.tmp~",
+		"queue/db/testudo-released/etc/rules/.a.xml.2FMNMCWGOVZ6.tmp~",
+		"backup/undone/files-1/etc/rules/.a.xml.2FMNMCWGOVZ6.tmp~",
+		"var/run/.wazuh-clusterd-31889.pid.G4HXJJ5OIIRX.tmp~",
+	}
 	stay := []string{"queue/db/cluster.db", "queue/db/.hidden.tmp~", "var/run/other.pid", "etc/.ossec.conf.2FMNMCWGOVZ6.tmp~"}
 	for _, name := range append(gone, stay...) {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o770); err != nil {
