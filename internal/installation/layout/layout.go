@@ -88,6 +88,7 @@ const (
 	LastGoodRuleset   = "queue/db/testudo-ruleset.zip"      // the files of the last ruleset that loaded
 	KnownMasters      = "queue/db/testudo-masters.json"     // the master-eligible nodes that the node last learned of
 	CommittedFiles    = "queue/db/testudo-committed.json"   // the last committed version that the node had of each file
+	IncomingFiles     = "queue/db/testudo-incoming.json"    // the files of an update, while they are moved into place
 	FilesOrigin       = "queue/db/testudo-history"          // the history of the elected master that supplied the files
 	AcceptedFiles     = "queue/db/testudo-accepted.json"    // the last manifest that was approved for the workers
 	KeysLostMark      = "queue/db/testudo-keys-lost"        // exists while the master holds back an emptied client.keys

@@ -80,6 +80,7 @@ var rows = []Row{
 	// Synchronised files and settings.
 	{AcceptedFiles, Archived, ToNode},
 	{CommittedFiles, Archived, ToNode},
+	{IncomingFiles + "*", LeftOut, ToNode},
 	{FilesOrigin, Archived, ToNode},
 	{KeysLostMark, Archived, ToNode},
 	{ReleasedDir, Archived, TreeToNode},

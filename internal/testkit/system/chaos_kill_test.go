@@ -1,6 +1,7 @@
 package system
 
 import (
+	"strings"
 	"context"
 	"math/rand/v2"
 	"os"
@@ -166,6 +167,9 @@ func TestKill_AtRandomInstants(t *testing.T) {
 	waitEqual(t, f, 30*time.Second)
 	if seen := checkWhole(t, worker); seen == 0 {
 		t.Error("the worker has none of the files")
+	}
+	if n := strings.Count(logText(worker), "Undoing a local change"); n > 0 {
+		t.Errorf("the worker took %d of the master's files for local edits", n)
 	}
 	verify(t, f)
 }

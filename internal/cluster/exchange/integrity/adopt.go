@@ -153,7 +153,7 @@ func (c *committer) install(ctx context.Context, files *committedFiles, own *man
 			return fmt.Errorf("copy %s from the ledger: %w", e.Path, err)
 		}
 	}
-	received := c.received.get()
+	received := c.received.settle(own)
 	hasBaseline := received != nil && loadHistory(l.cfg.Home) == c.history()
 	if !hasBaseline {
 		received = manifest.Empty() // without a valid baseline, any file may be a local edit
@@ -164,6 +164,7 @@ func (c *committer) install(ctx context.Context, files *committedFiles, own *man
 	if hasBaseline {
 		defer u.postNotice(saved)
 	}
+	c.received.expect(d)
 	applied, err := stage.Apply(ctx, d)
 	if err == nil && len(applied.Problems) > 0 {
 		err = fmt.Errorf("write %s: %w", applied.Problems[0].Path, applied.Problems[0].Err)

@@ -145,6 +145,9 @@ func (c *workerSession) move(ctx context.Context, log *slog.Logger, stage *filet
 	if err != nil {
 		return false, err
 	}
+	if c.w.cfg.Home != nil {
+		c.w.received.expect(diff)
+	}
 	applied, err := stage.Apply(ctx, diff)
 	u.postNotice(saved)
 	if err != nil {

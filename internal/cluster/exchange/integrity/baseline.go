@@ -2,12 +2,14 @@ package integrity
 
 import (
 	"log/slog"
+	"maps"
 	"path"
 	"slices"
 	"sync"
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
 
@@ -16,15 +18,25 @@ import (
 // merely out of date; any other difference is a local edit. The baseline survives restarts
 // and changes of role.
 type baseline struct {
-	file    manifestFile
-	log     *slog.Logger
-	unsaved logging.Recurring
+	file manifestFile
+	// incoming lists the files of an update while they are moved into place. A deletion has no digest.
+	incoming manifestFile
+	log      *slog.Logger
+	unsaved  logging.Recurring
 
 	mu       sync.Mutex
 	loaded   bool
 	files    *manifest.Manifest // only editable files; nil if there is no baseline
 	source   *manifest.Manifest // the last argument of set
 	editable manifest.Subset
+}
+
+func newBaseline(home confine.Dir, log *slog.Logger) *baseline {
+	return &baseline{
+		file:     manifestFile{home: home, name: layout.CommittedFiles},
+		incoming: manifestFile{home: home, name: layout.IncomingFiles},
+		log:      log,
+	}
 }
 
 // isEditable reports whether a file is edited by people, not written by the node.
@@ -71,10 +83,68 @@ func (b *baseline) update(changes manifest.Edits) {
 	}
 }
 
+// expect records an update before it is applied, until the next set or update. If a crash
+// interrupts the update, settle can then tell the master's files from local edits.
+func (b *baseline) expect(d manifest.Difference) {
+	if b.get() == nil {
+		return
+	}
+	changes := editableChanges(d)
+	if len(changes) == 0 {
+		return
+	}
+	for file, e := range changes {
+		if e == nil {
+			changes[file] = &manifest.Entry{Path: file}
+		}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.warnIfUnsaved(b.incoming.save(manifest.Empty().With(changes)))
+}
+
+// settle is like get, but first adds the applied part of an interrupted update. own lists the
+// node's current files.
+func (b *baseline) settle(own *manifest.Manifest) *manifest.Manifest {
+	b.mu.Lock()
+	incoming, err := b.incoming.load()
+	b.mu.Unlock()
+	if err != nil {
+		return b.get()
+	}
+	applied := manifest.Edits{}
+	for _, wanted := range incoming.Entries() {
+		e, exists := own.Lookup(wanted.Path)
+		isDeletion := wanted.Digest == manifest.Digest{}
+		if isDeletion && !exists {
+			applied[wanted.Path] = nil
+		} else if exists && e.Digest == wanted.Digest {
+			applied[wanted.Path] = &e
+		}
+	}
+	b.update(applied)
+	return b.get()
+}
+
 func (b *baseline) saveLocked() {
-	if err := b.file.save(b.files); err != nil {
+	err := b.file.save(b.files)
+	if err == nil {
+		err = b.incoming.save(nil)
+	}
+	b.warnIfUnsaved(err)
+}
+
+func (b *baseline) warnIfUnsaved(err error) {
+	if err != nil {
 		b.unsaved.Fail(b.log, slog.LevelWarn, "Can't save the list of committed files; this node may report outdated files as edited.", slog.Any("error", err))
 	}
+}
+
+// editableChanges returns the changes that d makes to editable files.
+func editableChanges(d manifest.Difference) manifest.Edits {
+	changes := d.Edits()
+	maps.DeleteFunc(changes, func(file string, _ *manifest.Entry) bool { return !isEditable(file) })
+	return changes
 }
 
 // localEdits are the changes made on this node that an update is about to undo.

@@ -88,7 +88,7 @@ type committer struct {
 	work     chan struct{} // signalled when the ledger lacks a change
 	asked    chan struct{} // signalled when a caller is added to the field "waiting"
 	failed   logging.Recurring
-	received baseline
+	received *baseline
 
 	// Only the scanning goroutine uses these two fields.
 	keys       *manifest.Entry // the version of client.keys that workers get; nil if none
@@ -107,7 +107,7 @@ type committer struct {
 func newCommitter(l *localTree) *committer {
 	return &committer{
 		local: l, lease: l.cfg.Ledger, work: make(chan struct{}, 1), asked: make(chan struct{}, 1),
-		received: baseline{file: manifestFile{home: l.cfg.Home, name: layout.CommittedFiles}, log: l.log},
+		received: newBaseline(l.cfg.Home, l.log),
 	}
 }
 

@@ -27,8 +27,7 @@ func (c *workerSession) saveEdits(ctx context.Context, u undoer, diff manifest.D
 	if w.cfg.Home == nil || own == nil {
 		return savedEdits{}, nil
 	}
-	received := w.received.get()
-	if received == nil {
+	if w.received.get() == nil {
 		return savedEdits{}, nil // no baseline to compare with; rescue archives the files instead
 	}
 	master, isStandby := w.standby()
@@ -46,6 +45,7 @@ func (c *workerSession) saveEdits(ctx context.Context, u undoer, diff manifest.D
 	if err != nil {
 		return savedEdits{}, err
 	}
+	received := w.received.settle(scan.Manifest)
 	found := findEdits(received, scan.Manifest, diff)
 	if keys, there := scan.Manifest.Lookup(layout.Keys); there && savesKeys && w.ahead.isEdited(scan.Manifest) {
 		found.written = append(found.written, keys)
@@ -76,8 +76,7 @@ func (c *workerSession) recordReceived(diff manifest.Difference, problems []file
 	if w.received.get() == nil { // with the changes, own equals the master's files
 		w.received.set(own)
 	}
-	changes := diff.Edits()
-	maps.DeleteFunc(changes, func(file string, _ *manifest.Entry) bool { return !isEditable(file) })
+	changes := editableChanges(diff)
 	for _, p := range problems {
 		delete(changes, p.Path)
 	}

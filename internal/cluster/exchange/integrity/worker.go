@@ -78,7 +78,7 @@ type Worker struct {
 	lossArchive atomic.Pointer[string] // path of the archive of lost files, while a health warning (condLost) names it
 
 	history  atomic.Pointer[string] // the content of layout.FilesOrigin, once catchUp has written it
-	received baseline
+	received *baseline
 	// undone is the digest of the files when local edits were last saved, so that a retry
 	// doesn't save them again. It is guarded by apply.
 	undone manifest.Digest
@@ -88,7 +88,7 @@ type Worker struct {
 func NewWorker(cfg WorkerConfig, tree Tree) *Worker {
 	return &Worker{
 		cfg: cfg, tree: tree, wake: make(chan struct{}, 1), ahead: aheadTracker{Ahead: cfg.Ahead}, state: ownState{states: cfg.States},
-		received: baseline{file: manifestFile{home: cfg.Home, name: layout.CommittedFiles}, log: cfg.Log},
+		received: newBaseline(cfg.Home, cfg.Log),
 	}
 }
 
