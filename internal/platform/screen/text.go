@@ -30,7 +30,8 @@ func PrintableLines(lines []string) string {
 // OneLine joins the lines of an error message. It also replaces control characters,
 // because the text may come from another node or an agent.
 func OneLine(text string) string {
-	return Printable(strings.ReplaceAll(strings.TrimSpace(text), "\n", "; "))
+	text = strings.ReplaceAll(strings.TrimSpace(text), ":\n", ": ")
+	return Printable(strings.ReplaceAll(text, "\n", "; "))
 }
 
 // Plural returns a number with its noun, such as "1 file" or "2 files".
