@@ -125,7 +125,10 @@ func (w *Worker) remember(r *rule.Rule) {
 	k.own, k.global, k.values = k.own[:0], k.global[:0], k.values[:0]
 	for _, by := range r.CountedBy {
 		c := by.Counts
-		if c.Pattern != nil && !w.search(c.Rule, c.Pattern, w.log()) || w.forCluster && !w.rules.frequencies[c.Rule.Index].overCluster {
+		if w.forCluster && !w.rules.frequencies[c.Rule.Index].overCluster {
+			continue
+		}
+		if c.Pattern != nil && !w.search(c.Rule, c.Pattern, w.log()) {
 			continue
 		}
 		p, ok := w.place(c)
