@@ -170,7 +170,8 @@ func (s *roleRunner) masterFiles(ctx context.Context, r *role, spec roleSpec) (e
 			Home: s.home, Source: storeadapter.Table{Store: s.db.store}, Reload: cfg.Shared.Reload,
 			Watch: s.db.watcher.Watch, Changes: s.db.groupChanges, SourceVersion: s.db.store.MultigroupsVersion,
 			CheckConf: s.agentConfCheck(), Released: func(path string) ([]byte, bool) { return m.files.Released(path) },
-			Log: s.taskLog("Shared files"), Metrics: s.metrics, Health: r.health,
+			OfferedSize: func(path string) int64 { return m.files.OfferedSize(path) },
+			Log:         s.taskLog("Shared files"), Metrics: s.metrics, Health: r.health,
 		}
 		if spec.lease != nil {
 			merge.Excluded = cfg.Items.Excluded

@@ -70,6 +70,9 @@ type Config struct {
 	// agent.conf, and is required if CheckConf is set. path is relative to the
 	// installation directory.
 	Released func(path string) (content []byte, ok bool)
+	// OfferedSize returns the size in bytes of the version of a file that workers get, or 0. It
+	// identifies a file that is too large for Released. CheckConf requires it.
+	OfferedSize func(path string) int64
 	// Excluded reports whether files of this name are excluded from synchronisation. Such
 	// files are left out of merged.mg. An elected master sets it, because its successor
 	// won't have these files. It may be nil.

@@ -12,7 +12,7 @@ import (
 )
 
 // maxText is the size limit, in bytes, of the files that are read into memory:
-// agent.conf and files.yml. A larger agent.conf is merged unchecked.
+// agent.conf and files.yml. A larger agent.conf is merged only if an operator has accepted it.
 const maxText = 16 << 20
 
 // vetConf keeps a broken or accidentally deleted agent.conf from reaching a group's
@@ -24,11 +24,18 @@ const maxText = 16 << 20
 // missing files.
 func (s *scan) vetConf(group string, t *tree) error {
 	at, found := t.find(agentConf)
-	if s.cfg.CheckConf == nil || found && (t.files[at].vetted || t.files[at].stamp.size > maxText) {
+	if s.cfg.CheckConf == nil || found && t.files[at].vetted {
 		return nil
 	}
-	released, known := s.cfg.Released(path.Join(layout.SharedDir, group, agentConf))
-	if found {
+	name := path.Join(layout.SharedDir, group, agentConf)
+	released, known := s.cfg.Released(name)
+	switch {
+	case found && t.files[at].stamp.size > maxText:
+		if s.cfg.OfferedSize(name) == t.files[at].stamp.size {
+			return nil
+		}
+		t.files = slices.Delete(t.files, at, at+1)
+	case found:
 		content, err := readText(s.shared, path.Join(group, agentConf))
 		if err != nil {
 			return err

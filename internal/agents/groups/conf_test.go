@@ -55,6 +55,26 @@ func TestBuilder_BrokenAgentConf(t *testing.T) {
 	}
 }
 
+func TestBuilder_OversizedAgentConfWaitsForTheOperator(t *testing.T) {
+	w, offered := newFixture(t), int64(0)
+	w.cfg.Released = func(string) ([]byte, bool) { return nil, false }
+	w.cfg.OfferedSize = func(string) int64 { return offered }
+	w.cfg.CheckConf = func([]byte) error { return nil }
+	w.put(webConf, "good")
+	w.scan()
+
+	w.put(webConf, strings.Repeat(" ", maxText+1))
+	w.scan()
+	if got := w.read(webMerged); !strings.HasSuffix(got, "\ngood") {
+		t.Errorf("while the file is held back, merged.mg has %d bytes", len(got))
+	}
+	offered = maxText + 1
+	w.scan()
+	if got := w.read(webMerged); len(got) <= maxText {
+		t.Errorf("after the file is accepted, merged.mg has %d bytes", len(got))
+	}
+}
+
 func TestBuilder_KeepsADownloadedMergedFile(t *testing.T) {
 	const named, downloaded = "groups:\n  web:\n    poll: 5\n    files:\n      merged.mg: https://example.com/m\n", "#web\n!1 x\nx"
 	for yml, kept := range map[string]bool{

@@ -119,6 +119,16 @@ func (m *Master) Released(path string) (content []byte, ok bool) {
 	return m.local.gate.copies.read(path)
 }
 
+// OfferedSize returns the size in bytes of the version of a file that workers get, or 0.
+func (m *Master) OfferedSize(path string) int64 {
+	g := m.local.latest()
+	if g == nil {
+		return 0
+	}
+	e, _ := g.manifest.Lookup(path)
+	return e.Size
+}
+
 // Files returns the number of files that the master currently offers to its workers.
 func (m *Master) Files() int {
 	if g := m.local.latest(); g != nil {
