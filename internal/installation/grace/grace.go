@@ -106,6 +106,13 @@ func Add(dir string, limits []config.Limit) error {
 	return save(dir, waits)
 }
 
+// AddRevived makes the limits of a node's last good settings wait, unless the failed settings have
+// them too. The failed settings may have been meant to keep more.
+func AddRevived(good, failed *config.Config) error {
+	isUnchanged := func(l config.Limit) bool { return slices.Contains(failed.RetentionLimits(), l) }
+	return Add(good.Home, slices.DeleteFunc(good.RetentionLimits(), isUnchanged))
+}
+
 // AddAll makes all limits of a restored home wait. Even an unchanged one could delete the days that
 // the backup has brought.
 func AddAll(dir string) error {

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"slices"
 	"syscall"
 	"time"
 
@@ -178,6 +177,9 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 		return doctor.Examine(ctx, dir)
 	}
 	r.mergeSetAside(process)
+	if r.Failure != nil {
+		r.delayRetention()
+	}
 	for {
 		ctx, stop := context.WithCancel(process)
 		o.Config, o.Metrics, o.StartFailure = r.Config, r.metrics, r.Failure
@@ -221,6 +223,15 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 	}
 }
 
+// delayRetention makes the retention wait if the last good settings replace broken files.
+func (r *runner) delayRetention() {
+	broken, _ := config.Load(config.LoadOptions{Home: r.Config.Home}) // r.Failure has the problems
+	if err := grace.AddRevived(r.Config, broken); err != nil {
+		r.log.Logger().Warn("Can't delay the retention of the last good settings, so the node deletes no alerts until the files are mended.", "error", err)
+		r.Config.Testudo.Retention = config.RetentionSettings{}
+	}
+}
+
 // fallBack makes the node's next start use its last good settings, and reports whether there
 // are any to try. At the start of the process, wazuh-clusterd and a node with another ossec.conf
 // fall back only if they follow the cluster's settings.
@@ -236,9 +247,7 @@ func (r *runner) fallBack(cause error) bool {
 	if cfg == nil || !ownsFiles && !r.restarted && !cfg.Follows() {
 		return false
 	}
-	// The node may have kept old alerts under a longer retention since it ran with cfg.
-	revived := slices.DeleteFunc(cfg.RetentionLimits(), func(l config.Limit) bool { return slices.Contains(r.Config.RetentionLimits(), l) })
-	if err := grace.Add(cfg.Home, revived); err != nil {
+	if err := grace.AddRevived(cfg, r.Config); err != nil {
 		r.log.Logger().Warn("Can't delay the retention of the last good settings, so the node doesn't return to them.", "error", err)
 		return false
 	}

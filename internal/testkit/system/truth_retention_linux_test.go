@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 // retentionSteps lists the steps that change the retention of all nodes.
@@ -63,6 +64,37 @@ func (w *truth) rollBackRetention() {
 				return m.Name + " doesn't announce the retention"
 			}
 			return ""
+		})
+	}
+}
+
+// An operator mistypes a longer retention. The shorter one returns with the last good settings, and waits.
+func TestRetention_WaitsWithTheLastGoodSettings(t *testing.T) {
+	t.Parallel()
+	for name, options := range map[string]fleet.Options{"alone": {}, "shared": {Workers: 1, Join: true}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			options.BeforeJoin = func(n *fleet.Node) error {
+				long.SampleRuleset(t, n.Home)
+				return nil
+			}
+			f := startCluster(t, options)
+			n := f.Master()
+			awaitText(t, f.Nodes(), layout.LastGoodSettings, layout.Settings)
+			put(t, n, layout.Settings, withRetention(n, "alert_days", "2"))
+			mustRun(t, n, "reload")
+			awaitText(t, f.Nodes(), layout.Settings, " alert_days: 2\n")
+			check.Must(t, n.Stop(within(t, patience)))
+			var oldest string
+			for age := 1; age <= 4; age++ {
+				oldest = addOldDay(t, n, age, "earlier")
+			}
+			put(t, n, layout.Settings, withRetention(n, "alert_days", "365d"))
+			check.Must(t, n.Start())
+			awaitStatus(t, n, `"retention.alert_days: 2" will delete`)
+			if !hasDayFile(n, oldest) {
+				t.Error("the oldest day is deleted")
+			}
 		})
 	}
 }

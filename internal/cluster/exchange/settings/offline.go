@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/grace"
 	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/undone"
@@ -125,7 +126,8 @@ func (k *Keeper) repair() (notes []string, err error) {
 	if broken == nil || cfg != nil && (cfg.Testudo.Follow == "false" || !cfg.Testudo.Integrity.HoldBroken) {
 		return notes, nil
 	}
-	if _, err := k.check(k.lastGood, nil); err != nil {
+	good, err := k.check(k.lastGood, nil)
+	if err != nil {
 		return notes, nil //nolint:nilerr // the cause is elsewhere, and the node reports it
 	}
 	next := maps.Clone(local) // leave ruleset/ alone, because the analysis keeps its own last good copy
@@ -134,7 +136,12 @@ func (k *Keeper) repair() (notes []string, err error) {
 	}
 	next = next.withKeyOf(local, false) // an operator may have replaced a leaked key
 	changed := local.changesTo(next).paths()
-	savedIn, err := k.replace(local, next, changed)
+	failed, _ := k.load(local) // broken has the problems
+	var savedIn string
+	err = grace.AddRevived(good, failed)
+	if err == nil {
+		savedIn, err = k.replace(local, next, changed)
+	}
 	if err != nil { // the disk may be full; package lastgood can start the node without a write
 		return append(notes, fmt.Sprintf("The settings are broken (%s), and restoring the last good files failed: %s.", broken, err)), nil
 	}
