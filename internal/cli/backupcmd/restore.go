@@ -195,6 +195,9 @@ func restoredText(r *recovery.Restored) string {
 	for _, name := range r.Damaged {
 		lines = append(lines, "Neither the home nor the backup has all of "+name+" undamaged; another backup may have the rest.")
 	}
+	for _, name := range r.Ignored {
+		lines = append(lines, "Ignored the backup's "+name+": that day doesn't fit its checksum, and the home has the original.")
+	}
 	for _, name := range r.ReadOnly {
 		lines = append(lines, name+" is mounted or on a read-only mount, and wasn't restored; change it at its source.")
 	}

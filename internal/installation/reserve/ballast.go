@@ -28,6 +28,9 @@ const (
 
 func (s Space) ballast() int64 { return min(maxBallast, s.Total/ballastShare) }
 
+// MissingBallast returns the bytes by which a node on this file system will enlarge its ballast.
+func (s Space) MissingBallast(home string) int64 { return max(s.ballast()-ballastSize(home), 0) }
+
 func (s Space) portion() int64 { return min(maxPortion, s.ballast()/2) }
 
 // IsExhausted reports whether even a node's small files are about to fail.
@@ -54,7 +57,7 @@ func Keep(ctx context.Context, home string, log *slog.Logger) error {
 
 func adjust(home string) error {
 	space := OfHome(home)
-	missing := space.ballast() - ballastSize(home)
+	missing := space.MissingBallast(home)
 	if missing > 0 && space.Free-missing >= space.portion() {
 		return change(home, func(file *os.File) error { return allocate(file, space.ballast()) })
 	}

@@ -89,6 +89,8 @@ func TestRestore_MergesDays(t *testing.T) {
 		"both forms":     {month{first: r("x")}, month{first: r("ab"), first + ".gz": zip(r("ab"))}, month{first: r("x"), second: r("ab")}},
 		"zeros":          {month{first: r("a0cd")}, month{first: r("ab")}, month{first: r("abcd")}},
 		"later zeros":    {month{first: r("0bc0e")}, month{first: r("ab")}, month{first: r("abc0e")}},
+		"archived zeros": {month{first: r("abcd")}, month{first: r("a0c")}, month{first: r("abcd")}},
+		"other zeros":    {month{first: r("axyz")}, month{first: r("a0c")}, month{first: r("axyz"), second: r("0c")}},
 		"broken gzip":    {month{first + ".gz": zip(r("abc"))[:25]}, month{first + ".gz": zip(r("abc"))}, month{first + ".gz": r("abc")}},
 		"no gzip":        {month{first + ".gz": "rubbish"}, month{first + ".gz": zip(r("a"))}, month{first + ".gz": r("a")}},
 		"broken backup":  {month{first + ".gz": zip(r("abc"))}, month{first + ".gz": zip(r("abc"))[:25]}, month{first + ".gz": r("abc")}},
@@ -151,6 +153,7 @@ func TestRestore_Checksums(t *testing.T) {
 		"an altered record":  {signed("abc", "d").with("01.json", records("aXc")), signed("abc"), 0},
 		"a damaged checksum": {signed("a", "b").with("01.json.sum", "rubbish"), signed("a"), 0},
 		"a forged record":    {signed("x", "y").with("01.json", records("xX")), signed("a"), 1},
+		"a forged backup":    {signed("x", "y"), signed("a").with("01.json", records("aX")), 1},
 	} {
 		dir, archive := c.home.home(t), c.backup.archive(t)
 		for range 2 {
@@ -161,6 +164,15 @@ func TestRestore_Checksums(t *testing.T) {
 				t.Errorf("%s: %q", name, chains[0].Problems)
 			}
 		}
+	}
+}
+
+func TestRestore_KeepsTheOriginalOfAnAlteredDay(t *testing.T) {
+	dir := signed("abc").home(t)
+	r := restore(t, signed("abc").with("01.json", records("aXc")).archive(t), Target{Dir: dir})
+	signed("abc").expectIn(t, dir)
+	if len(r.Ignored) != 1 {
+		t.Errorf("got %+v", r)
 	}
 }
 
@@ -204,6 +216,21 @@ func TestRestore_TooLittleSpace(t *testing.T) {
 	expect(t, dir, "etc/ossec.conf", "new", january+"01.json", "")
 }
 
+func TestRestore_DaysLeaveTheReserve(t *testing.T) {
+	need.Mount.Require(t)
+	dir := t.TempDir()
+	must(t, unix.Mount("none", dir, "tmpfs", 0, "size=48m"))
+	defer unix.Unmount(dir, unix.MNT_DETACH)
+	fill(t, dir, "tmp/filler", strings.Repeat("x", 43<<20))
+	for isRefused, days := range map[bool]month{true: {"01.json": records("a")}, false: {}} {
+		c, err := Verify(t.Context(), bytes.NewReader(days.archive(t)))
+		must(t, err)
+		if _, _, err := c.Preview(Target{Dir: dir}); isRefused != (err != nil) {
+			t.Errorf("with %d days: %v", len(days), err)
+		}
+	}
+}
+
 func TestBackupsInTheHome(t *testing.T) {
 	earlier := string(month{}.archive(t))
 	backups := []string{
@@ -230,7 +257,8 @@ func FuzzMerge(f *testing.F) {
 		restore(t, month{"01.log": archived}.archive(t), Target{Dir: dir})
 		got := readMonth(t, dir)
 		for line := range strings.Lines(own + archived) {
-			if !strings.Contains(got["01.log"]+got["01-001.log"], line) {
+			isWhole := !strings.Contains(line, "\x00")
+			if isWhole && !strings.Contains(got["01.log"]+got["01-001.log"], line) {
 				t.Errorf("%q is lost", line)
 			}
 		}

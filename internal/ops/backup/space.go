@@ -8,6 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/reserve"
+	"testudo/internal/ops/daymerge"
 	"testudo/internal/platform/screen"
 )
 
@@ -20,6 +22,7 @@ type volume struct {
 	free, blockSize int64
 	added           int64
 	transient       int64 // the largest replaced file, which exists twice for a moment
+	getsDays        bool  // of alerts, archives or firewall logs
 }
 
 func (v *volume) inBlocks(size int64) int64 {
@@ -68,6 +71,7 @@ func (r *restorer) checkSpace(merged map[string]int64) error {
 	write := func(name string, size int64) {
 		v := volumeOf(name)
 		v.added += v.inBlocks(max(size-oldSizes[name], 0))
+		v.getsDays = v.getsDays || daymerge.IsOfDay(name)
 		v.transient = max(v.transient, min(size, oldSizes[name]))
 	}
 	for name := range r.pending {
@@ -80,7 +84,14 @@ func (r *restorer) checkSpace(merged map[string]int64) error {
 		write(name, 2*size) // the archive's file, and the result
 	}
 	for _, v := range all.byDevice {
-		if needed := v.added + v.transient + spareBytes; needed > v.free {
+		needed := v.added + v.transient + spareBytes
+		if v.getsDays { // the node would write no alerts if old ones took its reserve
+			needed += reserve.At(v.dir).Floor()
+			if v == volumeOf(layout.Reserve) {
+				needed += reserve.At(v.dir).MissingBallast(r.Dir)
+			}
+		}
+		if needed > v.free {
 			return fmt.Errorf("the restore needs %s of space on the disk of %s, and only %s is free; free %s or enlarge the disk",
 				screen.Size(needed), v.dir, screen.Size(v.free), screen.Size(needed-v.free))
 		}

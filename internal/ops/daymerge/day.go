@@ -85,7 +85,14 @@ func (m *Merge) mergeDay(ctx context.Context, d *day) error {
 	}
 	isOwnSeal := d.ownSeal != "" && !d.hasAside() // an earlier release has copied the backup's
 	d.isAltered = isOwnSeal && d.seal.Covers(archived) && !d.seal.Covers(own)
+	isBackupAltered := d.archivedSeal != "" && !d.hasAside() && !d.archivedSeal.Covers(archived)
+	hasOriginal := isBackupAltered && len(d.parts) > 0 && d.archivedSeal.Covers(own)
 	for _, source := range d.sources {
+		if hasOriginal {
+			m.Ignored = append(m.Ignored, source.name)
+			m.arrivals = append(m.arrivals, m.asPresent(source))
+			continue
+		}
 		f := fileMerge{Merge: m, day: d, source: source}
 		if err := f.run(ctx); err != nil {
 			return err
@@ -96,6 +103,7 @@ func (m *Merge) mergeDay(ctx context.Context, d *day) error {
 	case err != nil, d.seal.Covers(merged):
 	case d.archivedSeal.Covers(merged):
 		d.seal = d.archivedSeal
+	case isBackupAltered:
 	case d.seal.Covers(own), d.seal.Covers(archived) && !isOwnSeal:
 		d.seal = d.seal.Renewed(merged)
 	}

@@ -42,6 +42,12 @@ type File struct {
 	Text []byte // only if NeedsText is true
 }
 
+// IsOfDay reports whether a path in the home is a day's file or checksum file.
+func IsOfDay(name string) bool {
+	_, ok := parse(name)
+	return ok
+}
+
 // NeedsText reports whether Plan needs the content of a backup's file.
 func NeedsText(name string) bool {
 	p, ok := parse(name)
@@ -61,6 +67,7 @@ type Outcome struct {
 	Merged   []string `json:"merged,omitempty"`   // files that get records for a day that both sides have
 	Repaired []string `json:"repaired,omitempty"` // damaged files that are replaced
 	Damaged  []string `json:"damaged,omitempty"`  // files that neither side has whole
+	Ignored  []string `json:"ignored,omitempty"`  // the backup's files of days whose checksum fits only the home's copy
 }
 
 // Merge changes the days of a home in three steps: Receive for each file in Needed, Prepare and
@@ -180,23 +187,28 @@ func (m *Merge) planDay(d *day) {
 	isLacking := func(source *part) bool { return !m.hasCopy(d, source) }
 	d.differs = d.hasAside() || !isNew && (hasOtherSeal || slices.ContainsFunc(d.sources, isLacking))
 	for _, source := range d.sources {
-		size := m.backup.Files[source.name].Size
-		arrival := forward.Arrival{Kind: forward.Present, File: source.dayName(), From: source.dayName(), Size: size}
-		if source.isCompressed() {
-			arrival.Size = forward.UnknownSize
-		}
 		if d.differs {
 			if source.isStaged() {
-				m.Needed[source.name] = size
+				m.Needed[source.name] = m.backup.Files[source.name].Size
 			}
 			continue
 		}
+		arrival := m.asPresent(source)
 		if isNew {
 			arrival.Kind = forward.Added
 			delete(m.taken, source.name)
 		}
 		m.arrivals = append(m.arrivals, arrival)
 	}
+}
+
+// asPresent returns the arrival of a backup's file that the home has under the same name.
+func (m *Merge) asPresent(source *part) forward.Arrival {
+	size := m.backup.Files[source.name].Size
+	if source.isCompressed() {
+		size = forward.UnknownSize
+	}
+	return forward.Arrival{Kind: forward.Present, File: source.dayName(), From: source.dayName(), Size: size}
 }
 
 // hasCopy reports whether the home's file with the number of a backup's file begins with its content.

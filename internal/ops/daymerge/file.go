@@ -2,6 +2,7 @@ package daymerge
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"io"
 	"slices"
@@ -21,9 +22,10 @@ type fileMerge struct {
 	day    *day
 	source *part
 
-	records *recordSet // of source
-	size    int64      // of these records
-	arrival forward.Arrival
+	records  *recordSet // of source
+	size     int64      // of these records
+	hasZeros bool       // a crash or a disk has overwritten some of them
+	arrival  forward.Arrival
 }
 
 // overlap counts the records of a file of the home.
@@ -54,6 +56,8 @@ func (f *fileMerge) run(ctx context.Context) error {
 		missing = 0 // the home's copy is whole, so the differences are damage
 	} else if f.source.isBroken {
 		f.Damaged = append(f.Damaged, f.source.name)
+	} else if f.hasZeros && twin.shared > 0 && twin.fillsZerosOf(f.home, f.source, f.size) {
+		missing = 0
 	}
 	isAltered := f.day.isAltered && twin.own > 0 && twin.own <= missing
 	switch {
@@ -82,6 +86,7 @@ func (f *fileMerge) readSource(ctx context.Context) error {
 		if !isTorn(record) {
 			hashes = append(hashes, hashOf(record))
 			f.size += int64(len(record))
+			f.hasZeros = f.hasZeros || bytes.IndexByte(record, 0) >= 0
 		}
 		return nil
 	})

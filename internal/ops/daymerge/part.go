@@ -130,6 +130,28 @@ func (p *part) beginsWith(home confine.Dir, archived File, isCompressed bool) bo
 	return err == nil && !isDamaged && bytes.Equal(hash.Sum(nil), archived.Sum[:])
 }
 
+// fillsZerosOf reports whether p begins with the first size bytes of damaged, apart from their zeros.
+func (p *part) fillsZerosOf(home confine.Dir, damaged *part, size int64) (fills bool) {
+	err := p.read(home, func(whole io.Reader) error {
+		return damaged.read(home, func(text io.Reader) error {
+			fills = isEqualButForZeros(bufio.NewReader(whole), bufio.NewReader(text), size)
+			return nil
+		})
+	})
+	return fills && err == nil
+}
+
+func isEqualButForZeros(whole, damaged *bufio.Reader, size int64) bool {
+	for range size {
+		want, wantErr := whole.ReadByte()
+		got, gotErr := damaged.ReadByte()
+		if wantErr != nil || gotErr != nil || got != want && got != 0 {
+			return false
+		}
+	}
+	return true
+}
+
 // eachRecord visits all of the file's text, record by record.
 func (p *part) eachRecord(ctx context.Context, home confine.Dir, visit func(record []byte, offset int64) error) error {
 	return p.read(home, func(text io.Reader) error {
