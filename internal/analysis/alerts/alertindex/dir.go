@@ -144,6 +144,27 @@ func (l *Listing) Deleted(since, until time.Time) (days []time.Time) {
 	return days
 }
 
+// Break is a run of dates without any file, between two days that have files.
+type Break struct{ After, Before dayfile.ID }
+
+// Breaks returns the breaks that end no later than a day. It omits a break that the chain of
+// checksums spans, because the node wrote nothing then.
+func (l *Listing) Breaks(lastDay int) (breaks []Break) {
+	known := slices.Concat(l.Files, l.signed)
+	slices.SortFunc(known, dayfile.ID.Compare)
+	for i := 1; i < len(known) && known[i].Day <= lastDay; i++ {
+		earlier, later := dayfile.ID{Day: known[i-1].Day}, dayfile.ID{Day: known[i].Day}
+		if !earlier.Date().AddDate(0, 0, 1).Before(later.Date()) {
+			continue
+		}
+		sum, _ := os.ReadFile(l.dir.path(l.dir.Name(later) + ".sum")) // without it, the break counts
+		if !strings.Contains(string(sum), l.dir.Name(earlier)+".sum") {
+			breaks = append(breaks, Break{earlier, later})
+		}
+	}
+	return breaks
+}
+
 // IsPruned reports whether the checksum files show that days before the oldest file were deleted.
 func (l *Listing) IsPruned() bool {
 	if len(l.signed) == 0 {

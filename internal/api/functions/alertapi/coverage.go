@@ -139,11 +139,27 @@ func checkPruned(sc *scan) {
 		sc.report(prunedFormat, minute(pruned.Until))
 	}
 	older, isBack := slices.BinarySearchFunc(sc.listing.Files, pruned.File, dayfile.ID.Compare)
-	if isBack || older == 0 || f.since.After(pruned.Until) {
+	if older == 0 || f.since.After(pruned.Until) {
+		return
+	}
+	checkBreaks(sc, pruned)
+	if isBack {
 		return
 	}
 	last := sc.listing.Files[older-1]
 	if f.until.IsZero() || dayfile.DayOf(f.until.Local()) >= last.Day {
 		sc.report("The files in %s after those of %s were deleted, up to %s.", f.dir, last.Date().Format(time.DateOnly), minute(pruned.Until))
+	}
+}
+
+// checkBreaks reports the deleted days between the days that have come back from different backups.
+func checkBreaks(sc *scan, pruned dayfile.Pruned) {
+	f := sc.filter
+	for _, b := range sc.listing.Breaks(pruned.File.Day) {
+		beginsLater := dayfile.DayOf(f.since.Local()) >= b.Before.Day
+		endsEarlier := !f.until.IsZero() && dayfile.DayOf(f.until.Add(-1).Local()) <= b.After.Day
+		if !beginsLater && !endsEarlier {
+			sc.report("The files in %s between %s and %s were deleted.", f.dir, b.After.Date().Format(time.DateOnly), b.Before.Date().Format(time.DateOnly))
+		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/analysis/dayfile"
 	"testudo/internal/testkit/check"
 )
 
@@ -236,6 +237,34 @@ func TestProblemsAreNamed(t *testing.T) {
 				t.Errorf("got the gaps %+v", r.Gaps)
 			}
 		})
+	}
+}
+
+func TestBreaksBetweenRestoredDays(t *testing.T) {
+	older, newer := daysAgo(9), daysAgo(5)
+	for name, c := range map[string]struct {
+		since     string
+		chainedTo fileID
+		gaps      int
+	}{
+		"a day is still deleted": {"30d", daysAgo(6), 1},
+		"the node was down":      {"30d", older, 0},
+		"a later period":         {"4d", daysAgo(6), 0},
+	} {
+		w := newWorld(t, "master")
+		n := w.nodes[0]
+		n.raise(older, testAlert{age: 9 * day})
+		n.raise(newer, testAlert{age: 5 * day})
+		check.Must(t, os.WriteFile(n.path(older)+".sum", nil, 0o600))
+		sum := "Chained checksum:\nMD5  (" + n.dir(false).Name(c.chainedTo) + ".sum) = 0123\n"
+		check.Must(t, os.WriteFile(n.path(newer)+".sum", []byte(sum), 0o600))
+		mark := dayfile.AlertsJSON.PrunedFile()
+		text, err := mark.Encode(dayfile.Pruned{Version: dayfile.PrunedVersion, File: newer, Until: time.Now()})
+		check.Must(t, err)
+		check.Must(t, os.WriteFile(filepath.Join(n.cfg.Home, mark.Name), text, 0o600))
+		if r := w.ask(admin, Query{Since: c.since, Rows: 1}); len(r.Gaps) != c.gaps {
+			t.Errorf("%s: got the gaps %+v", name, r.Gaps)
+		}
 	}
 }
 
