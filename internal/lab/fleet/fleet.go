@@ -61,6 +61,8 @@ type Options struct {
 	API bool
 	// Flags are extra flags for each "testudo node" command.
 	Flags []string
+	// Env holds extra variables for each node's process, as NAME=VALUE.
+	Env []string
 	// Program is the executable that the nodes run; empty for this program.
 	Program string
 	// OnCallersThread gives each node the namespaces of the locked thread that starts it. The

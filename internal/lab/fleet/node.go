@@ -130,7 +130,7 @@ func (n *Node) command(output *os.File) *exec.Cmd {
 	cmd := exec.CommandContext(n.fleet.life, n.program, args...) //nolint:gosec // this very program
 	cmd.Args[0] = "testudo"
 	cmd.Dir = n.Home
-	cmd.Env = environment()
+	cmd.Env = append(environment(), n.fleet.options.Env...)
 	cmd.Stdout, cmd.Stderr = output, output
 	cmd.SysProcAttr = attributes()
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }

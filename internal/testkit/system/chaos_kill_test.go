@@ -1,12 +1,12 @@
 package system
 
 import (
-	"strings"
 	"context"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 

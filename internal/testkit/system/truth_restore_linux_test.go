@@ -85,7 +85,12 @@ func (w *truth) addVisitor(m *machine, kind string, isInShop bool, flags ...stri
 	w.awaitText(m, layout.Keys, name)
 	id := regexp.MustCompile(`(\d+) ` + name).FindStringSubmatch(readFile(m.Node, layout.Keys))[1]
 	sendEvent(w.t, m.Node, fmt.Sprintf("1:[%s] (%s) any->door:visited", id, name))
-	w.awaitText(m, layout.AlertsJSON, name)
+	check.Within(w.t, settleTime, func() string { // alerts.json may be rotated at any time
+		if output, _ := m.command("alerts", "list", "--json", name); !strings.Contains(output, "visited") {
+			return "no alert of " + name + ":\n" + output
+		}
+		return ""
+	})
 	w.visitors = append(w.visitors, truthVisitor{name, isInShop, m})
 	return id
 }
