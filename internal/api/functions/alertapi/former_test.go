@@ -51,10 +51,11 @@ func wantFormersNote(t *testing.T, r *Result, want bool) {
 func TestFormerHolder_NoteCoversThePeriod(t *testing.T) {
 	w := newWorld(t, "a", "b")
 	w.retirePayroll()
+	earlier := daysAgo(2)
 	for _, n := range w.nodes {
-		n.write(daysAgo(2), strings.Replace(testAlert{agent: 1, age: 2 * day}.line(), "Web-001", "payroll", 1))
+		n.write(earlier, strings.Replace(testAlert{agent: 1, age: 2 * day}.line(), "Web-001", "payroll", 1))
 		n.raise(daysAgo(0), numbered("new", 9, time.Minute)...)
-		n.compress(daysAgo(2))
+		n.compress(earlier)
 		n.index()
 	}
 	reader := user(t, onlyAgent1)

@@ -83,9 +83,10 @@ func (w *world) wantNoSecret(t *testing.T) {
 func TestWithhold_Files(t *testing.T) {
 	w := newWorld(t, "a", "b")
 	w.retirePayroll()
-	w.nodes[1].write(daysAgo(0), strings.Join(quotingLines(), ""))
+	today := daysAgo(0)
+	w.nodes[1].write(today, strings.Join(quotingLines(), ""))
 	w.wantNoSecret(t)
-	w.nodes[1].compress(daysAgo(0))
+	w.nodes[1].compress(today)
 	w.nodes[1].index()
 	w.wantNoSecret(t)
 	reader := user(t, withoutAgent2)
