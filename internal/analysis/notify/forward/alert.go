@@ -55,6 +55,7 @@ type Alert struct {
 	Fold     *Fold // set if the alert stands for several
 
 	agentID    string   // set only if the source is JSON
+	hostname   string   // of the syslog header; set only for the node's own agent id
 	start, end position // of the record
 }
 
@@ -206,6 +207,9 @@ func (s Source) readRest(record string, h head, scratch *cjson.Document) (a *Ale
 	root, ok := scratch.Parse(record)
 	rule, agent := root.Get("rule"), root.Get("agent")
 	a.agentID = agent.Get("id").Text()
+	if a.agentID == event.NodeID {
+		a.hostname = root.Get("predecoder").Get("hostname").Text()
+	}
 	a.Stamp = root.Get("timestamp").Text()
 	a.Description = rule.Get("description").Text()
 	a.Location = root.Get("location").Text()

@@ -168,6 +168,10 @@ func (f *folder) refused(m *message, err error) {
 		m.strikes++
 	}
 	m.isRefused = true
+	// Every other attempt shows another text, because no other message may come to tell an outage
+	// from a refused text.
+	hasOtherText := m.latest != nil && m.latest != m.sample
+	m.ShowsLater = hasOtherText && m.strikes == 0 && !m.ShowsLater
 	f.hasAccepted = false
 	if !time.Now().Before(f.retryAt) {
 		f.retryAt = time.Now().Add(f.backOff())

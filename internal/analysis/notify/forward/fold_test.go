@@ -176,6 +176,30 @@ func TestFolded_Refusals(t *testing.T) {
 	}
 }
 
+func TestFolded_ARefusedTextBlocksNoAlikeAlerts(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		s.fail(func(text string) error {
+			return map[bool]error{true: Ambiguous(errTest, 0)}[strings.HasSuffix(text, "bad")]
+		})
+		s.start(s.chat())
+		s.flood(5, 1, 1, 10, "a")
+		s.flood(1, 1, 1, 10, "bad")
+		s.flood(44, 1, 1, 10, "a")
+		s.expect(time.Minute, "1 a", "1 a", "1 a", "1 a", "1 a", "45 a")
+	})
+}
+
+func TestFolded_DevicesStayApart(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		s.start(s.chat())
+		s.flood(5, 1, 1, 10, "a")
+		for _, sender := range []string{`"10.0.0.1"`, `"10.0.0.2"`, `"10.0.0.2","predecoder":{"hostname":"relayed"}`} {
+			s.write(strings.Repeat(strings.Replace(record(JSON, 10, "b"), `"/var/log/auth.log"`, sender, 1), 10))
+		}
+		s.expect(time.Minute, "1 a", "1 a", "1 a", "1 a", "1 a", "10 b", "10 b", "10 b")
+	})
+}
+
 func TestFolded_SkipsOldAlerts(t *testing.T) {
 	inVirtualTime(t, func(s *testHome) {
 		s.fail(func(string) error { return Unavailable(errTest, 0) })

@@ -3,10 +3,13 @@ package forward
 import (
 	"cmp"
 	"fmt"
+	"hash/fnv"
+	"io"
 	"slices"
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -18,14 +21,29 @@ const (
 	maxLevel       = 16
 )
 
-// Fold describes the alike alerts for which their first one stands.
+// Fold describes the alike alerts that share a message.
 type Fold struct {
 	Count   int       `json:"count"`
 	Level   int       `json:"level"`
-	RuleID  int       `json:"rule,omitempty"`  // 0 if they have several rules
-	AgentID string    `json:"agent,omitempty"` // "" if they have several agents
+	RuleID  int       `json:"rule,omitempty"`   // 0 if they have several rules
+	AgentID string    `json:"agent,omitempty"`  // "" if they have several agents or devices
+	Device  uint64    `json:"device,omitempty"` // see deviceOf
 	First   time.Time `json:"first"`
 	Last    time.Time `json:"last"`
+
+	// ShowsLater is set if the message shows a later alert, because the first was refused.
+	ShowsLater bool `json:"-"`
+}
+
+// deviceOf returns a hash that tells syslog devices apart, which all have the node's agent id. It
+// returns 0 for an agent's alert.
+func deviceOf(a *Alert) uint64 {
+	if a.agentID != event.NodeID {
+		return 0
+	}
+	hash := fnv.New64a()
+	_, _ = io.WriteString(hash, a.Location+"\x00"+a.hostname) // a hash can't fail
+	return hash.Sum64()
 }
 
 // merge adds alerts of the same level.
@@ -34,8 +52,9 @@ func (f *Fold) merge(other *Fold) {
 	if f.RuleID != other.RuleID {
 		f.RuleID = 0
 	}
-	if f.AgentID != other.AgentID {
+	if f.AgentID != other.AgentID || f.Device != other.Device {
 		f.AgentID = ""
+		f.Device = 0
 	}
 	if other.First.Before(f.First) {
 		f.First = other.First
@@ -52,6 +71,7 @@ type message struct {
 	IsHealth bool     `json:"health,omitempty"` // that alert is about the cluster
 
 	sample    *Alert // the first alert; nil if its file is gone
+	latest    *Alert // the newest alert of at most maxSampleBytes, or nil
 	isRefused bool
 	strikes   int // refusals since the destination has accepted another message in between
 }
@@ -59,6 +79,9 @@ type message struct {
 // alert returns the argument for Send.
 func (m *message) alert() *Alert {
 	a := m.sample
+	if m.ShowsLater {
+		a = m.latest
+	}
 	if a == nil || a.Withheld {
 		a = m.notice()
 	}
@@ -99,6 +122,7 @@ const (
 type foldKey struct {
 	level, rule int
 	agent       string
+	device      uint64
 	alone       position // set for an alert that shares no message
 }
 
@@ -118,7 +142,7 @@ func (q *foldQueue) keyOf(m *message) foldKey {
 	case b == byRule:
 		return foldKey{level: m.Level, rule: m.RuleID}
 	}
-	return foldKey{level: m.Level, rule: m.RuleID, agent: m.AgentID}
+	return foldKey{level: m.Level, rule: m.RuleID, agent: m.AgentID, device: m.Device}
 }
 
 // add queues an alert.
@@ -126,7 +150,11 @@ func (q *foldQueue) add(a *Alert) {
 	m := &message{At: a.start, IsHealth: a.HealthField("state") != "", Fold: Fold{
 		Count: 1, Level: min(a.Level, maxLevel), RuleID: a.RuleID, First: a.Time, Last: a.Time,
 		AgentID: strings.Clone(Shorten(a.agentID, maxAgentID)), // a substring would keep the whole record in memory
+		Device:  deviceOf(a),
 	}}
+	if len(a.Record) <= maxSampleBytes {
+		m.latest = a
+	}
 	if q.insert(m) {
 		m.keep(a, len(q.messages))
 	}
@@ -145,6 +173,7 @@ func (q *foldQueue) insert(m *message) bool {
 		key := q.keyOf(m)
 		if alike := q.byKey[key]; alike != nil {
 			alike.merge(&m.Fold)
+			alike.latest = cmp.Or(m.latest, alike.latest)
 			return false
 		}
 		q.byKey[key] = m

@@ -52,7 +52,11 @@ func (m *message) span() string {
 	if m.Fold == nil {
 		return ""
 	}
-	return fmt.Sprintf("%d from %s to %s UTC; this is the first", m.Fold.Count, m.Fold.First.UTC().Format(time.DateTime), m.Fold.Last.UTC().Format(time.DateTime))
+	shown := "the first"
+	if m.Fold.ShowsLater {
+		shown = "one of them"
+	}
+	return fmt.Sprintf("%d from %s to %s UTC; this is %s", m.Fold.Count, m.Fold.First.UTC().Format(time.DateTime), m.Fold.Last.UTC().Format(time.DateTime), shown)
 }
 
 func (m *message) linkText() string {
