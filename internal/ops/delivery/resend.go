@@ -67,8 +67,12 @@ func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, er
 	}
 	got, err := forward.Resend(ctx, forward.Options{Home: s.home, Log: o.Log}, *d, o.Since, o.Until)
 	if stop, ok := errors.AsType[*forward.StoppedError](err); ok {
-		return nil, fmt.Errorf("stopped after %d alerts to %s: %w. To send the rest, repeat the command with --since %s",
-			got.Delivered, d.Name, err, stop.Oldest.UTC().Format(time.RFC3339Nano))
+		givenUp := ""
+		if n := got.Failed + got.Unreadable; n > 0 {
+			givenUp = fmt.Sprintf(", and %d refused or unreadable", n)
+		}
+		return nil, fmt.Errorf("stopped after %d alerts to %s%s: %w. To send the rest, and perhaps some twice, repeat the command with --since %s",
+			got.Delivered, d.Name, givenUp, err, stop.Oldest.UTC().Format(time.RFC3339Nano))
 	} else if ctx.Err() != nil {
 		return nil, fmt.Errorf("stopped after %d %s; repeat the command to send the rest", got.Delivered, noun)
 	} else if err != nil {

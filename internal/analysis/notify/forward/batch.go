@@ -97,6 +97,9 @@ func (f *Forwarder) pollAcks(ctx context.Context) {
 	acks, err := f.d.PollAcks(ctx)
 	f.polledAt = time.Now()
 	f.unacked = acks.Pending
+	if f.period != nil {
+		f.period.noteAcks(err)
+	}
 	if acks.GivenUp > 0 {
 		f.lose(&f.status.Failed, acks.GivenUp, "A destination hasn't acknowledged alerts; they are not sent again.",
 			"accepted twice but never acknowledged, so they may have arrived")

@@ -246,6 +246,14 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 	return nil
 }
 
+// newSearch returns a Forwarder that only reads ahead for f. It is silent, because f reports damaged
+// and old records in their turn. The caller must close its reader.
+func (f *Forwarder) newSearch() *Forwarder {
+	search := newForwarder(Options{Home: f.o.Home, MaxAge: f.o.MaxAge, Log: slog.New(slog.DiscardHandler)}, f.d)
+	search.in.delivered = f.in.delivered
+	return search
+}
+
 // skipIfOld counts a as skipped and reports true if it is older than Options.MaxAge.
 func (f *Forwarder) skipIfOld(a *Alert) bool {
 	isOld := time.Since(a.Time) > f.o.MaxAge

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"math"
+	"slices"
 	"time"
 
 	"testudo/internal/analysis/dayfile"
@@ -28,15 +30,16 @@ type period struct {
 	since, until time.Time
 	files        []string // not opened yet
 
-	stop       context.CancelCauseFunc
-	stuckSince time.Time
-	stuckAt    uint64 // Status.Delivered at that time
+	stop          context.CancelCauseFunc
+	stuckSince    time.Time
+	stuckAt       uint64    // Status.Delivered at that time
+	acksFailSince time.Time // zero unless the latest question for acknowledgements has failed
 }
 
 // StoppedError is returned by Resend if it ends while alerts wait for a destination without a Bulk.
 type StoppedError struct {
 	Cause  error
-	Oldest time.Time // of the first alert that wasn't sent
+	Oldest time.Time // no alert that may be missing is older
 }
 
 func (e *StoppedError) Error() string { return e.Cause.Error() }
@@ -46,7 +49,7 @@ func (e *StoppedError) Unwrap() error { return e.Cause }
 // filters, but no delay, hourly limit or maximum age. It neither reads nor changes a saved
 // position, so a node may run meanwhile. The Status is valid after an error too.
 func Resend(ctx context.Context, o Options, d Destination, since, until time.Time) (Status, error) {
-	ctx, stop := context.WithCancelCause(ctx)
+	sending, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	o.MaxAge = math.MaxInt64
 	d.Delay, d.PerHour, d.UrgentFirst = 0, 0, false
@@ -57,15 +60,41 @@ func Resend(ctx context.Context, o Options, d Destination, since, until time.Tim
 		return Status{}, err
 	}
 	if d.Bulk != nil {
-		err := f.runBulk(ctx, ctx)
+		err := f.runBulk(sending, sending)
 		return f.report(), cmp.Or(err, f.readErr)
 	}
-	f.runAlerts(ctx, ctx)
-	err := cmp.Or(context.Cause(ctx), f.readErr)
-	if err != nil && !f.oldest.IsZero() {
-		err = &StoppedError{err, f.oldest}
+	f.runAlerts(sending, sending)
+	err := cmp.Or(context.Cause(sending), f.readErr)
+	switch {
+	case err == nil:
+	case f.unacked > 0:
+		err = &StoppedError{err, since}
+	case !f.oldest.IsZero():
+		err = &StoppedError{err, f.earliestUnsent(ctx)}
 	}
 	return f.report(), err
+}
+
+// earliestUnsent returns the earliest time among the alerts that Resend has left. The files aren't
+// in the order of time, so it reads them. If it can't, it returns the start of the period.
+func (f *Forwarder) earliestUnsent(ctx context.Context) time.Time {
+	rest := f.newSearch()
+	defer rest.in.close()
+	p := &period{since: f.period.since, until: f.oldest}
+	if p.findFiles(&rest.in) != nil {
+		return p.since
+	}
+	p.files = slices.DeleteFunc(p.files, func(file string) bool { return compareFiles(file, f.done.File) < 0 })
+	rest.period = p
+	for !rest.atEnd {
+		if a := rest.next(ctx); a != nil && f.done.isBefore(a.end) {
+			p.until = a.Time
+		}
+	}
+	if rest.readErr != nil {
+		return p.since
+	}
+	return p.until
 }
 
 // findFiles sets p.files.
@@ -131,5 +160,17 @@ func (f *Forwarder) stopResendIfStuck() {
 	}
 	if time.Since(p.stuckSince) >= patience {
 		p.stop(errors.New(f.status.Error))
+	}
+}
+
+// noteAcks takes the result of a question for acknowledgements. It ends Resend if these have failed for too long.
+func (p *period) noteAcks(err error) {
+	switch {
+	case err == nil:
+		p.acksFailSince = time.Time{}
+	case p.acksFailSince.IsZero():
+		p.acksFailSince = time.Now()
+	case time.Since(p.acksFailSince) >= resendPatience:
+		p.stop(fmt.Errorf("it doesn't acknowledge the last ones: %w", err))
 	}
 }

@@ -3,7 +3,6 @@ package forward
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -131,8 +130,7 @@ func (f *Forwarder) sendUrgent(ctx, sending context.Context, inTurn []*Alert) {
 // findUrgent continues the search with a reader of its own. It returns the urgent alerts for one
 // delivery, and where the search has ended.
 func (f *Forwarder) findUrgent(ctx context.Context) (alerts []*Alert, end position) {
-	// The search is silent, because f reports damaged and old records in their turn.
-	search := newForwarder(Options{Home: f.o.Home, MaxAge: f.o.MaxAge, Log: slog.New(slog.DiscardHandler)}, f.d)
+	search := f.newSearch()
 	defer search.in.close()
 	search.d.Wants = func(a *Alert) bool { return f.isUrgent(a) && f.d.Wants(a) && !f.scout.sent[search.in.began] }
 	search.held = f.held

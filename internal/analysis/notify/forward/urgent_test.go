@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -35,6 +36,24 @@ func TestUrgent_OvertakesSingleMails(t *testing.T) {
 		s.flood(1, 1, 1, 15, "urgent")
 		if got := s.take(time.Minute); len(got) != 51 || slices.Index(got, "1 urgent") != 5 {
 			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestUrgent_SkipsTheDeliveredPartOfARestoredFile(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		const restored = "2000/Jan/ossec-alerts-01-001"
+		s.alert("waiting")
+		s.rotate(restored)
+		old := record(JSON, 15, "delivered")
+		s.write(old + record(JSON, 15, "new"))
+		f := newForwarder(Options{Home: s.home, MaxAge: time.Hour, Log: slog.New(slog.DiscardHandler)}, Destination{
+			Source: JSON, WantsRule: func(int, int, bool) bool { return true }, Wants: func(a *Alert) bool { return a.Level == 15 },
+		})
+		f.in.at = position{File: "2000/Jan/ossec-alerts-01.json"}
+		f.in.delivered = &delivered{map[string]int64{restored + ".json": int64(len(old))}}
+		if found, _ := f.findUrgent(t.Context()); len(found) != 1 || found[0].Description != "new" {
+			t.Errorf("got %+v", found)
 		}
 	})
 }
