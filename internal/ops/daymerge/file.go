@@ -52,11 +52,12 @@ func (f *fileMerge) run(ctx context.Context) error {
 		f.arrival.From = f.source.dayName()
 	}
 	missing := f.records.left
-	if f.source.isBroken && twin.shared > 0 && twin.isCompressed() && !twin.isDamaged() {
+	switch {
+	case f.source.isBroken && twin.shared > 0 && twin.isCompressed() && !twin.isDamaged():
 		missing = 0 // the home's copy is whole, so the differences are damage
-	} else if f.source.isBroken {
+	case f.source.isBroken:
 		f.Damaged = append(f.Damaged, f.source.name)
-	} else if f.hasZeros && twin.shared > 0 && twin.fillsZerosOf(f.home, f.source, f.size) {
+	case f.hasZeros && twin.shared > 0 && twin.fillsZerosOf(f.home, f.source, f.size):
 		missing = 0
 	}
 	isAltered := f.day.isAltered && twin.own > 0 && twin.own <= missing
