@@ -40,6 +40,17 @@ func fleetPackages(api *apitest.Client) string {
 	return fmt.Sprint(answer.Data.Total, answer.Data.Failed, len(answer.Data.AsOf))
 }
 
+// lastKeepAlive returns the time of agent 001's last keep-alive, or zero.
+func lastKeepAlive(api *apitest.Client) time.Time {
+	var answer struct {
+		Data struct {
+			Items [1]struct{ LastKeepAlive time.Time } `json:"affected_items"`
+		}
+	}
+	api.Get("/agents?agents_list=001").Decode(&answer)
+	return answer.Data.Items[0].LastKeepAlive
+}
+
 // An agent's data and the memory behind its alerts follow it from worker to worker and back. When its
 // node stops, answers name the agent until the next node has asked it for the data.
 func TestAgentData_FollowsTheAgent(t *testing.T) {
@@ -103,6 +114,9 @@ func TestAgentData_FollowsTheAgent(t *testing.T) {
 		return ""
 	})
 
+	// Keep-alives have whole seconds, so a late report of b could tie with the first ones of a.
+	moved := time.Now()
+	c.Wait("the master has a later keep-alive", func() bool { return lastKeepAlive(api).After(moved) })
 	a.Stop()
 	expect("0 [{{2091} [001]} {{3022} [worker1]}] 0")
 	if body := string(api.Get("/syscollector/001/packages").Body); !strings.Contains(body, "2091") || strings.Contains(body, "3022") {

@@ -2,6 +2,8 @@ package agentdb
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"testudo/internal/installation/agent"
 )
@@ -32,19 +34,24 @@ func (s *Store) AgentState(_ context.Context, id agent.ID, node string) (AgentSt
 // other writes from waiting long.
 const seenBatch = 1024
 
-// UpdateSeen sets the last keep-alive of active agents to now. It ignores unknown
+// Seen is a keep-alive whose content is stored already.
+type Seen struct {
+	ID agent.ID
+	At time.Time // of its arrival; by the time of the write, the agent may be at another node
+}
+
+// UpdateSeen advances the last keep-alive of active agents. It ignores unknown
 // agents and agents in any other state.
-func (s *Store) UpdateSeen(ctx context.Context, ids []agent.ID, sync string) error {
-	for len(ids) > 0 {
-		batch := ids[:min(len(ids), seenBatch)]
-		ids = ids[len(batch):]
+func (s *Store) UpdateSeen(ctx context.Context, agents []Seen, sync string) error {
+	for batch := range slices.Chunk(agents, seenBatch) {
 		err := s.write(ctx, false, func(t *tx) error {
-			for _, id := range batch {
-				if r, ok := t.get(id); !ok || r.status != agent.Active {
+			for _, seen := range batch {
+				r, ok := t.get(seen.ID)
+				if !ok || r.status != agent.Active || seen.ID == agent.Manager || t.isBefore(seen.At.Unix(), r.keepalive) {
 					continue
 				}
-				mark, _ := parseMark(t.syncToStore(id, sync))
-				if err := t.setKeepaliveMark(id, t.keepaliveTime(id), mark); err != nil {
+				mark, _ := parseMark(t.syncToStore(seen.ID, sync))
+				if err := t.setKeepaliveMark(seen.ID, seen.At.Unix(), mark); err != nil {
 					return err
 				}
 			}

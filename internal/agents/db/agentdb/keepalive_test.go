@@ -2,6 +2,7 @@ package agentdb
 
 import (
 	"testing"
+	"time"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/testkit/check"
@@ -39,6 +40,14 @@ func TestAgentState(t *testing.T) {
 	}
 }
 
+func seenAt(at time.Time, ids ...agent.ID) []Seen {
+	agents := make([]Seen, len(ids))
+	for i, id := range ids {
+		agents[i] = Seen{id, at}
+	}
+	return agents
+}
+
 func TestUpdateSeen(t *testing.T) {
 	s := start(t)
 	ctx := t.Context()
@@ -50,8 +59,11 @@ func TestUpdateSeen(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := s.UpdateSeen(ctx, []agent.ID{1, 2, 3, 4}, syncReq); err != nil {
-		t.Fatal(err)
+	arrived := time.Now().Add(-time.Minute)
+	check.Must(t, s.UpdateSeen(ctx, seenAt(arrived, 1, 2, 3, 4), syncReq))
+	check.Must(t, s.UpdateSeen(ctx, seenAt(arrived.Add(-time.Minute), 1), syncReq))
+	if r, _ := s.roster.get(1); r.keepalive != arrived.Unix() {
+		t.Errorf("the keep-alive is %d, want its latest arrival, %d", r.keepalive, arrived.Unix())
 	}
 	for id, want := range map[agent.ID]bool{1: true, 2: false, 3: false} {
 		r, _ := s.roster.get(id)
@@ -77,7 +89,7 @@ func BenchmarkUpdateSeen(b *testing.B) {
 	b.ReportAllocs()
 	for i := range b.N {
 		from := i % 10 * 1000
-		if err := s.UpdateSeen(b.Context(), ids[from:from+1000], synced); err != nil {
+		if err := s.UpdateSeen(b.Context(), seenAt(time.Now(), ids[from:from+1000]...), synced); err != nil {
 			b.Fatal(err)
 		}
 	}

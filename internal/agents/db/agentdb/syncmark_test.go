@@ -3,6 +3,7 @@ package agentdb
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
@@ -17,7 +18,7 @@ func markWriters(t *testing.T, s *Store) map[string]func(sync string) error {
 	ctx := t.Context()
 	return map[string]func(string) error{
 		"keep-alive": func(sync string) error { return s.UpdateKeepalive(ctx, 1, "active", sync) },
-		"seen":       func(sync string) error { return s.UpdateSeen(ctx, []agent.ID{1}, sync) },
+		"seen":       func(sync string) error { return s.UpdateSeen(ctx, seenAt(time.Now(), 1), sync) },
 		"arrival":    func(sync string) error { return s.UpdateArrival(ctx, 1, "w1", sync) },
 		"status":     func(sync string) error { return s.UpdateConnectionStatus(ctx, 1, "pending", sync, 0) },
 		"code":       func(sync string) error { return s.UpdateStatusCode(ctx, 1, 1, sync, nil) },

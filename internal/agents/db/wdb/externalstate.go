@@ -25,10 +25,11 @@ func (e *External) AgentState(ctx context.Context, id agent.ID, _ string) (agent
 	return agentdb.AgentState{Known: true, Groups: rows[0].Group, UpToDate: true}, nil
 }
 
-// UpdateSeen records a keep-alive for each agent and marks it as active.
-func (e *External) UpdateSeen(ctx context.Context, ids []agent.ID, sync string) error {
-	for _, id := range ids {
-		if err := e.UpdateKeepalive(ctx, id, string(agent.Active), sync); err != nil {
+// UpdateSeen records a keep-alive for each agent and marks it as active. It stores the present
+// time, because the socket's command takes no other.
+func (e *External) UpdateSeen(ctx context.Context, agents []agentdb.Seen, sync string) error {
+	for _, seen := range agents {
+		if err := e.UpdateKeepalive(ctx, seen.ID, string(agent.Active), sync); err != nil {
 			return err
 		}
 	}

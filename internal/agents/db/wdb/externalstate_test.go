@@ -21,7 +21,7 @@ func checkStates(t *testing.T, e *External) {
 	check.Must(t, e.InsertAgent(ctx, agentdb.NewAgent{ID: 1, Name: "web-01", DateAdd: 5, RegisterIP: new("any"), InternalKey: new("k")}))
 	check.Must(t, e.InsertGroup(ctx, "default"))
 	check.Must(t, e.SetSyncGroups(ctx, []byte(`[{"id":1,"groups":["default"]}]`)))
-	check.Must(t, e.UpdateSeen(ctx, []agent.ID{1, 9}, "syncreq"))
+	check.Must(t, e.UpdateSeen(ctx, []agentdb.Seen{{ID: 1}, {ID: 9}}, "syncreq"))
 	check.Must(t, e.UpdateStatusCode(ctx, 1, 1, "synced", new("Wazuh v4.8.0")))
 	for id, want := range map[agent.ID]agentdb.AgentState{1: {Known: true, Groups: "default", UpToDate: true}, 9: {}} {
 		if got, err := e.AgentState(ctx, id, "m1"); err != nil || got != want {

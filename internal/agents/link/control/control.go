@@ -39,7 +39,7 @@ type Sender interface {
 // Store is the agent database: agentdb.Store or wdb.External.
 type Store interface {
 	AgentState(ctx context.Context, id agent.ID, node string) (agentdb.AgentState, error)
-	UpdateSeen(ctx context.Context, ids []agent.ID, sync string) error
+	UpdateSeen(ctx context.Context, agents []agentdb.Seen, sync string) error
 	UpdateData(ctx context.Context, d agentdb.Data) error
 	StatusStore
 }
@@ -122,7 +122,7 @@ type Handler struct {
 	agents map[agent.ID]*trackedAgent
 
 	queue    queue
-	seen     batch[agent.ID]      // agents that only need their keep-alive time updated
+	seen     batch[agentdb.Seen]  // agents that only need their keep-alive time updated
 	deferred batch[*trackedAgent] // agents whose writes can wait; added to queue every batchInterval
 	stopped  chan string          // "Agent stopped" events waiting to be passed to the analysis engine
 	waiting  atomic.Int64

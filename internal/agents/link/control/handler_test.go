@@ -70,7 +70,11 @@ func (m *fakeStore) AgentState(_ context.Context, id agent.ID, _ string) (agentd
 	return agentdb.AgentState{Known: !m.unknown, Groups: m.groups[id], UpToDate: true}, m.err
 }
 
-func (m *fakeStore) UpdateSeen(_ context.Context, ids []agent.ID, _ string) error {
+func (m *fakeStore) UpdateSeen(_ context.Context, agents []agentdb.Seen, _ string) error {
+	ids := make([]agent.ID, len(agents))
+	for i, seen := range agents {
+		ids[i] = seen.ID
+	}
 	return m.note("seen %v", ids)
 }
 func (m *fakeStore) UpdateData(_ context.Context, d agentdb.Data) error {

@@ -327,11 +327,11 @@ func (s *script) ResetConnectionsAt(context.Context, string, string) error { ret
 
 // UpdateSeen expects the next recorded command to repeat the agent's latest
 // "update-agent-data", because that is what Wazuh sends for an unchanged keep-alive.
-func (s *script) UpdateSeen(_ context.Context, ids []agent.ID, _ string) error {
+func (s *script) UpdateSeen(_ context.Context, agents []agentdb.Seen, _ string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, id := range ids {
-		s.next(id, "update-agent-data", s.last[id])
+	for _, seen := range agents {
+		s.next(seen.ID, "update-agent-data", s.last[seen.ID])
 	}
 	return nil
 }

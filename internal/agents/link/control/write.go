@@ -165,7 +165,7 @@ func (h *Handler) checkFiles(ctx context.Context, m *trackedAgent, peer listener
 // content, it only queues an update of the keep-alive time.
 func (h *Handler) writeKeepalive(ctx context.Context, m *trackedAgent, c *change) error {
 	if c.hash == m.row.hash && c.settled && c.inSync == m.row.inSync {
-		h.seen.add(m.id)
+		h.seen.add(agentdb.Seen{ID: m.id, At: c.arrived})
 		return nil
 	}
 	m.row.hash = 0
