@@ -363,6 +363,7 @@ func containsOne(text string, literals []string) bool {
 func FuzzFind(f *testing.F) {
 	f.Add(`(?i)(a+)+(?=b)|\1{2,}?[^\d]`, "aAab")
 	f.Add("(*UTF)(?x:.*$ # \n)", "ä\n")
+	f.Add("(?R)^b", "a\n\x18b")
 	for _, tc := range findCases {
 		f.Add(tc.pattern, tc.text)
 	}
@@ -375,7 +376,8 @@ func FuzzFind(f *testing.F) {
 			return
 		}
 		end, _, ok := r.Find(text, nil, nil)
-		if quickEnd, quick := r.End(text, nil); quick != ok || quickEnd != end {
+		// Find may skip the DFA, and then give up on a text that the DFA decides.
+		if quickEnd, quick := r.End(text, nil); end != GaveUp && (quick != ok || quickEnd != end) {
 			t.Errorf("End(%q, %q) = %d, %t; Find says %d, %t", pattern, text, quickEnd, quick, end, ok)
 		}
 		if end != GaveUp && r.Match(text) != ok {
