@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 
 	"testudo/internal/agents/enrol/keystore"
+	"testudo/internal/agents/vulnerability/accepted"
+	"testudo/internal/agents/vulnerability/finding"
 	"testudo/internal/analysis/daily"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/config"
@@ -17,6 +19,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/pace"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/status/export"
@@ -45,6 +48,10 @@ type base struct {
 	oldLogs atomic.Pointer[daily.Keeper] // set by newDaily, and replaced when its settings change
 
 	balancers export.Checks
+
+	pacer    pace.Pacer      // shared by searches, indexing and scans
+	scanning finding.Current // the feeds of vulnerabilities that are in use
+	accepted *accepted.File
 
 	isMaster atomic.Bool    // whether the current role, or the one being built, is the master
 	tag      logging.TagVar // the tag in the lines of log; setMaster updates it

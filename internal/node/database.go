@@ -10,6 +10,7 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/agents/db/census"
+	"testudo/internal/agents/db/hostfacts"
 	"testudo/internal/agents/db/inventory"
 	"testudo/internal/agents/db/inventoryindex"
 	"testudo/internal/agents/db/reconcile"
@@ -69,6 +70,7 @@ type database struct {
 	// work that needs them.
 	store      *agentdb.Store
 	inventory  *inventory.Store
+	hosts      *hostfacts.Catalogue
 	mirror     atomic.Pointer[inventoryindex.Mirror] // nil unless indexer.inventory is on
 	stays      *stays                                // also nil if the listener or the analysis is external
 	tasks      wdb.EmbeddedTasks

@@ -19,7 +19,7 @@ import (
 // addAlertStore builds the search in this node's alerts, and the task that indexes them. Both
 // only use the log files, so they also work with an external analysis engine.
 func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis func() *analyser.Service) {
-	analyses, pacer := b.plan.Embeds(config.AnalysisService), &alertindex.Pacer{}
+	analyses, pacer := b.plan.Embeds(config.AnalysisService), &b.pacer
 	if analyses {
 		pacer.Analysis = func() time.Duration { return analysis().Worked() }
 	}

@@ -2,11 +2,9 @@ package page
 
 import (
 	"bufio"
-	"encoding/csv"
 	"encoding/json"
 	"io"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +13,7 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sheet"
 )
 
 const (
@@ -36,8 +35,8 @@ var exportFormats = map[string]exportFormat{
 	"csv": {
 		// Excel reads a file as UTF-8 only if it begins with a byte order mark.
 		"text/csv; charset=utf-8", "\ufefftime,level,rule,agent_id,node," + strings.Join(csvFields, ",") + ",json\n",
-		func(w *bufio.Writer, a *alertapi.Row) { writeCSV(w, csvCells(a)) },
-		func(w *bufio.Writer, text string) { writeCSV(w, []string{text}) },
+		func(w *bufio.Writer, a *alertapi.Row) { sheet.WriteRow(w, csvCells(a)) },
+		func(w *bufio.Writer, text string) { sheet.WriteRow(w, []string{text}) },
 	},
 	"jsonl": {
 		"application/x-ndjson", "",
@@ -164,35 +163,11 @@ func (e *export) next() (*alertapi.Result, error) {
 var csvFields = []string{"agent.name", "rule.description", "mitre", "srcip", "user", "location", "full_log"}
 
 func csvCells(a *alertapi.Row) []string {
-	cells := []string{a.Time.UTC().Format("2006-01-02T15:04:05.000Z"), strconv.Itoa(a.Level), strconv.Itoa(a.Rule), a.Agent.String(), keepText(a.Node)}
+	cells := []string{a.Time.UTC().Format("2006-01-02T15:04:05.000Z"), strconv.Itoa(a.Level), strconv.Itoa(a.Rule), a.Agent.String(), sheet.Text(a.Node)}
 	values := alertValues(a.JSON)
 	values[alertquery.AgentName] = []string{a.AgentName} // a device goes by its own name
 	for _, field := range csvFields {
-		cells = append(cells, keepText(strings.Join(valuesOf(values, field), ", ")))
+		cells = append(cells, sheet.Text(strings.Join(valuesOf(values, field), ", ")))
 	}
-	return append(cells, keepText(strings.ReplaceAll(a.JSON, ";", `\u003b`))) // the same JSON, which needs no apostrophe
-}
-
-// notText matches the cells that a spreadsheet would take for a formula, a number or a date. It
-// includes those that begin with an apostrophe, so that a program can always remove the first one.
-var notText = regexp.MustCompile(`^(?:['\t\r\n]|[\s\pZ\pC]*(?:[-=+@＝＋－＠]|[\d,:/ -]*\.?\d+(?:[eE][-+]?\d+)?%?\s*$))`)
-
-// innerFormula matches what would begin a formula in a spreadsheet that splits lines at
-// semicolons or tabs, as Excel does in much of Europe. It doesn't see the quotes around a cell.
-var innerFormula = regexp.MustCompile(`([;\t\r\n]"*)([-=+@])`)
-
-// keepText puts an apostrophe before whatever a spreadsheet wouldn't keep as text.
-func keepText(cell string) string {
-	cell = innerFormula.ReplaceAllString(cell, "$1'$2")
-	if notText.MatchString(cell) {
-		return "'" + cell
-	}
-	return cell
-}
-
-func writeCSV(w *bufio.Writer, cells []string) {
-	for i := range cells {
-		cells[i] = screen.Escape(cells[i])
-	}
-	_ = csv.NewWriter(w).Write(cells) // it writes into w, without a buffer of its own
+	return append(cells, sheet.Text(strings.ReplaceAll(a.JSON, ";", `\u003b`))) // the same JSON, which needs no apostrophe
 }

@@ -13,17 +13,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 )
 
-func TestKeepText(t *testing.T) {
-	for _, text := range []string{"=1+1", "+1", "-x", "@SUM(A1)", "\tx", "\rx", " \u00a0=1", "＝1", "'quoted", "007", "1E5", "3.10", "1-2", "12:30"} {
-		if keepText(text) != "'"+text {
-			t.Errorf("%q stays as it is", text)
-		}
-	}
-	for _, text := range []string{"", "root", "a=1", "203.0.113.7", "T1110", "20 failed sign-ins", `{"a":1}`} {
-		if got := keepText(text); got != text {
-			t.Errorf("%q becomes %q", text, got)
-		}
-	}
+func TestCSVCells_KeepText(t *testing.T) {
 	cells := csvCells(&alertapi.Row{JSON: `{"full_log":"a;=1\n@b;\"+c; -d"}`})
 	if got, want := cells[len(cells)-2:], []string{"a;'=1\n'@b;\"'+c; -d", `{"full_log":"a\u003b=1\n@b\u003b\"+c\u003b -d"}`}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

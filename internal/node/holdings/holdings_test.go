@@ -23,6 +23,7 @@ import (
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/pace"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
@@ -171,7 +172,7 @@ func TestMaster_GrowthCompressionAndRetentionLoseNothing(t *testing.T) {
 		w.want()
 		w.raise(26, 49)
 		w.compress(1)
-		_, err := (&alertindex.Indexer{Home: w.home, Pacer: &alertindex.Pacer{}}).Round(w.Context())
+		_, err := (&alertindex.Indexer{Home: w.home, Pacer: &pace.Pacer{}}).Round(w.Context())
 		check.Must(w, err, os.Remove(w.path(0)+".gz"))
 		w.write(2, append(w.read(2), `{"timestamp":`...))
 		w.want()

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -19,6 +18,7 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/platform/blockgzip"
+	"testudo/internal/platform/pace"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 )
@@ -52,7 +52,7 @@ var today = dayfile.ID{Day: dayfile.DayOf(time.Now())}
 
 func newFixture(t *testing.T) *fixture {
 	home := t.TempDir()
-	return &fixture{t, Dir{Home: home}, Indexer{Home: home, Pacer: &Pacer{}, Log: slog.New(slog.DiscardHandler)}}
+	return &fixture{t, Dir{Home: home}, Indexer{Home: home, Pacer: &pace.Pacer{}, Log: slog.New(slog.DiscardHandler)}}
 }
 
 func (f *fixture) file(id dayfile.ID) string { return f.dir.path(f.dir.Name(id)) }
@@ -284,24 +284,6 @@ func TestListing_AroundCountsLocalDays(t *testing.T) {
 	if got := l.Around(morning, morning.Add(time.Hour)); len(got) != 3 {
 		t.Errorf("got %v, want the day and the next two", got)
 	}
-}
-
-func TestPacer_TakesWhatTheAnalysisCanSpare(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	synctest.Test(t, func(t *testing.T) {
-		for load, want := range map[float64]float64{0: 1, 0.1: 0.5, 0.3: leastShare} {
-			start := time.Now()
-			p := Pacer{Analysis: func() time.Duration { return time.Duration(load * float64(time.Since(start))) }}
-			const turns = 2000
-			for since, i := start, 0; i < turns; i++ {
-				time.Sleep(turn)
-				p.Rest(t.Context(), &since)
-			}
-			if share := float64(turns*turn) / float64(time.Since(start)); share < 0.99*want || share > 1.05*want {
-				t.Errorf("beside a load of %v, the work gets %v, want %v", load, share, want)
-			}
-		}
-	})
 }
 
 // FuzzBuild checks that any text gives a table whose rows cover it, and that any body that

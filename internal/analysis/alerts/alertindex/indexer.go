@@ -19,6 +19,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/owned"
+	"testudo/internal/platform/pace"
 	"testudo/internal/platform/status"
 )
 
@@ -43,7 +44,7 @@ var condition = status.Declaration{
 // Indexer keeps the indexes of a home up to date. Only one may run on a home.
 type Indexer struct {
 	Home   string
-	Pacer  *Pacer
+	Pacer  *pace.Pacer
 	Log    *slog.Logger
 	Health *status.Board // may be nil
 

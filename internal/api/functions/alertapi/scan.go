@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
+	"testudo/internal/platform/pace"
 )
 
 const (
@@ -25,7 +26,7 @@ const (
 // scan is one run of a filter through files, from the newest block to the oldest.
 type scan struct {
 	filter  *filter
-	pacer   *alertindex.Pacer
+	pacer   *pace.Pacer
 	listing *alertindex.Listing
 	files   []dayfile.ID          // the files that can hold matches, the newest first
 	visit   func(*scanner) error  // takes the matches of a block; called concurrently

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/pace"
 )
 
 // Agents tells whose alerts a user may see. It is implemented by agentapi.API.
@@ -27,7 +28,7 @@ type Agents interface {
 type StoreConfig struct {
 	Home, Node string
 	Agents     Agents
-	Pacer      *alertindex.Pacer
+	Pacer      *pace.Pacer
 
 	IsOff         func(archives bool) bool // reports whether ossec.conf turns the JSON file off
 	RetentionDays func(archives bool) int  // 0 if nothing is deleted
@@ -52,7 +53,7 @@ type Store struct {
 // NewStore returns a Store. It reads nothing before the first search.
 func NewStore(cfg StoreConfig) *Store {
 	if cfg.Pacer == nil {
-		cfg.Pacer = &alertindex.Pacer{}
+		cfg.Pacer = &pace.Pacer{}
 	}
 	if cfg.RetentionDays == nil {
 		cfg.RetentionDays = func(bool) int { return 0 }

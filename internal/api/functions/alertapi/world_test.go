@@ -22,6 +22,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/blockgzip"
+	"testudo/internal/platform/pace"
 	"testudo/internal/testkit/check"
 )
 
@@ -136,7 +137,7 @@ func (n *testNode) compress(id fileID) {
 // index does the work of the node's indexer.
 func (n *testNode) index() {
 	n.t.Helper()
-	x := alertindex.Indexer{Home: n.cfg.Home, Pacer: &alertindex.Pacer{}}
+	x := alertindex.Indexer{Home: n.cfg.Home, Pacer: &pace.Pacer{}}
 	for {
 		isDone, err := x.Round(n.t.Context())
 		check.Must(n.t, err)

@@ -1,4 +1,5 @@
-package alertindex
+// Package pace limits work in the background to the processor time that the analysis can spare.
+package pace
 
 import (
 	"context"
@@ -14,7 +15,7 @@ const (
 	// current use. It covers the receiving of events, and lets their rate rise. A backlog would be
 	// too late a sign: a search also slows the stages before it.
 	spared = 5
-	// leastShare of the processors always goes to searches and indexing together.
+	// leastShare of the processors always goes to the paced work.
 	leastShare = 0.02
 
 	// turn is how long a goroutine works between two pauses.
@@ -23,7 +24,7 @@ const (
 	window = 100 * time.Millisecond
 )
 
-// Pacer limits searches and indexing to the processor time that the analysis can spare. It is
+// Pacer limits searches, indexing and scans to the processor time that the analysis can spare. It is
 // safe for concurrent use.
 type Pacer struct {
 	Analysis func() time.Duration // returns the total time that its workers have worked; may be nil

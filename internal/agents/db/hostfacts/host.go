@@ -1,0 +1,87 @@
+// Package hostfacts keeps the facts that are asked of the whole fleet in memory: each agent's system,
+// packages, listening ports and policy results.
+package hostfacts
+
+import (
+	"time"
+	"unique"
+
+	"testudo/internal/installation/agent"
+)
+
+// Topics is a set of the kinds of facts. Each is read and copied separately.
+type Topics uint8
+
+// The topics.
+const (
+	Software Topics = 1 << iota // the system and the packages
+	Ports
+	Checks
+)
+
+// System is an agent's operating system, from its inventory. Blank values are empty.
+type System struct {
+	Platform       string // os_platform, such as "ubuntu"
+	Name           string // os_name
+	Version        string // os_version
+	Major, Minor   string
+	Build          string // os_build
+	DisplayVersion string // os_display_version, such as "22H2"
+	Kernel         string // the release of the running kernel
+	Architecture   string
+}
+
+// Package is one installed package. Blank values are empty.
+type Package struct {
+	Name, Version, Architecture string
+
+	Source string // empty, "NAME" or "NAME (VERSION)"
+	Format string // such as "deb", "rpm" or "pypi"
+	Vendor string
+}
+
+// Port is a socket at which a host listens.
+type Port struct {
+	Protocol, Address string
+	Number            uint16
+	Process           string
+}
+
+// Check is one check of a security policy.
+type Check struct {
+	Policy string
+	ID     int
+	Title  string
+}
+
+// Host holds the facts of one agent. It never changes. Equal values of all hosts share their memory.
+type Host struct {
+	ID       agent.ID
+	System   System
+	Packages []unique.Handle[Package] // sorted by name, without duplicates
+	Ports    []unique.Handle[Port]
+
+	Failed, Passed []unique.Handle[Check]
+}
+
+// Gap says why an agent's facts of one topic are missing, or may be incomplete or outdated.
+type Gap uint8
+
+// The gaps. Nodes exchange these numbers: add new ones at the end.
+const (
+	NoGap          Gap = iota
+	NeverConnected     // the agent has no node
+	NotReported        // the agent hasn't sent these facts
+	Unread             // its node is still reading them; this ends by itself
+	Unreadable         // its database can't be read
+	InDoubt            // it is synchronising them, as after a move
+	NodeAbsent         // its node doesn't answer
+	NodeUnable         // its node runs Wazuh or an earlier Testudo
+)
+
+// Entry is the knowledge about one agent and one topic.
+type Entry struct {
+	Host *Host // nil if nothing is known; with a gap, the last known facts
+	Gap  Gap
+	AsOf time.Time // when the facts were last known to be current; zero if that is unknown
+}
