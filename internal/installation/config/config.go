@@ -57,6 +57,8 @@ type Config struct {
 	Notifications Notifications
 	// Indexer says what the node sends to OpenSearch.
 	Indexer Indexer
+
+	Vulnerabilities Vulnerabilities
 	// Daily holds the options for the daily processing of old logs.
 	Daily DailyOptions
 	// Reports holds the settings of the daily mail reports.
@@ -244,7 +246,7 @@ func Default(home string) *Config {
 		Analysis: defaultAnalysis(), Remote: defaultRemote(), Monitor: defaultMonitor(), Daily: defaultDaily(),
 		Execd: Execd{RequestTimeout: 60, MaxRestartLock: 600}, Upgrades: defaultUpgrades(),
 		Notifications: defaultNotifications(), Testudo: defaultSettings(), sources: map[string]string{},
-		API: defaultAPIConf(), Indexer: defaultIndexer(), leftToDaemon: [serviceCount]bool{APIService: true},
+		API: defaultAPIConf(), Indexer: defaultIndexer(), Vulnerabilities: defaultVulnerabilities(), leftToDaemon: [serviceCount]bool{APIService: true},
 	}
 }
 

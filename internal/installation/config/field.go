@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"testudo/internal/platform/download"
 )
 
 // field describes one setting: its path in the file, its place in Config and its valid
@@ -32,6 +34,11 @@ func (f *field) set(c *Config, n *node, numericSeconds bool) error {
 	switch at := f.at(c).(type) {
 	case *string:
 		return f.setText(at, n)
+	case *SecretURL:
+		if n.kind != kindText || n.text != "" && download.Server(n.text) == "" {
+			return download.ErrURL
+		}
+		at.Secret = Secret(n.text)
 	case *[]string:
 		return f.setTexts(at, n)
 	case *[]netip.Prefix:
@@ -211,6 +218,8 @@ func show(at any) string {
 	switch v := at.(type) {
 	case *string:
 		return strconv.Quote(*v)
+	case *SecretURL:
+		return strconv.Quote(download.Server(v.Reveal()))
 	case *[]string:
 		return "[" + quoteAll(*v) + "]"
 	case *[]netip.Prefix:

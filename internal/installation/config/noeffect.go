@@ -234,8 +234,8 @@ func (c *Config) unusedSettings() (problems []Problem) {
 	return problems
 }
 
-// unusedOnlineServices warns about the options for the update check, the vulnerability feed
-// and the indexer. They have no effect if this node replaces the daemon that they depend
+// unusedOnlineServices warns about the options for the update check and the indexer.
+// They have no effect if this node replaces the daemon that they depend
 // on. Wazuh added them after 4.7.5 (docs/reference/wazuh.md#homes-of-later-releases).
 func (d *daemonReader) unusedOnlineServices(global *ossecxml.Element, sections map[string][]*ossecxml.Element) {
 	if d.config.Runs(APIService) && childText(global, "update_check") == "yes" {
@@ -247,11 +247,9 @@ func (d *daemonReader) unusedOnlineServices(global *ossecxml.Element, sections m
 	if !d.config.Runs(ListenerService) {
 		return
 	}
-	for _, name := range []string{"vulnerability-detection", "indexer"} {
-		if all := sections[name]; len(all) > 0 && childText(all[len(all)-1], "enabled") == "yes" && (name != "indexer" || !d.config.Indexer.IsUsed()) {
-			d.warnf(all[len(all)-1].Line, name, "<%s> has no effect on the agents of this node, because only wazuh-remoted passes their inventory to wazuh-modulesd; "+
-				"set <enabled> to no, or %s to external", name, ListenerService.Setting())
-			d.config.demands = slices.DeleteFunc(d.config.demands, func(m demand) bool { return m.path == name }) // keep Unattended from warning about the section again
-		}
+	if all := sections["indexer"]; d.config.Indexer.Enabled && !d.config.Indexer.IsUsed() {
+		d.warnf(all[len(all)-1].Line, "indexer", "<indexer> has no effect on the agents of this node, because only wazuh-remoted passes their inventory to wazuh-modulesd; "+
+			"set <enabled> to no, or %s to external", ListenerService.Setting())
+		d.config.demands = slices.DeleteFunc(d.config.demands, func(m demand) bool { return m.path == "indexer" }) // keep Unattended from warning about the section again
 	}
 }

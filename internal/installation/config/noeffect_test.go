@@ -113,7 +113,7 @@ func TestLoad_WarnsOfUnusedOnlineServices(t *testing.T) {
 		}
 		return paths
 	}
-	want := []string{"global.update_check", "global.cti-url", "vulnerability-detection", "remoted.control_msg_queue_size"}
+	want := []string{"global.update_check", "global.cti-url", "remoted.control_msg_queue_size"}
 	if got := warned(LoadOptions{}); !slices.Equal(got, want) {
 		t.Errorf("a node that does all the work warns of %q, want %q", got, want)
 	}

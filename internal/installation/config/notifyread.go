@@ -52,6 +52,7 @@ func (d *daemonReader) notifications(roots []*ossecxml.Element) {
 		d.socketOutputs(global, sections["socket"], files)
 	}
 	d.indexer(sections["indexer"])
+	d.vulnerabilities(sections)
 	d.unusedOnlineServices(global, sections)
 	if d.config.Runs(MailService) {
 		d.mail(global, sections["email_alerts"], files)

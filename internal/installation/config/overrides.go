@@ -26,8 +26,8 @@ func (c *Config) Follows() bool {
 	return c.Testudo.Follow == "true" || c.Testudo.Follow == Auto && c.HasIdentity
 }
 
-// follow decodes FollowSetting, which is a flag or Auto.
-func (d *decoder) follow(f *field, n *node) {
+// flagOrAuto decodes a setting that is a flag or Auto.
+func (d *decoder) flagOrAuto(f *field, n *node) {
 	if value, ok := n.flag(); ok {
 		n = &node{kind: kindText, line: n.line, text: strconv.FormatBool(value)}
 	}

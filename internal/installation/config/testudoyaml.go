@@ -24,9 +24,11 @@ func (r *report) settings(c *Config, data []byte) {
 	d := newDecoder(r, c, settingFields(), false)
 	d.special[MastersSetting] = d.masters
 	d.special[listsSetting] = d.lists
-	follow := d.fields[FollowSetting]
-	delete(d.fields, FollowSetting)
-	d.special[FollowSetting] = func(n *node) { d.follow(follow, n) }
+	for _, path := range []string{FollowSetting, ScanSetting} {
+		f := d.fields[path]
+		delete(d.fields, path)
+		d.special[path] = func(n *node) { d.flagOrAuto(f, n) }
+	}
 	if root != nil && root.kind != kindNull {
 		d.object(root, "")
 	}

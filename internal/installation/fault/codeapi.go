@@ -144,7 +144,13 @@ const (
 	CatchingUp      Code = 2092 // a starting worker may lack agents or their groups; Wazuh doesn't have this code
 	UnknownSource   Code = 2093 // no source of logs has this id or name; Wazuh doesn't have this code
 
-	NoScanner Code = 8090 // the node has no vulnerability scanner; Wazuh doesn't have this code
+	// Wazuh doesn't have these codes either.
+	NotScanned        Code = 2094 // an agent's vulnerabilities are unknown
+	FeedRefused       Code = 2095 // a feed of vulnerabilities is bad, shrunk or older
+	InvalidAcceptance Code = 2096 // an acceptance of findings is incomplete or malformed
+	UnknownAcceptance Code = 2097 // no acceptance has this id
+	InvalidQuestion   Code = 2098 // a question about the fleet has a wrong argument
+	NoScanner         Code = 8090 // scanning for vulnerabilities is off
 )
 
 // lastUpgrade is the highest code reserved for the upgrade module.

@@ -142,7 +142,15 @@ var apiCodes = map[Code]definition{
 	DataUnreachable: {ClassBadRequest, "The answer lacks the agent", "Start that node, or wait until the agent has connected to another one."},
 	CatchingUp:      {ClassBadRequest, "A node is still starting", "Repeat the request when the node is ready; 'testudo status' shows that."},
 
-	NoScanner: {ClassBadRequest, "This node has no vulnerability scanner", "Testudo does not scan for vulnerabilities. Give the inventory from /syscollector to a scanner of your choice."},
+	NotScanned:        {ClassBadRequest, "The agent isn't scanned for vulnerabilities", "'testudo vulnerabilities' names the agents that aren't scanned, with the reasons."},
+	FeedRefused:       {ClassBadRequest, "The feed is refused", "The last good feed stays in use. 'testudo vulnerabilities feeds' shows it."},
+	InvalidAcceptance: {ClassBadRequest, "The acceptance is invalid", "Name a CVE or a package, and give a reason and an expiry in the future."},
+	UnknownAcceptance: {ClassBadRequest, "The acceptance doesn't exist", "Take the ID from the list of acceptances."},
+	InvalidQuestion:   {ClassBadRequest, "The question about the fleet is invalid", "Correct or remove the argument that the message names."},
+	NoScanner: {
+		ClassBadRequest, "Scanning for vulnerabilities is off",
+		"Set vulnerabilities.enabled to true in the master's etc/testudo.yaml and run 'testudo reload', or import a feed with 'testudo vulnerabilities import'.",
+	},
 }
 
 // define returns the definition of a code. ok is false for an unknown code.

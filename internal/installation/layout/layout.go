@@ -110,6 +110,13 @@ const (
 	UnpackedLogs      = "queue/db/testudo-unpacked-*"         // rotated logs, while they are read
 )
 
+// The scan for vulnerabilities. Wazuh 4.7 has queue/vulnerabilities, but only root can enter it.
+const (
+	FeedsDir     = "queue/db/testudo-feeds"     // the compiled feeds
+	FeedsWorkDir = "queue/db/testudo-downloads" // feeds that are being downloaded, compiled or received
+	Findings     = "queue/db/testudo-findings"  // the scanner's record of the findings that need no more alerts
+)
+
 // Local sockets.
 const (
 	SocketDir           = "queue/sockets"

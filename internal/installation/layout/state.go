@@ -97,6 +97,11 @@ var rows = []Row{
 	{GeneratedCommands, Archived, ToNode},
 	{Digests, LeftOut, ToNode},
 
+	// Vulnerabilities. A machine without a network can't download its feeds again.
+	{FeedsDir, Archived, TreeToNode},
+	{FeedsWorkDir, LeftOut, TreeToNode},
+	{Findings + "*", LeftOut, ToNode}, // an old copy would repeat alerts
+
 	// Logs, and positions in them. A position is valid only with the files that it points into.
 	{"logs", History, Stays},
 	{"stats", History, Stays},

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -25,6 +26,26 @@ type Client struct {
 	Transport http.RoundTripper
 	MaxBytes  int64         // after decompression
 	Timeout   time.Duration // for the whole download
+	Accept    string        // the media type to ask for; may be empty
+}
+
+// StatusError is returned for an answer without the file.
+type StatusError struct {
+	Code       int
+	RetryAfter time.Duration // the pause that the server asks for; 0 if it names none
+}
+
+func (e *StatusError) Error() string {
+	return fmt.Sprintf("the server answers %d %s", e.Code, http.StatusText(e.Code))
+}
+
+// parseRetryAfter reads a number of seconds or a date. It returns 0 for any other text.
+func parseRetryAfter(header string) time.Duration {
+	if date, err := http.ParseTime(header); err == nil {
+		return max(time.Until(date), 0)
+	}
+	seconds, _ := strconv.ParseUint(header, 10, 31) // 0 after a syntax error
+	return time.Duration(seconds) * time.Second
 }
 
 // Version holds a server's validators of a file. The zero value makes a request unconditional.
@@ -75,6 +96,9 @@ func (c Client) get(ctx context.Context, address string, known Version, w io.Wri
 		return Result{}, ErrURL
 	}
 	request.Header.Set("User-Agent", "testudo")
+	if c.Accept != "" {
+		request.Header.Set("Accept", c.Accept)
+	}
 	if known.ETag != "" {
 		request.Header.Set("If-None-Match", known.ETag)
 	}
@@ -91,7 +115,7 @@ func (c Client) get(ctx context.Context, address string, known Version, w io.Wri
 	case code == http.StatusNotModified && known != Version{}:
 		return Result{Version: known, IsUnchanged: true}, nil
 	case code != http.StatusOK:
-		return Result{}, fmt.Errorf("the server answers %d %s", code, http.StatusText(code))
+		return Result{}, &StatusError{code, parseRetryAfter(answer.Header.Get("Retry-After"))}
 	}
 	size, err := io.Copy(w, io.LimitReader(answer.Body, c.MaxBytes+1))
 	if size > c.MaxBytes {
