@@ -154,6 +154,7 @@ func (n *Node) buildFoundation(ctx context.Context) (err error) {
 	}
 	n.files, err = newFiles(ctx, b) // sets b.home
 	n.add(n.files)
+	b.accepted = newAccepted(b, &n.roles)
 	return err
 }
 

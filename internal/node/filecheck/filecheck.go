@@ -1,5 +1,6 @@
 // Package filecheck validates synchronised files before a master distributes them:
-// client.keys, the ruleset and the agent.conf of each group (docs/files.md#repair-a-file-that-is-held-back).
+// client.keys, the ruleset, accepted vulnerabilities and the agent.conf of each group
+// (docs/files.md#repair-a-file-that-is-held-back).
 package filecheck
 
 import (
@@ -9,6 +10,7 @@ import (
 	"path"
 	"strings"
 
+	"testudo/internal/agents/vulnerability/accepted"
 	"testudo/internal/analysis/rules/geoip"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/sigma"
@@ -52,7 +54,7 @@ func (c *Checker) Select() func(path string) bool {
 	c.kindOf = c.settings.Kinds(c.cfg.Home)
 	c.oversized = nil
 	return func(file string) bool {
-		return file == layout.Keys || isAgentConf(file) || c.isForeignMerged(file) || ruleset.IsGeoIP(file) || c.kindOf(file) != ruleset.Unused
+		return file == layout.Keys || file == accepted.Path || isAgentConf(file) || c.isForeignMerged(file) || ruleset.IsGeoIP(file) || c.kindOf(file) != ruleset.Unused
 	}
 }
 
@@ -68,6 +70,9 @@ func (c *Checker) isForeignMerged(file string) bool {
 
 // CheckSize implements integrity.Checker. Select must be called first.
 func (c *Checker) CheckSize(file string, size int64) error {
+	if file == accepted.Path {
+		return accepted.CheckSize(size)
+	}
 	if isAgentConf(file) {
 		return agentConfSize(size)
 	}
@@ -96,6 +101,8 @@ func (c *Checker) Check(ctx context.Context, changes []*integrity.Change) {
 			ofRuleset = append(ofRuleset, change)
 		case change.Path == layout.Keys:
 			change.Err = checkKeys(change)
+		case change.Path == accepted.Path:
+			_, change.Err = accepted.Parse(change.Content)
 		case isAgentConf(change.Path):
 			change.Err = AgentConf(change.Content)
 		case c.isForeignMerged(change.Path):

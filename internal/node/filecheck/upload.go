@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/agents/vulnerability/accepted"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/analysis/rules/sigma"
@@ -68,6 +69,8 @@ func Edits(cfg *config.Config, files map[string][]byte) error {
 		switch content, kind := files[name], c.kindOf(name); {
 		case isAgentConf(name) && content != nil:
 			err = AgentConf(content)
+		case name == accepted.Path && content != nil:
+			_, err = accepted.Parse(content)
 		case kind == ruleset.List:
 			ofRuleset[name], err = content, checkList(content)
 		case kind == ruleset.Sigma:
