@@ -34,6 +34,7 @@ type Agent struct {
 	Status        agent.Status
 	Node          string // the agent's node; "unknown" or "" if it has none
 	Version       string
+	System        string // the name and version of the operating system
 	Groups        []string
 	LastKeepalive int64 // seconds since 1970; 0 if there was none
 	Cut           bool  // the caller truncated fields to fit a reply; Store.Agents never sets this
@@ -79,6 +80,7 @@ func hasGroup(list, group string) bool {
 // listed converts the record to a list entry.
 func (r *record) listed() Agent {
 	a := Agent{ID: r.id, Name: r.name, IP: r.ip, Status: r.status, Node: r.node, Version: r.version}
+	a.System = strings.TrimSpace(r.system.Name + " " + r.system.Version)
 	if r.group != "" {
 		a.Groups = strings.Split(r.group, ",")
 	}
@@ -152,6 +154,7 @@ func (a *Agent) AppendJSON(dst []byte) []byte {
 	if a.LastKeepalive != 0 {
 		dst = strconv.AppendInt(append(dst, `,"last_keepalive":`...), a.LastKeepalive, 10)
 	}
+	text("system", a.System)
 	if a.Cut {
 		dst = append(dst, `,"cut":true`...)
 	}

@@ -310,7 +310,7 @@ func TestAgents_List(t *testing.T) {
 		t.Fatal(list, err)
 	}
 	for i, want := range []string{
-		`{"id":"004","name":"agent-000004","ip":"10.0.0.4","status":"disconnected","node":"w2","version":"Wazuh v4.7.5","groups":["default"],"last_keepalive":NOW}`,
+		`{"id":"004","name":"agent-000004","ip":"10.0.0.4","status":"disconnected","node":"w2","version":"Wazuh v4.7.5","groups":["default"],"last_keepalive":NOW,"system":"Debian GNU/Linux 12"}`,
 		`{"id":"005","name":"agent-000005","ip":"10.0.0.5","status":"never_connected","node":"unknown","groups":["default"]}`,
 	} {
 		if got := maskTimes(string(list[i].AppendJSON(nil))); got != want {

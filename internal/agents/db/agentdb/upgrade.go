@@ -157,7 +157,7 @@ func AgentView(c *sqlitedb.Conn) (string, error) {
 	if err != nil || slices.Contains(old, "connection_status") {
 		return "", err
 	}
-	columns := []string{"id", "name", "ip", "connection_status", "node_name", "version", "group", "last_keepalive"}
+	columns := []string{"id", "name", "ip", "connection_status", "node_name", "version", "group", "last_keepalive", "os_name", "os_version"}
 	for i, name := range columns {
 		columns[i] = cmp.Or(sqlitedb.Conversion(convertColumn).Value("agent", name, old), "NULL") + " AS `" + name + "`"
 	}

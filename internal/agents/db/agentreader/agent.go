@@ -10,6 +10,7 @@ type Agent struct {
 	Version       string   `json:"version,omitempty"`
 	Groups        []string `json:"groups"`                   // in order of priority
 	LastKeepalive int64    `json:"last_keepalive,omitempty"` // Unix seconds
+	System        string   `json:"system,omitempty"`         // name and version of the operating system
 }
 
 // Filter selects agents. An empty field matches every agent.

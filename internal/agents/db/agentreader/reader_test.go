@@ -40,7 +40,7 @@ func newHome(t *testing.T, agents int) string {
 			if id%10 == 5 {
 				status = "disconnected"
 			}
-			err := sqlitedb.Exec(c, `INSERT INTO agent VALUES (?1, ?2, ?3, 'secret', ?4, ?5, ?6, ?7, ?8)`,
+			err := sqlitedb.Exec(c, `INSERT INTO agent VALUES (?1, ?2, ?3, 'secret', ?4, ?5, ?6, ?7, ?8, 'Debian', NULL)`,
 				id, fmt.Sprintf("host-%d", id), "10.0.0.1", status, node, "Wazuh v4.7.5", []string{"default", "default,web"}[id%2], 1700000000+id)
 			if err != nil {
 				return err
@@ -62,7 +62,7 @@ func open(t *testing.T, dir string) *sqlitedb.DB {
 		Path: filepath.Join(dir, layout.GlobalDB), Rollback: true,
 		Setup: func(c *sqlitedb.Conn) error {
 			return sqlitedb.Exec(c, `CREATE TABLE IF NOT EXISTS agent (id INTEGER PRIMARY KEY, name TEXT, ip TEXT, internal_key TEXT,
-				connection_status TEXT, node_name TEXT, version TEXT, "group" TEXT, last_keepalive INTEGER)`)
+				connection_status TEXT, node_name TEXT, version TEXT, "group" TEXT, last_keepalive INTEGER, os_name TEXT, os_version TEXT)`)
 		},
 	})
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 // columns selects the fields of agentRow under their JSON names.
 const columns = `id, name, ip, connection_status AS status, node_name AS node, ` +
-	`version, "group" AS groups, last_keepalive`
+	`version, "group" AS groups, last_keepalive, trim(ifnull(os_name, '') || ' ' || ifnull(os_version, '')) AS system`
 
 // agentRow is one agent in a query result.
 type agentRow struct {
@@ -25,12 +25,13 @@ type agentRow struct {
 	Version       string `json:"version"`
 	Groups        string `json:"groups"`
 	LastKeepalive int64  `json:"last_keepalive"`
+	System        string `json:"system"`
 }
 
 func (r agentRow) agent() Agent {
 	a := Agent{
 		ID: agent.ID(r.ID).String(), Name: r.Name, IP: r.IP, Status: r.Status, Node: r.Node, Version: r.Version,
-		Groups: []string{}, LastKeepalive: r.LastKeepalive,
+		Groups: []string{}, LastKeepalive: r.LastKeepalive, System: r.System,
 	}
 	if r.Groups != "" {
 		a.Groups = strings.Split(r.Groups, ",")

@@ -63,7 +63,7 @@ func (s *Server) listAgents(ctx context.Context, args string) reply {
 // shorten truncates an agent's fields so that the agent fits into a reply.
 func shorten(a *agentdb.Agent) {
 	a.Cut = true
-	for _, text := range []*string{&a.Name, &a.IP, &a.Node, &a.Version} {
+	for _, text := range []*string{&a.Name, &a.IP, &a.Node, &a.Version, &a.System} {
 		*text = truncate(*text, cutText)
 	}
 	left := cutGroups
