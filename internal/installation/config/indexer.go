@@ -49,7 +49,12 @@ const (
 	SuffixFromLabel = "label:"
 )
 
-// IsUsed reports whether the node sends anything to the indexer.
+// IndexesFindings reports whether the node fills the index of vulnerabilities while it scans.
+func (c *Config) IndexesFindings() bool {
+	return c.Vulnerabilities.Index && len(c.Indexer.Client.Hosts) > 0
+}
+
+// IsUsed reports whether the node sends alerts, archives or the inventory to the indexer.
 func (i *Indexer) IsUsed() bool { return i.Alerts || i.Archives || i.Inventory }
 
 func defaultIndexer() Indexer {
@@ -138,7 +143,8 @@ func (d *daemonReader) indexer(sections []*ossecxml.Element) {
 	if c.handlesInventory() && takes("inventory", section.Child("enabled")) {
 		c.Indexer.Inventory, c.Indexer.inventoryImplied = c.Indexer.Enabled, true
 	}
-	if !c.Indexer.IsUsed() {
+	mayTakeFindings := c.Indexer.Enabled && c.handlesInventory() && c.Vulnerabilities.Index
+	if !c.Indexer.IsUsed() && !mayTakeFindings {
 		return
 	}
 	c.demands = slices.DeleteFunc(c.demands, func(m demand) bool { return m.path == "indexer" })
@@ -178,19 +184,19 @@ func (c *Config) Abs(path string) string {
 // conflicts. Its problems are warnings, because alerts wait until they are mended.
 func (c *Config) finishIndexer() (problems []Problem) {
 	i, client := &c.Indexer, &c.Indexer.Client
-	if !i.IsUsed() {
-		r, line := c.place(0, "indexer.hosts")
-		if len(client.Hosts) > 0 {
-			r.warnf(line, "indexer.alerts", "isn't true, so indexer.hosts has no effect; set it to true, or remove the hosts")
-		}
-		return r.problems
-	}
 	if client.Username == "" {
 		client.Username = os.Getenv("INDEXER_USERNAME")
 	}
 	client.PasswordFile, client.TLS.Certificate, client.TLS.Key = c.Abs(client.PasswordFile), c.Abs(client.TLS.Certificate), c.Abs(client.TLS.Key)
 	for n, path := range client.TLS.CAFiles {
 		client.TLS.CAFiles[n] = c.Abs(path)
+	}
+	if !i.IsUsed() {
+		r, line := c.place(0, "indexer.hosts")
+		if len(client.Hosts) > 0 && !i.Enabled && c.Vulnerabilities.Enabled != "true" {
+			r.warnf(line, "indexer.alerts", "isn't true, so indexer.hosts has no effect on alerts; set it to true, or remove the hosts")
+		}
+		return r.problems
 	}
 	warnIf := func(holds bool, name, text string) {
 		if holds {

@@ -69,3 +69,20 @@ func TestIndexer_Problems(t *testing.T) {
 		}
 	}
 }
+
+func TestIndexer_TakesFindings(t *testing.T) {
+	const off = "<vulnerability-detection><index-status>no</index-status></vulnerability-detection>"
+	for _, c := range []struct {
+		sections, settings string
+		want               bool
+	}{
+		{"", "", false},
+		{"", "indexer: {hosts: ['https://a']}", true},
+		{indexerSection, "indexer: {inventory: false}", true},
+		{indexerSection + off, "", false},
+	} {
+		if got, _ := loadIndexer(t, c.sections, c.settings); got.IndexesFindings() != c.want {
+			t.Errorf("%+v: %+v", c, got.Indexer)
+		}
+	}
+}

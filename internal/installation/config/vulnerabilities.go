@@ -16,7 +16,7 @@ type Vulnerabilities struct {
 	Download bool
 	Interval time.Duration // between two downloads of a feed
 	MaxAge   time.Duration // a feed is old once its latest record has this age
-	Index    bool          // findings go to the indexer, if the inventory does
+	Index    bool          // findings go to the indexer, if one is configured
 	URLs     FeedURLs
 
 	// HasDetector and HasDetection say that ossec.conf enables the scanner of Wazuh 4.7, or that of
@@ -58,7 +58,7 @@ func vulnerabilityFields() []field {
 		{path: "vulnerabilities.max_age", min: 1, max: 100 * year, at: func(c *Config) any { return &c.Vulnerabilities.MaxAge },
 			doc: "Warn of a feed whose latest record is older. Microsoft's monthly feed gets 35 days more."},
 		{path: "vulnerabilities.index", at: func(c *Config) any { return &c.Vulnerabilities.Index },
-			doc: "Keep the findings in the indexer, if indexer.inventory is true. The default follows\n<index-status> in ossec.conf."},
+			doc: "Keep the findings in the indexer, if indexer.hosts names one. The default follows\n<index-status> in ossec.conf."},
 		mirror("debian", "A mirror of Debian's feed. An empty URL stands for the publisher's.", func(u *FeedURLs) *SecretURL { return &u.Debian }),
 		mirror("ubuntu", "A mirror of Ubuntu's feed.", func(u *FeedURLs) *SecretURL { return &u.Ubuntu }),
 		mirror("redhat", "A mirror of Red Hat's feed, which also serves Rocky Linux.", func(u *FeedURLs) *SecretURL { return &u.RedHat }),
@@ -93,6 +93,10 @@ func (d *daemonReader) vulnerabilities(sections map[string][]*ossecxml.Element) 
 			v.Enabled = "true"
 			c.sources[ScanSetting] = fmt.Sprintf("%s:%d", d.file, section.Child("enabled").Line)
 		}
+		if childText(section, "index-status") == "no" && c.IsBuiltIn("vulnerabilities.index") {
+			v.Index = false
+			c.sources["vulnerabilities.index"] = fmt.Sprintf("%s:%d", d.file, section.Child("index-status").Line)
+		}
 		if c.WazuhScans() {
 			continue
 		}
@@ -119,9 +123,6 @@ func (d *daemonReader) scannerOptions(section *ossecxml.Element) {
 			text := fmt.Sprintf("<%s> has no effect, because %s", name, reason)
 			d.problems = append(d.problems, Problem{Severity: SeverityInfo, File: d.file, Line: option.Line, Path: section.Name + "." + name, Text: text})
 		}
-	}
-	if childText(section, "index-status") == "no" && takes("vulnerabilities.index", section.Child("index-status")) {
-		v.Index = false
 	}
 	notice("feed-update-interval", "each download is a whole feed; vulnerabilities.interval in testudo.yaml sets the time between two")
 	notice("provider", "the master takes the feeds that its agents need")

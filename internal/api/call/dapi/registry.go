@@ -45,6 +45,8 @@ type Function struct {
 	// NamesUnreachable makes the master run the function, with Call.Unreachable, for the agents of a
 	// node that gave no answer. The function then lists them as failed items.
 	NamesUnreachable bool
+	// Yields reports whether a configured Fallback should run the function now. It may be nil.
+	Yields func() bool
 
 	run func(ctx context.Context, c *Call, args result.Object) (result.Result, error) // the implementation; set by [Typed]
 }

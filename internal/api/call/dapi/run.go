@@ -25,6 +25,10 @@ func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 	if f == nil && e.cfg.Fallback == nil {
 		return e.failed(j.Request, fault.New(fault.Unspecified, "the function "+j.Function.Key()+" is not there on this node"))
 	}
+	mayYield := f != nil && f.Yields != nil && e.cfg.Fallback != nil && !j.unreachable
+	if mayYield && f.Yields() {
+		f = nil
+	}
 	if f != nil && !f.fits(j.Request) {
 		return e.failed(j.Request, &ArgumentError{f.Key(), "is_async or local_client_arg doesn't match"})
 	}
