@@ -142,6 +142,8 @@ func (m *Mock) answer(r *http.Request, body []byte) (status int, answer any) {
 	defer m.mu.Unlock()
 	dir, name := path.Split(r.URL.Path)
 	switch {
+	case strings.HasPrefix(r.URL.Path, "/wazuh-states-"):
+		return m.states(r, body)
 	case r.URL.Path == "/":
 		return http.StatusOK, object{"cluster_name": "mock", "version": object{"number": "7.10.2"}}
 	case r.URL.Path == "/_bulk":

@@ -32,6 +32,7 @@ type fleet struct {
 	entries map[agent.ID]*entry
 	waiting map[agent.ID]*entry // the entries with pending tables
 	master  bool                // at the last survey
+	active  kindSet             // the kinds that are turned on
 
 	surveys                      uint32
 	unknown                      int       // agents whose documents are kept although this node doesn't have them
@@ -70,7 +71,8 @@ func (f *fleet) entry(id agent.ID) *entry {
 }
 
 func (f *fleet) enqueue(e *entry, set kindSet) {
-	if e.pending |= set; e.pending != 0 {
+	e.pending |= set & f.active
+	if e.pending != 0 {
 		f.waiting[e.id] = e
 	}
 }
@@ -101,8 +103,13 @@ func (m *Mirror) takeMarks(now time.Time) {
 	m.marks = map[agent.ID]mark{}
 	m.mu.Unlock()
 	for id, marked := range marks {
+		if !marked.isFromAgent && m.entries[id] == nil { // the agent is removed, or the next survey adds it
+			continue
+		}
 		e := m.entry(id)
-		e.urgent, e.heard = true, true
+		if marked.isFromAgent {
+			e.urgent, e.heard = true, true
+		}
 		if marked.synced != 0 {
 			e.synced, e.syncedAt = e.synced|marked.synced, now
 		}
@@ -170,20 +177,26 @@ func (m *Mirror) review(now time.Time) {
 	m.update(func(s *Status) { s.AgentsHeld, s.AgentsRefused = held, refused })
 }
 
-// choose returns the agents of this round. The map's random order keeps it fair.
-func (m *Mirror) choose(now time.Time, ready kindSet) (chosen []*entry) {
-	changed, others := changedPerRound, othersPerRound
+// choose returns the agents of this round, and first the agents with a change. The map's random
+// order keeps it fair. Agents that wait only with findings have their own quota, so that they don't
+// hold up the inventory.
+func (m *Mirror) choose(now time.Time, ready kindSet) []*entry {
+	type quota struct{ changed, others []*entry }
+	var tables, findings quota
 	for _, e := range m.waiting {
-		room := &others
-		if e.urgent {
-			room = &changed
+		q := &tables
+		if e.pending&ready == findingsBit {
+			q = &findings
 		}
-		if *room > 0 && e.pending&ready != 0 && !now.Before(e.notBefore) {
-			*room--
-			chosen = append(chosen, e)
+		switch {
+		case e.pending&ready == 0 || now.Before(e.notBefore):
+		case e.urgent && len(q.changed) < changedPerRound:
+			q.changed = append(q.changed, e)
+		case !e.urgent && len(q.others) < othersPerRound:
+			q.others = append(q.others, e)
 		}
 	}
-	return chosen
+	return slices.Concat(tables.changed, findings.changed, tables.others, findings.others)
 }
 
 // release takes the finished agents of a round off the waiting list.

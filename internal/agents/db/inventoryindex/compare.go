@@ -17,9 +17,12 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// compareAgent brings the agent's documents up to date in the indices that are ready. A table
+// compareAgent brings the documents of the agent's tables up to date in the indices that are ready. A table
 // stays pending after an error.
 func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, ready kindSet) {
+	if e.pending&tableKinds == 0 {
+		return
+	}
 	began := time.Now()
 	var doubt agenttable.Parts
 	if m.Doubt != nil {
@@ -27,9 +30,10 @@ func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, read
 	}
 	tables, err := m.tablesOf(ctx, e)
 	if err == nil {
-		e.pending, e.held = e.pending&tables, e.held&tables
+		e.pending &= tables | findingsBit
+		e.held &= tables | findingsBit
 	}
-	for i := 0; i < len(kinds) && err == nil; i++ {
+	for i := 0; i < findingsAt && err == nil; i++ {
 		t, bit := &m.targets[i], kindSet(1)<<i
 		if e.pending&ready&bit == 0 || m.failureOf(t, nil) != nil {
 			continue
@@ -62,7 +66,7 @@ func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, read
 		e.notBefore = now.Add(maxBackoff)
 		m.unreadable.Fail(m.Log, slog.LevelWarn, "Can't read an agent's inventory for the indexer; retrying.",
 			slog.String("agent", e.id.String()), slog.Any("error", err))
-	case e.pending == 0: // a busy agent gets at most a tenth of the time
+	case e.pending&tableKinds == 0: // a busy agent gets at most a tenth of the time
 		e.notBefore = now.Add(min(10*time.Since(began), maxBackoff))
 	}
 }
@@ -71,7 +75,7 @@ func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, read
 // inventory has none: it may replace a lost one, and the agent has yet to synchronise it.
 func (m *Mirror) tablesOf(ctx context.Context, e *entry) (tables kindSet, err error) {
 	if e.removed {
-		return allKinds, nil
+		return tableKinds, nil
 	}
 	if !m.Databases.Exists(e.id) {
 		return 0, nil
@@ -79,7 +83,7 @@ func (m *Mirror) tablesOf(ctx context.Context, e *entry) (tables kindSet, err er
 	used := e.heard
 	err = m.Databases.Read(ctx, e.id, func(c *sqlitedb.Conn) error {
 		err := sqlitedb.Select(c, "SELECT name FROM sqlite_master WHERE type = 'table'", func(row *sqlitedb.Stmt) error {
-			if i := slices.IndexFunc(kinds[:], func(k kind) bool { return k.table == row.ColumnText(0) }); i >= 0 {
+			if i := slices.IndexFunc(kinds[:findingsAt], func(k kind) bool { return k.table == row.ColumnText(0) }); i >= 0 {
 				tables |= 1 << i
 			}
 			return nil
@@ -97,9 +101,13 @@ func (m *Mirror) tablesOf(ctx context.Context, e *entry) (tables kindSet, err er
 	return tables, err
 }
 
+func (m *Mirror) originOf(e *entry) origin {
+	return origin{e.id.String(), e.name, strings.TrimPrefix(e.version, "Wazuh "), e.ip, m.Cluster, m.Node}
+}
+
 // readTable returns the documents of a table, unless the agent is busy synchronising it.
 func (m *Mirror) readTable(ctx context.Context, e *entry, t *target, mayBeBusy bool) (s snapshot, busy bool, err error) {
-	from := origin{e.id.String(), e.name, strings.TrimPrefix(e.version, "Wazuh "), e.ip, m.Cluster, m.Node}
+	from := m.originOf(e)
 	err = m.Databases.Read(ctx, e.id, func(c *sqlitedb.Conn) (err error) {
 		if mayBeBusy {
 			if busy, err = agenttable.IsSynchronising(c, t.table); busy || err != nil {
@@ -126,14 +134,19 @@ func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot, 
 		missing[d.id] = d.source
 	}
 	var stale []document
-	mayReplace := e.removed || e.synced.has(i)
+	mayReplace := e.removed || e.synced.has(i) || i == findingsAt // the Scanner knows whether its facts are current
+	since := time.Now()
 	err = t.each(ctx, e.id.String(), func(id string, source []byte) {
 		wanted, ok := missing[id]
+		if i == findingsAt {
+			m.Pacer.Rest(ctx, &since)
+			copy(detectionTime(wanted), detectionTime(source))
+		}
 		if ok && bytes.Equal(source, wanted) {
 			missing[id] = nil
 			return
 		}
-		if !ok {
+		if !ok && (s.keeps == nil || !s.keeps(source)) {
 			stale = append(stale, document{id: id})
 		}
 		held = held || isInDoubt || !mayReplace && m.isForeign(source)
@@ -151,6 +164,9 @@ func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot, 
 	}
 	changes := append(slices.DeleteFunc(s.documents, func(d document) bool { return missing[d.id] == nil }), stale...)
 	return false, t.write(ctx, changes, func(d document, refusal *opensearch.Error) {
+		if i == findingsAt {
+			m.Pacer.Rest(ctx, &since)
+		}
 		if refusal == nil {
 			m.count(e, t, d)
 			return

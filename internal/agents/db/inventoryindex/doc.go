@@ -1,5 +1,6 @@
 // Package inventoryindex keeps the indices wazuh-states-inventory-* equal to the agents'
-// databases (docs/internals/agent-tables.md#the-inventory-in-the-indexer).
+// databases (docs/internals/agent-tables.md#the-inventory-in-the-indexer). It keeps
+// wazuh-states-vulnerabilities-* equal to the findings of a [Scanner] in the same way.
 //
 // It queues no changes. A change only marks the agent's table, and a later round compares
 // that table with the agent's documents. All tables are also compared after a start, in a

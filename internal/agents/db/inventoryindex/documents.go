@@ -31,6 +31,9 @@ type snapshot struct {
 	documents []document
 	excess    int    // rows beyond maxTableBytes
 	digest    uint64 // of the documents; never 0
+
+	// keeps reports whether a stored document stays although the snapshot lacks it. It may be nil.
+	keeps func(stored []byte) bool
 }
 
 var seed = maphash.MakeSeed()
@@ -38,35 +41,18 @@ var seed = maphash.MakeSeed()
 // read returns the documents of an agent's table. They have only the fields for which
 // accepts returns true.
 func (k *kind) read(c *sqlitedb.Conn, from origin, accepts func(path string) bool) (s snapshot, err error) {
-	var filled []field
+	r := k.newRenderer(accepts)
 	query := "SELECT " + k.key
-	for _, f := range k.fields {
-		if f.column != "" {
-			filled, query = append(filled, f), query+", "+f.column
-		}
+	for _, f := range r.fields {
+		query += ", " + f.column
 	}
 	size, ids := 0, map[string]bool{}
-	var out objectWriter
 	err = sqlitedb.SelectOnce(c, query+" FROM "+k.table, func(row *sqlitedb.Stmt) error {
 		if size > maxTableBytes {
 			s.excess++
 			return nil
 		}
-		d := document{id: from.id + "_" + row.ColumnText(0)}
-		var value []byte
-		for i, f := range filled {
-			var fits bool
-			value, fits = f.appendValue(value[:0], row.ColumnText(i+1))
-			if len(value) > 0 && accepts(f.path) {
-				out.add(f.path, value)
-			} else if len(value) > 0 {
-				fits = false
-			}
-			if !fits {
-				d.leftOut = append(d.leftOut, f.path)
-			}
-		}
-		d.source = out.finish()
+		d := r.render(from.id+"_"+row.ColumnText(0), func(i int) string { return row.ColumnText(i + 1) })
 		// Agents before 4.2 send no item_id, and some later ones repeat it.
 		if d.id == from.id+"_" || ids[d.id] || len(d.id) > maxIDBytes || !utf8.ValidString(d.id) {
 			sum := sha256.Sum256(append([]byte(d.id), d.source...))
@@ -81,6 +67,46 @@ func (k *kind) read(c *sqlitedb.Conn, from origin, accepts func(path string) boo
 	}, from.id, from.name, from.version, from.ip, from.cluster, from.node)
 	s.digest |= 1
 	return s, err
+}
+
+// renderer writes the documents of one index.
+type renderer struct {
+	fields     []field // only fields with a column
+	isAccepted []bool  // by the index, for each field
+	out        objectWriter
+	value      []byte
+}
+
+func (k *kind) newRenderer(accepts func(path string) bool) *renderer {
+	r := new(renderer)
+	for _, f := range k.fields {
+		if f.column != "" {
+			r.fields = append(r.fields, f)
+			r.isAccepted = append(r.isAccepted, accepts(f.path))
+		}
+	}
+	return r
+}
+
+// render returns a document. text returns the value of r.fields[i].
+func (r *renderer) render(id string, text func(i int) string) document {
+	d := document{id: id}
+	for i, f := range r.fields {
+		var fits bool
+		r.value, fits = f.appendValue(r.value[:0], text(i))
+		switch {
+		case len(r.value) == 0:
+		case r.isAccepted[i]:
+			r.out.add(f.path, r.value)
+		default:
+			fits = false
+		}
+		if !fits {
+			d.leftOut = append(d.leftOut, f.path)
+		}
+	}
+	d.source = r.out.finish()
+	return d
 }
 
 // mapping returns the definition of a new index.

@@ -103,7 +103,7 @@ func decode(t *testing.T, text []byte) (object map[string]any) {
 }
 
 func TestRead_EveryKind(t *testing.T) {
-	for _, k := range kinds {
+	for _, k := range kinds[:findingsAt] {
 		sample := samples[k.name]
 		d := snapshotOf(t, k.name, insert(sample.table, sample.row)).documents[0]
 		want := `{"agent":{"id":"007","name":"web","version":"v4.14.0"},
@@ -178,7 +178,7 @@ func FuzzAppendValue(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, of := range []*fieldType{keyword.list(","), address.list(","), date, boolean, fraction, short, wordCount} {
+		for _, of := range []*fieldType{keyword.list(","), address.list(","), date, boolean, fraction, float, short, wordCount} {
 			if value, _ := of.appendValue(nil, text); len(value) > 0 && (!json.Valid(value) || !utf8.Valid(value)) {
 				t.Errorf("%s: %s", of.mapping, value)
 			}
@@ -189,14 +189,18 @@ func FuzzAppendValue(f *testing.F) {
 func TestMapping_HasWazuhsFields(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(need.Recordings.Require(t), "data/indexer/state-fields.tsv"))
 	check.Must(t, err)
-	want := slices.DeleteFunc(strings.Split(string(text), "\n"), func(line string) bool { return !strings.Contains(line, "-inventory-") })
+	want := slices.DeleteFunc(strings.Split(string(text), "\n"), func(line string) bool { return !strings.Contains(line, "wazuh-states-") })
 	var got []string
 	for _, k := range kinds {
 		var index struct{ Mappings property }
 		text, err := json.Marshal(k.mapping())
 		check.Must(t, err, json.Unmarshal(text, &index))
+		pattern := "wazuh-states-inventory-" + k.name + "*"
+		if k.name == findingsKind.name {
+			pattern = "wazuh-states-vulnerabilities-*"
+		}
 		for _, f := range k.fields {
-			got = append(got, "wazuh-states-inventory-"+k.name+"*\t"+f.path+"\t"+index.Mappings.at(f.path).Type)
+			got = append(got, pattern+"\t"+f.path+"\t"+index.Mappings.at(f.path).Type)
 		}
 	}
 	if diff := cmp.Diff(slices.Sorted(slices.Values(want)), slices.Sorted(slices.Values(got))); diff != "" {

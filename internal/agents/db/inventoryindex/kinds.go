@@ -23,11 +23,18 @@ type field struct {
 // kindSet has bit i set for kinds[i].
 type kindSet uint16
 
-const allKinds kindSet = 1<<len(kinds) - 1
+const (
+	// findingsAt is the position of findingsKind in kinds.
+	findingsAt = len(kinds) - 1
+
+	findingsBit kindSet = 1 << findingsAt
+	tableKinds          = findingsBit - 1
+	allKinds            = tableKinds | findingsBit
+)
 
 func (s kindSet) has(i int) bool { return s&(1<<i) != 0 }
 
-// common are the fields of every document. Their columns are the members of an [origin].
+// common are the fields of every table's documents. Their columns are the members of an [origin].
 var common = slices.Concat(
 	fields(keyword, `agent.id=?1 agent.name=?2 agent.version=?3 agent.host.architecture=
 		wazuh.cluster.name=?5 wazuh.cluster.node=?6 wazuh.schema.version='1.0'`),
@@ -113,6 +120,8 @@ var kinds = [...]kind{
 		fields(keyword.list(","), "package.permissions"), fields(date, "package.installed"),
 		fields(boolean, `browser.profile.referenced package.autoupdate package.enabled package.from_webstore package.persistent
 			package.visible`)),
+
+	findingsKind,
 }
 
 // fields parses a list of PATH=COLUMN. Without the equals sign, the column is the path with
@@ -130,7 +139,12 @@ func fields(t *fieldType, list string) (all []field) {
 
 // newKind returns a kind with the common fields and its own.
 func newKind(name, table, key string, own ...[]field) kind {
-	k := kind{name, table, key, slices.Concat(slices.Concat(own...), common)}
-	slices.SortFunc(k.fields, func(a, b field) int { return strings.Compare(a.path, b.path) })
-	return k
+	return kind{name, table, key, sorted(slices.Concat(own...), common)}
+}
+
+// sorted joins lists of fields, and sorts them by path.
+func sorted(lists ...[]field) []field {
+	all := slices.Concat(lists...)
+	slices.SortFunc(all, func(a, b field) int { return strings.Compare(a.path, b.path) })
+	return all
 }

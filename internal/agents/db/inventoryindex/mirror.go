@@ -19,6 +19,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/opensearch"
+	"testudo/internal/platform/pace"
 	"testudo/internal/platform/status"
 )
 
@@ -45,6 +46,12 @@ type Config struct {
 	// Doubt returns the parts of an agent's data that may be incomplete or outdated. It may be nil.
 	Doubt func(agent.ID) agenttable.Parts
 
+	SkipsTables bool // leave the indices of the inventory alone
+
+	Scanner         Scanner     // nil leaves the index of vulnerabilities alone
+	FindingsCluster string      // replaces Cluster for that index
+	Pacer           *pace.Pacer // paces the work on that index
+
 	Log    *slog.Logger
 	Health *status.Board
 }
@@ -64,10 +71,14 @@ type Mirror struct {
 	mu     sync.Mutex
 	marks  map[agent.ID]mark // since the last round; only registered agents get one
 	status Status
+	isIdle bool // no kind is turned on
 }
 
 // mark says which tables an agent has changed, and which of them in a synchronisation.
-type mark struct{ changed, synced kindSet }
+type mark struct {
+	changed, synced kindSet
+	isFromAgent     bool
+}
 
 // target is an index with its retries, so that one blocked index doesn't stop the others.
 type target struct {
@@ -83,7 +94,11 @@ type target struct {
 func New(c Config) *Mirror {
 	m := &Mirror{Config: c, marks: map[agent.ID]mark{}, status: Status{LeftOut: map[string]uint64{}}}
 	m.entries, m.waiting = map[agent.ID]*entry{}, map[agent.ID]*entry{}
-	for i := range kinds {
+	m.isIdle = c.SkipsTables
+	if !c.SkipsTables {
+		m.active = tableKinds
+	}
+	for i := range findingsAt {
 		name := "wazuh-states-inventory-" + kinds[i].name + "-" + strings.ToLower(c.Cluster)
 		m.targets[i].index = index{kind: &kinds[i], name: name, client: c.Client}
 	}
@@ -117,10 +132,14 @@ func (m *Mirror) MarkConfirmed(id agent.ID, parts agenttable.Parts) {
 func (m *Mirror) mark(id agent.ID, set kindSet, isSynced bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.isIdle {
+		return
+	}
 	marked := m.marks[id]
+	marked.isFromAgent = true
 	marked.changed |= set
 	if isSynced {
-		marked.synced |= set
+		marked.synced |= set & tableKinds
 	}
 	m.marks[id] = marked
 }
@@ -128,8 +147,21 @@ func (m *Mirror) mark(id agent.ID, set kindSet, isSynced bool) {
 // Run compares tables and indices in rounds until ctx ends.
 func (m *Mirror) Run(ctx context.Context) error {
 	defer m.Client.Close()
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	if m.Scanner != nil {
+		watching.Go(func() { m.Scanner.Watch(ctx, m.markFindings) })
+	}
 	for lifecycle.Sleep(ctx, roundPause) {
-		m.round(ctx, time.Now())
+		switched := m.followScanner()
+		if m.active != 0 {
+			m.round(ctx, time.Now())
+			continue
+		}
+		select {
+		case <-ctx.Done():
+		case <-switched:
+		}
 	}
 	return nil
 }
@@ -142,13 +174,17 @@ func (m *Mirror) round(ctx context.Context, now time.Time) {
 	var group errgroup.Group
 	group.SetLimit(parallel)
 	chosen := m.choose(now, ready)
-	for _, e := range m.keepOwn(ctx, now, chosen) {
+	own := m.keepOwn(ctx, now, chosen)
+	for _, e := range own {
 		group.Go(func() error {
 			m.compareAgent(ctx, now, e, ready)
 			return nil
 		})
 	}
 	_ = group.Wait() // the comparisons record their errors
+	if ready.has(findingsAt) {
+		m.compareFindings(ctx, now, own)
+	}
 	m.release(chosen)
 	for i := range m.targets {
 		switch t := &m.targets[i]; {
@@ -170,7 +206,7 @@ func (m *Mirror) prepare(ctx context.Context, now time.Time) (ready kindSet) {
 	var renewed kindSet
 	for i := range m.targets {
 		t := &m.targets[i]
-		if now.Before(t.inspectAt) && t.err != nil {
+		if !m.active.has(i) || now.Before(t.inspectAt) && t.err != nil {
 			continue
 		}
 		if !now.Before(t.inspectAt) {

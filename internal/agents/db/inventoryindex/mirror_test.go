@@ -306,7 +306,7 @@ func TestChoose_BoundsARoundAndPrefersChanges(t *testing.T) {
 	for id := range agent.ID(100_000) {
 		m.enqueue(m.entry(id), allKinds)
 	}
-	m.marks[7] = mark{changed: 1}
+	m.marks[7] = mark{changed: 1, isFromAgent: true}
 	m.takeMarks(start)
 	urgent := 0
 	chosen := m.choose(start, allKinds)

@@ -54,10 +54,13 @@ type Status struct {
 	Error         string            `json:"error,omitempty"`
 }
 
-// Status returns the current state.
+// Status returns the current state, or nil while no index is turned on.
 func (m *Mirror) Status() *Status {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.isIdle {
+		return nil
+	}
 	s := m.status
 	s.LeftOut = maps.Clone(s.LeftOut)
 	return &s
@@ -113,9 +116,12 @@ func (m *Mirror) report() {
 	for i := range m.targets {
 		if t := &m.targets[i]; t.err != nil && problem == "" {
 			problem, remedy = t.name+": "+t.err.Error(), opensearch.Remedy(t.err)
-			if errors.Is(t.err, errMapping) {
+			switch {
+			case errors.Is(t.err, errMapping):
 				remedy = "Delete the index; " + rebuild
-			} else if t.uuid == "" { // an enabled <indexer> turns the inventory on unasked
+			case t.uuid == "" && i == findingsAt:
+				remedy += " To do without this index, set vulnerabilities.index to false in " + layout.Settings + "."
+			case t.uuid == "": // an enabled <indexer> turns the inventory on unasked
 				remedy += " To do without these indices, set indexer.inventory to false in " + layout.Settings + "."
 			}
 		}
@@ -138,5 +144,5 @@ func (m *Mirror) report() {
 	set(condRefused, s.AgentsRefused > 0, fmt.Sprintf("The indexer lacks rows of the inventory of %d agents; last: %s", s.AgentsRefused, s.LastRefusal),
 		"If the index has a wrong mapping, delete it; "+rebuild)
 	set(condUnknown, m.master && m.unknown > 0, fmt.Sprintf("The indexer has the inventory of %d agents that this master has never had; it is kept, because it may be another cluster's.", m.unknown),
-		"Restore client.keys if it was lost, and give each cluster its own name. Otherwise delete the indices wazuh-states-inventory-*; "+rebuild)
+		"Restore client.keys if it was lost, and give each cluster its own name. Otherwise delete the indices wazuh-states-*; "+rebuild)
 }

@@ -27,6 +27,7 @@ var (
 	date     = &fieldType{mapping: `{"type":"date"}`, convert: appendDate}
 	boolean  = &fieldType{mapping: `{"type":"boolean"}`, convert: appendBoolean}
 	fraction = &fieldType{mapping: `{"type":"scaled_float","scaling_factor":100}`, convert: appendFraction}
+	float    = &fieldType{mapping: `{"type":"float"}`, convert: appendFloat}
 	short    = integers("short", math.MinInt16, math.MaxInt16)
 	integer  = integers("integer", math.MinInt32, math.MaxInt32)
 	long     = integers("long", math.MinInt64, math.MaxInt64)
@@ -94,6 +95,13 @@ func appendFraction(dst []byte, text string) ([]byte, bool) {
 	return dst, false
 }
 
+func appendFloat(dst []byte, text string) ([]byte, bool) {
+	if f, err := strconv.ParseFloat(text, 32); err == nil && math.Abs(f) <= math.MaxFloat32 {
+		return strconv.AppendFloat(dst, f, 'f', -1, 32), true
+	}
+	return dst, false
+}
+
 // appendBoolean takes a negative number for "unknown".
 func appendBoolean(dst []byte, text string) ([]byte, bool) {
 	n, err := strconv.ParseInt(text, 10, 64)
@@ -115,6 +123,9 @@ func appendAddress(dst []byte, text string) ([]byte, bool) {
 	return append(ip.WithZone("").AppendTo(append(dst, '"')), '"'), true
 }
 
+// storedDate is the layout of a time in a document.
+const storedDate = `"2006-01-02T15:04:05.000Z"`
+
 // dateLayouts are the forms of agents' times, apart from Unix seconds. A time without a
 // zone is in UTC.
 var dateLayouts = []string{"2006/01/02 15:04:05", time.RFC3339, "2006-01-02T15:04:05", time.DateTime, time.DateOnly, "2006/01/02", "20060102"}
@@ -135,5 +146,5 @@ func appendDate(dst []byte, text string) ([]byte, bool) {
 	if !found || at.Unix() >= yearTenThousand {
 		return dst, false
 	}
-	return at.UTC().AppendFormat(dst, `"2006-01-02T15:04:05.000Z"`), true
+	return at.UTC().AppendFormat(dst, storedDate), true
 }

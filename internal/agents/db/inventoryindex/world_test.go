@@ -153,6 +153,7 @@ func (n *testNode) after(d time.Duration) {
 	for _, e := range n.entries {
 		e.notBefore = time.Time{}
 	}
+	n.followScanner()
 	n.round(n.Context(), n.now)
 }
 
