@@ -125,6 +125,7 @@ func newDatabase(ctx context.Context, b *base, roles *roleSwitch, disconnected f
 	db.maintain(b, roles, disconnected)
 	db.useEmbedded(b)
 	db.keepStays(b)
+	db.keepHosts(b)
 	return db, nil
 }
 

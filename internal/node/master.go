@@ -105,6 +105,7 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	}
 	agents := s.masterAgents(r)
 	agents = append(agents, s.db.stays.masterEnd(s.base, r)...)
+	agents = append(agents, s.masterHosts(r))
 	if r.master.keySync != nil {
 		agents = append(agents, r.master.keySync)
 	}

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/localsock"
+	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/drops"
@@ -56,6 +57,7 @@ type role struct {
 	commands  localsock.Commands
 	nodeNames func(context.Context) ([]string, error) // returns the names of the master and the connected workers
 	survey    *survey.Service
+	hosts     fleetapi.Hosts
 	section   func() *config.Cluster
 
 	life    context.Context // ends when the role stops taking calls

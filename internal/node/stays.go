@@ -49,6 +49,7 @@ func (db *database) keepStays(b *base) {
 		},
 		Earlier: db.store.KeepalivesAt(name), LastKeepalive: db.store.LastKeepalive,
 		Confirmed: func(id agent.ID, parts agenttable.Parts) {
+			db.hosts.Confirm(id, parts)
 			if mirror := db.mirror.Load(); mirror != nil {
 				mirror.MarkConfirmed(id, parts)
 			}

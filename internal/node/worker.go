@@ -73,13 +73,14 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 	s.stepDown(ctx)
 	s.workerFiles(r)
 	r.worker.settings = settings.NewWorker(s.files.settings, r.health)
+	hosts := s.workerHosts(r)
 	api, err := s.workerAPI(r)
 	if err != nil {
 		return err
 	}
 	agents := s.workerAgents(r.worker)
 	agents = append(agents, s.db.stays.workerEnd()...)
-	agents = append(agents, s.workerUsedIDs(r))
+	agents = append(agents, s.workerUsedIDs(r), hosts)
 	if r.worker.keySync != nil {
 		agents = append(agents, r.worker.keySync)
 	}

@@ -31,6 +31,11 @@ type System struct {
 	Architecture   string
 }
 
+// Fields returns all fields, in their order. Nodes exchange them in this order.
+func (s *System) Fields() [9]*string {
+	return [...]*string{&s.Platform, &s.Name, &s.Version, &s.Major, &s.Minor, &s.Build, &s.DisplayVersion, &s.Kernel, &s.Architecture}
+}
+
 // Package is one installed package. Blank values are empty.
 type Package struct {
 	Name, Version, Architecture string
@@ -57,6 +62,7 @@ type Check struct {
 // Host holds the facts of one agent. It never changes. Equal values of all hosts share their memory.
 type Host struct {
 	ID       agent.ID
+	Revision uint64 // differs between any two Hosts that a node has read
 	System   System
 	Packages []unique.Handle[Package] // sorted by name, without duplicates
 	Ports    []unique.Handle[Port]
@@ -77,7 +83,29 @@ const (
 	InDoubt            // it is synchronising them, as after a move
 	NodeAbsent         // its node doesn't answer
 	NodeUnable         // its node runs Wazuh or an earlier Testudo
+	Oversized          // its facts exceed a limit, so some are left out
+	Elsewhere          // a worker answers, and the agent isn't its own
 )
+
+var reasons = [...]string{
+	NeverConnected: "it hasn't connected yet",
+	NotReported:    "it hasn't reported this inventory",
+	Unread:         "its node is still reading its inventory",
+	Unreadable:     "its node can't read its database",
+	InDoubt:        "its inventory isn't synchronised yet",
+	NodeAbsent:     "its node doesn't answer",
+	NodeUnable:     "its node runs Wazuh's database or an earlier Testudo",
+	Oversized:      "its inventory exceeds a size limit",
+	Elsewhere:      "it isn't at this worker, and the master can't answer",
+}
+
+// String returns the reason for users, as a clause about the agent. It is empty for NoGap.
+func (g Gap) String() string {
+	if int(g) >= len(reasons) {
+		return "its node gives a reason that this version doesn't know"
+	}
+	return reasons[g]
+}
 
 // Entry is the knowledge about one agent and one topic.
 type Entry struct {

@@ -50,6 +50,7 @@ func (s *Store) post(ctx context.Context, id agent.ID, text string) error {
 			f.queue = append(f.queue, c)
 			s.addLocked(f, c)
 			s.applyLocked(f, check)
+			s.announceCommand(id, text, Written)
 			return nil
 		}
 		f.awaited = f.locked
@@ -118,7 +119,7 @@ func (s *Store) Query(ctx context.Context, id agent.ID, text string) (reply stri
 	fillsCache := check.IsQuery() && f.db == nil
 	err = s.attempt(ctx, f, func() (err error) {
 		if err = s.catchUp(ctx, f); err == nil {
-			reply, err = s.run(f, c)
+			reply, err = s.runAndAnnounce(f, c)
 		}
 		if err == nil && fillsCache && strings.HasPrefix(reply, "ok") {
 			err = s.cacheResults(f)
@@ -161,7 +162,7 @@ func (s *Store) Exec(ctx context.Context, id agent.ID, text string) (reply strin
 		if err = s.catchUp(ctx, f); err != nil {
 			return err
 		}
-		if reply, err = s.run(f, command{text: text, arrived: time.Now()}); err != nil {
+		if reply, err = s.runAndAnnounce(f, command{text: text, arrived: time.Now()}); err != nil {
 			return err
 		}
 		return s.commit(f)

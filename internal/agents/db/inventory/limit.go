@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
 )
@@ -24,9 +25,9 @@ var condFull = status.Declaration{
 	Title:    "An agent's database is full",
 }
 
-// atLimit reports whether a file has reached Options.FileBytes.
-func (s *Store) atLimit(f *file) bool {
-	st, _ := readStamp(s.path(f.id))
+// IsFull reports whether an agent's database has reached Options.FileBytes.
+func (s *Store) IsFull(id agent.ID) bool {
+	st, _ := readStamp(s.path(id))
 	return s.o.FileBytes > 0 && st.size >= s.o.FileBytes
 }
 

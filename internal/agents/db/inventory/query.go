@@ -47,6 +47,7 @@ func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte,
 			return ErrWriteRefused
 		}
 		s.forgetResults(f)
+		s.announce(id, agenttable.AllParts, Written)
 		return f.db.Write(ctx, run)
 	})
 	if err != nil {
@@ -80,6 +81,7 @@ func (s *Store) Import(ctx context.Context, id agent.ID, parts agenttable.Parts,
 			return errReadOnly
 		}
 		s.forgetResults(f)
+		s.announce(id, parts, Written)
 		return f.db.Write(ctx, func(c *sqlitedb.Conn) error { return parts.Import(c, v, rows) })
 	})
 	return v, err

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/installation/agent"
 )
 
@@ -60,11 +61,14 @@ func (s *Store) checkStamp(f *file) {
 	f.stamp = nil
 	switch now, exists := readStamp(s.path(f.id)); {
 	case isOpen && now.inode != was.inode: // no warning needed: sqlitedb rebuilds the file and logs it
+		s.announce(f.id, agenttable.AllParts, Written)
 	case !isOpen && !exists:
 		s.forgetResults(f)
+		s.announce(f.id, agenttable.AllParts, Deleted)
 		s.o.Log.Warn("The database of an agent was deleted; its inventory is missing until the agent sends it again.", "file", s.path(f.id))
 	case was != stamp{} && now != was:
 		s.forgetResults(f)
+		s.announce(f.id, agenttable.AllParts, Written)
 		s.o.Log.Warn("The database of an agent was changed by another program; its earlier inventory may be lost.", "file", s.path(f.id))
 	}
 }

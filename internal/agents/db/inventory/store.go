@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -78,6 +79,7 @@ type Options struct {
 type Store struct {
 	o        Options
 	template template
+	observer atomic.Pointer[Observer]
 
 	closing context.Context // ends when Close begins
 	stop    context.CancelFunc

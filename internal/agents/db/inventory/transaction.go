@@ -128,7 +128,7 @@ func (s *Store) begin(ctx context.Context, f *file) (err error) {
 	if f.isReadOnly() {
 		return errReadOnly
 	}
-	f.full = s.atLimit(f)
+	f.full = s.IsFull(f.id)
 	if f.tx, err = f.db.Begin(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}

@@ -221,6 +221,7 @@ func (s *Store) closeIfUnusable(ctx context.Context, f *file, cause error) bool 
 	s.closeFile(f)
 	s.forgetResults(f)
 	f.stamp = nil
+	s.announce(f.id, agenttable.AllParts, Written)
 	if damaged {
 		aside := s.path(f.id) + damagedSuffix
 		if err := sqlitedb.Rename(s.path(f.id), aside); err != nil {

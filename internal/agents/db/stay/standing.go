@@ -49,6 +49,12 @@ func (k *Keeper) Doubt(id agent.ID) agenttable.Parts {
 	return own.Doubt
 }
 
+// HasLeft reports whether another node has had the agent since its last message here.
+func (k *Keeper) HasLeft(id agent.ID) bool {
+	own, _, _ := k.current(id)
+	return own.hasLeft()
+}
+
 func timeOf(milliseconds int64) time.Time {
 	if milliseconds == 0 {
 		return time.Time{}

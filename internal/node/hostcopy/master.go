@@ -1,0 +1,220 @@
+package hostcopy
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/agents/db/hostfacts"
+	"testudo/internal/agents/vulnerability/finding"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/pace"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	// replyTimeout covers hostfacts.Patience, and the two seconds for which a worker may wait for another.
+	replyTimeout = 5 * time.Second
+	// probeTimeout is the wait for a worker whose last request has failed.
+	probeTimeout = 500 * time.Millisecond
+	// copyTime is the time after which a question asks for no further page.
+	copyTime = 4 * time.Second
+
+	aheadPause = 10 * time.Second // the least pause between two rounds of copying ahead
+	aheadRest  = 20               // the pause is also this many times as long as the round
+	prunePause = time.Hour
+)
+
+// MasterConfig configures a Master.
+type MasterConfig struct {
+	Name string
+	Own  Source
+	// Agents lists all agents with their nodes.
+	Agents func(context.Context) (ids []agent.ID, nodes []string)
+	// Holder returns a number that changes when an agent is removed, or its id goes to another. It must be fast.
+	Holder   func(agent.ID) uint64
+	Scanning *finding.Current
+	Pacer    *pace.Pacer
+	Log      *slog.Logger
+}
+
+// Master is the master's end. It is safe for concurrent use.
+type Master struct {
+	c        MasterConfig
+	copies   *copies
+	pool     hostfacts.Pool
+	failures logging.Recurring
+
+	mu      sync.Mutex
+	workers map[string]*link
+}
+
+// link is the connection to one worker.
+type link struct {
+	*session.Session
+	open      chan struct{} // has an element for each request under way
+	hasFailed atomic.Bool
+}
+
+// NewMaster returns a Master without copies. The caller must call Run.
+func NewMaster(c MasterConfig) *Master {
+	c.Log = logging.OrDiscard(c.Log)
+	return &Master{c: c, copies: newCopies(c.Holder), workers: map[string]*link{}}
+}
+
+// Offer implements member.Exchange.
+func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	mux.Offer(feature)
+	return func(ctx context.Context) {
+		l := &link{Session: s, open: make(chan struct{}, maxOpen)}
+		m.mu.Lock()
+		m.workers[s.Name()] = l
+		m.mu.Unlock()
+		<-ctx.Done()
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if m.workers[s.Name()] == l {
+			delete(m.workers, s.Name())
+		}
+	}
+}
+
+// Entries implements fleetapi.Hosts.
+func (m *Master) Entries(ctx context.Context, topic hostfacts.Topics, ids []agent.ID, nodes []string) []hostfacts.Entry {
+	return m.gather(ctx, topic, ids, nodes, time.Now().Add(hostfacts.Patience))
+}
+
+// gather asks each agent's node, and no other. The nodes read databases until the deadline.
+func (m *Master) gather(ctx context.Context, topic hostfacts.Topics, ids []agent.ID, nodes []string, deadline time.Time) []hostfacts.Entry {
+	entries := make([]hostfacts.Entry, len(ids))
+	var asking sync.WaitGroup
+	for node, b := range byNode(ids, nodes, m.c.Name) {
+		asking.Go(func() {
+			holders := m.copies.holders(b.ids)
+			found := m.askNode(ctx, node, topic, b.ids, deadline)
+			m.copies.merge(topic, node, b.ids, holders, found)
+			b.place(entries, found)
+		})
+	}
+	asking.Wait()
+	return entries
+}
+
+func (m *Master) askNode(ctx context.Context, node string, topic hostfacts.Topics, ids []agent.ID, deadline time.Time) []hostfacts.Entry {
+	m.mu.Lock()
+	l := m.workers[node]
+	m.mu.Unlock()
+	switch {
+	case node == m.c.Name:
+		return m.c.Own.entries(ctx, topic, ids, deadline)
+	case node == "":
+		return padded(nil, len(ids), hostfacts.NeverConnected)
+	case l == nil || l.isHanging(ctx):
+		return padded(nil, len(ids), hostfacts.NodeAbsent)
+	case !l.PeerHas(feature):
+		return padded(nil, len(ids), hostfacts.NodeUnable)
+	}
+	entries := make([]hostfacts.Entry, 0, len(ids))
+	for began := time.Now(); len(entries) < len(ids) && time.Since(began) < copyTime; {
+		rest := ids[len(entries):]
+		page, err := m.askPage(ctx, l, request{topic: topic, patience: time.Until(deadline), ids: rest[:min(len(rest), pageAgents)]})
+		if err != nil {
+			m.noteFailure(ctx, l, err)
+			return padded(entries, len(ids), hostfacts.NodeAbsent)
+		}
+		entries = append(entries, page...)
+	}
+	return padded(entries, len(ids), hostfacts.Unread)
+}
+
+// askPage completes the request with the revisions of the copies, and returns the entries of its first agents.
+func (m *Master) askPage(ctx context.Context, l *link, q request) ([]hostfacts.Entry, error) {
+	known := m.copies.hostsFrom(q.topic, l.Name(), q.ids)
+	q.revisions = make([]uint64, len(known))
+	for i, h := range known {
+		if h != nil {
+			q.revisions[i] = h.Revision
+		}
+	}
+	reply, err := l.ask(ctx, q, replyTimeout)
+	if err != nil {
+		return nil, err
+	}
+	entries, err := decodeReply(reply, q.ids, known)
+	if err != nil {
+		return nil, err
+	}
+	hasRoom := sync.OnceValue(func() bool { return m.copies.admit(l.Name(), len(reply)) })
+	for i, e := range entries {
+		switch {
+		case e.Host == nil, e.Host == known[i]:
+		case hasRoom():
+			m.pool.Share(e.Host)
+		default:
+			entries[i] = hostfacts.Entry{Gap: hostfacts.Oversized}
+		}
+	}
+	return entries, nil
+}
+
+func (m *Master) noteFailure(ctx context.Context, l *link, err error) {
+	if ctx.Err() != nil {
+		return
+	}
+	l.hasFailed.Store(true)
+	m.failures.Fail(m.c.Log, slog.LevelInfo, "A worker doesn't send its agents' inventory; answers about the fleet name these agents until it does.",
+		slog.String("node", l.Name()), slog.String("error", logging.Quote(err.Error())))
+}
+
+func (l *link) ask(ctx context.Context, q request, timeout time.Duration) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	select {
+	case l.open <- struct{}{}:
+		defer func() { <-l.open }()
+		return l.Request(ctx, command, q.encode())
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// isHanging sends an empty request to a worker that has failed, so that only one question waits long for it.
+func (l *link) isHanging(ctx context.Context) bool {
+	if !l.hasFailed.Load() {
+		return false
+	}
+	_, err := l.ask(ctx, request{topic: hostfacts.Software}, probeTimeout)
+	l.hasFailed.Store(err != nil)
+	return err != nil
+}
+
+// Run drops unneeded copies until ctx ends. While scanning is on, it also copies the agents' Software
+// ahead of the questions.
+func (m *Master) Run(ctx context.Context) error {
+	for ctx.Err() == nil {
+		state, pause := m.c.Scanning.State(), prunePause
+		began := time.Now()
+		m.copies.prune()
+		if state.Matcher != nil {
+			m.copyAhead(ctx)
+			pause = aheadPause + min(aheadRest*time.Since(began), time.Minute).Truncate(aheadPause)
+		}
+		wakeup.WaitUntil(ctx, state.Changed, lifecycle.Tick(pause))
+	}
+	return nil
+}
+
+func (m *Master) copyAhead(ctx context.Context) {
+	ids, nodes := m.c.Agents(ctx)
+	since := time.Now()
+	for from := 0; from < len(ids) && ctx.Err() == nil; from += pageAgents {
+		to := min(from+pageAgents, len(ids))
+		m.gather(ctx, hostfacts.Software, ids[from:to], nodes[from:to], time.Now())
+		m.c.Pacer.Rest(ctx, &since)
+	}
+}
