@@ -60,6 +60,10 @@ tags:
     description: >-
       The alerts and archived events of all nodes, limited to the agents that the user may read.
       Only Testudo has these operations.
+  - name: Fleet
+    description: >-
+      The vulnerabilities, packages, ports, systems and policy results of all agents at once. Each
+      answer names the agents that it lacks. Only Testudo has these operations.
   - name: Groups
     description: Groups of agents, and the files that their agents receive.
   - name: Ciscat
@@ -4151,6 +4155,564 @@ paths:
             filters:
               members: {title, description, rationale, remediation, command, reason, file, process, directory, registry, references, result, condition}
 
+  /fleet/checks:
+    get:
+      operationId: listFleetChecks
+      tags: [Fleet]
+      summary: List the policy checks that fail
+      description: One row for each check that fails somewhere. Those that fail most come first.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/agents_list"
+        - $ref: "#/components/parameters/fleet_group"
+        - $ref: "#/components/parameters/fleet_system"
+        - $ref: "#/components/parameters/fleet_match"
+        - $ref: "#/components/parameters/fleet_policy"
+        - $ref: "#/components/parameters/fleet_check"
+        - $ref: "#/components/parameters/fleet_offset"
+        - $ref: "#/components/parameters/fleet_limit"
+        - $ref: "#/components/parameters/fleet_after"
+        - $ref: "#/components/parameters/fleet_unranked"
+        - $ref: "#/components/parameters/fleet_name_all"
+        - $ref: "#/components/parameters/fleet_format"
+      responses:
+        "200": {$ref: "#/components/responses/FleetCheckAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["sca:read"]
+      x-errors: [1701, 1710, 2098, 4000]
+      x-calls:
+        - function: testudo.fleet.get_checks
+          type: local_master
+          arguments: {agent_list: agents_list, group, system, match, policy, check, offset, limit, after, unranked, name_all}
+
+  /fleet/checks/agents:
+    get:
+      operationId: listCheckAgents
+      tags: [Fleet]
+      summary: List where policy checks fail
+      description: One row for each agent and failed check, by agent.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/agents_list"
+        - $ref: "#/components/parameters/fleet_group"
+        - $ref: "#/components/parameters/fleet_system"
+        - $ref: "#/components/parameters/fleet_match"
+        - $ref: "#/components/parameters/fleet_policy"
+        - $ref: "#/components/parameters/fleet_check"
+        - $ref: "#/components/parameters/fleet_offset"
+        - $ref: "#/components/parameters/fleet_limit"
+        - $ref: "#/components/parameters/fleet_after"
+        - $ref: "#/components/parameters/fleet_unranked"
+        - $ref: "#/components/parameters/fleet_name_all"
+        - $ref: "#/components/parameters/fleet_format"
+      responses:
+        "200": {$ref: "#/components/responses/FleetAgentCheckAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["sca:read"]
+      x-errors: [1701, 1710, 2098, 4000]
+      x-calls:
+        - function: testudo.fleet.get_check_agents
+          type: local_master
+          arguments: {agent_list: agents_list, group, system, match, policy, check, offset, limit, after, unranked, name_all}
+
+  /fleet/packages:
+    get:
+      operationId: listFleetPackages
+      tags: [Fleet]
+      summary: List the packages of all agents
+      description: One row for each package and version, with its number of agents.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/agents_list"
+        - $ref: "#/components/parameters/fleet_group"
+        - $ref: "#/components/parameters/fleet_system"
+        - $ref: "#/components/parameters/fleet_match"
+        - $ref: "#/components/parameters/fleet_package"
+        - $ref: "#/components/parameters/fleet_version"
+        - $ref: "#/components/parameters/fleet_offset"
+        - $ref: "#/components/parameters/fleet_limit"
+        - $ref: "#/components/parameters/fleet_after"
+        - $ref: "#/components/parameters/fleet_unranked"
+        - $ref: "#/components/parameters/fleet_name_all"
+        - $ref: "#/components/parameters/fleet_format"
+      responses:
+        "200": {$ref: "#/components/responses/FleetPackageAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["syscollector:read"]
+      x-errors: [1701, 1710, 2098, 4000]
+      x-calls:
+        - function: testudo.fleet.get_packages
+          type: local_master
+          arguments: {agent_list: agents_list, group, system, match, package, version, offset, limit, after, unranked, name_all}
+
+  /fleet/packages/agents:
+    get:
+      operationId: listPackageAgents
+      tags: [Fleet]
+      summary: List the agents that have a package
+      description: One row for each agent and package, by agent.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/agents_list"
+        - $ref: "#/components/parameters/fleet_group"
+        - $ref: "#/components/parameters/fleet_system"
+        - $ref: "#/components/parameters/fleet_match"
+        - $ref: "#/components/parameters/fleet_package"
+        - $ref: "#/components/parameters/fleet_version"
+        - $ref: "#/components/parameters/fleet_offset"
+        - $ref: "#/components/parameters/fleet_limit"
+        - $ref: "#/components/parameters/fleet_after"
+        - $ref: "#/components/parameters/fleet_unranked"
+        - $ref: "#/components/parameters/fleet_name_all"
+        - $ref: "#/components/parameters/fleet_format"
+      responses:
+        "200": {$ref: "#/components/responses/FleetAgentPackageAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["syscollector:read"]
+      x-errors: [1701, 1710, 2098, 4000]
+      x-calls:
+        - function: testudo.fleet.get_package_agents
+          type: local_master
+          arguments: {agent_list: agents_list, group, system, match, package, version, offset, limit, after, unranked, name_all}
+
+  /fleet/ports:
+    get:
+      operationId: listFleetPorts
+      tags: [Fleet]
+      summary: List the listening ports of all agents
+      description: One row for each port, protocol and program, with its number of agents.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/agents_list"
+        - $ref: "#/components/parameters/fleet_group"
+        - $ref: "#/components/parameters/fleet_system"
+        - $ref: "#/components/parameters/fleet_match"
+        - $ref: "#/components/parameters/fleet_port"
+        - $ref: "#/components/parameters/fleet_protocol"
+        - $ref: "#/components/parameters/fleet_process"
+        - $ref: "#/components/parameters/fleet_offset"
+        - $ref: "#/components/parameters/fleet_limit"
+        - $ref: "#/components/parameters/fleet_after"
+        - $ref: "#/components/parameters/fleet_unranked"
+        - $ref: "#/components/parameters/fleet_name_all"
+        - $ref: "#/components/parameters/fleet_format"
+      responses:
+        "200": {$ref: "#/components/responses/FleetPortAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["syscollector:read"]
+      x-errors: [1701, 1710, 2098, 4000]
+      x-calls:
+        - function: testudo.fleet.get_ports
+          type: local_master
+          arguments: {agent_list: agents_list, group, system, match, port, protocol, process, offset, limit, after, unranked, name_all}
+
+  /fleet/ports/agents:
+    get:
+      operationId: listPortAgents
+      tags: [Fleet]
+      summary: List the agents that listen on a port
+      description: One row for each agent and listening socket, by agent.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/agents_list"
+        - $ref: "#/components/parameters/fleet_group"
+        - $ref: "#/components/parameters/fleet_system"
+        - $ref: "#/components/parameters/fleet_match"
+        - $ref: "#/components/parameters/fleet_port"
+        - $ref: "#/components/parameters/fleet_protocol"
+        - $ref: "#/components/parameters/fleet_process"
+        - $ref: "#/components/parameters/fleet_offset"
+        - $ref: "#/components/parameters/fleet_limit"
+        - $ref: "#/components/parameters/fleet_after"
+        - $ref: "#/components/parameters/fleet_unranked"
+        - $ref: "#/components/parameters/fleet_name_all"
+        - $ref: "#/components/parameters/fleet_format"
+      responses:
+        "200": {$ref: "#/components/responses/FleetAgentPortAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["syscollector:read"]
+      x-errors: [1701, 1710, 2098, 4000]
+      x-calls:
+        - function: testudo.fleet.get_port_agents
+          type: local_master
+          arguments: {agent_list: agents_list, group, system, match, port, protocol, process, offset, limit, after, unranked, name_all}
+
+  /fleet/systems:
+    get:
+      operationId: listFleetSystems
+      tags: [Fleet]
+      summary: List the operating systems
+      description: One row for each release. The most common comes first.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/agents_list"
+        - $ref: "#/components/parameters/fleet_group"
+        - $ref: "#/components/parameters/fleet_system"
+        - $ref: "#/components/parameters/fleet_match"
+        - $ref: "#/components/parameters/fleet_offset"
+        - $ref: "#/components/parameters/fleet_limit"
+        - $ref: "#/components/parameters/fleet_after"
+        - $ref: "#/components/parameters/fleet_unranked"
+        - $ref: "#/components/parameters/fleet_name_all"
+        - $ref: "#/components/parameters/fleet_format"
+      responses:
+        "200": {$ref: "#/components/responses/FleetSystemAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["syscollector:read"]
+      x-errors: [1701, 1710, 2098, 4000]
+      x-calls:
+        - function: testudo.fleet.get_systems
+          type: local_master
+          arguments: {agent_list: agents_list, group, system, match, offset, limit, after, unranked, name_all}
+
+  /fleet/systems/agents:
+    get:
+      operationId: listSystemAgents
+      tags: [Fleet]
+      summary: List the agents that run a system
+      description: One row for each agent, with its version and kernel.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/agents_list"
+        - $ref: "#/components/parameters/fleet_group"
+        - $ref: "#/components/parameters/fleet_system"
+        - $ref: "#/components/parameters/fleet_match"
+        - $ref: "#/components/parameters/fleet_offset"
+        - $ref: "#/components/parameters/fleet_limit"
+        - $ref: "#/components/parameters/fleet_after"
+        - $ref: "#/components/parameters/fleet_unranked"
+        - $ref: "#/components/parameters/fleet_name_all"
+        - $ref: "#/components/parameters/fleet_format"
+      responses:
+        "200": {$ref: "#/components/responses/FleetAgentSystemAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["syscollector:read"]
+      x-errors: [1701, 1710, 2098, 4000]
+      x-calls:
+        - function: testudo.fleet.get_system_agents
+          type: local_master
+          arguments: {agent_list: agents_list, group, system, match, offset, limit, after, unranked, name_all}
+
+  /vulnerabilities/agents:
+    get:
+      operationId: listExposure
+      tags: [Fleet]
+      summary: Count each agent's findings
+      description: >-
+        One row for each agent. The most exposed comes first. With a filter on findings, only the
+        agents that have some are listed.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/agents_list"
+        - $ref: "#/components/parameters/fleet_group"
+        - $ref: "#/components/parameters/fleet_system"
+        - $ref: "#/components/parameters/fleet_match"
+        - $ref: "#/components/parameters/fleet_status"
+        - $ref: "#/components/parameters/fleet_cve"
+        - $ref: "#/components/parameters/fleet_update"
+        - $ref: "#/components/parameters/fleet_severity"
+        - $ref: "#/components/parameters/fleet_exploited"
+        - $ref: "#/components/parameters/fleet_package"
+        - $ref: "#/components/parameters/fleet_version"
+        - $ref: "#/components/parameters/fleet_offset"
+        - $ref: "#/components/parameters/fleet_limit"
+        - $ref: "#/components/parameters/fleet_after"
+        - $ref: "#/components/parameters/fleet_unranked"
+        - $ref: "#/components/parameters/fleet_name_all"
+        - $ref: "#/components/parameters/fleet_format"
+      responses:
+        "200": {$ref: "#/components/responses/FleetExposureAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["vulnerability:read", "syscollector:read"]
+      x-errors: [1701, 1710, 2098, 4000, 8090]
+      x-calls:
+        - function: testudo.fleet.get_exposure
+          type: local_master
+          arguments: {agent_list: agents_list, group, system, match, status, cve, update, severity, exploited, package, version, offset, limit, after, unranked, name_all}
+
+  /vulnerabilities/cves:
+    get:
+      operationId: listCVEs
+      tags: [Fleet]
+      summary: List the CVEs of all agents
+      description: One row for each CVE. Known exploited ones come first, then the most severe.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/agents_list"
+        - $ref: "#/components/parameters/fleet_group"
+        - $ref: "#/components/parameters/fleet_system"
+        - $ref: "#/components/parameters/fleet_match"
+        - $ref: "#/components/parameters/fleet_status"
+        - $ref: "#/components/parameters/fleet_cve"
+        - $ref: "#/components/parameters/fleet_update"
+        - $ref: "#/components/parameters/fleet_severity"
+        - $ref: "#/components/parameters/fleet_exploited"
+        - $ref: "#/components/parameters/fleet_package"
+        - $ref: "#/components/parameters/fleet_version"
+        - $ref: "#/components/parameters/fleet_offset"
+        - $ref: "#/components/parameters/fleet_limit"
+        - $ref: "#/components/parameters/fleet_after"
+        - $ref: "#/components/parameters/fleet_unranked"
+        - $ref: "#/components/parameters/fleet_name_all"
+        - $ref: "#/components/parameters/fleet_format"
+      responses:
+        "200": {$ref: "#/components/responses/FleetCVEAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["vulnerability:read", "syscollector:read"]
+      x-errors: [1701, 1710, 2098, 4000, 8090]
+      x-calls:
+        - function: testudo.fleet.get_cves
+          type: local_master
+          arguments: {agent_list: agents_list, group, system, match, status, cve, update, severity, exploited, package, version, offset, limit, after, unranked, name_all}
+
+  /vulnerabilities/findings:
+    get:
+      operationId: listFindings
+      tags: [Fleet]
+      summary: List the findings
+      description: One row for each agent, package, version and CVE, by agent.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/agents_list"
+        - $ref: "#/components/parameters/fleet_group"
+        - $ref: "#/components/parameters/fleet_system"
+        - $ref: "#/components/parameters/fleet_match"
+        - $ref: "#/components/parameters/fleet_status"
+        - $ref: "#/components/parameters/fleet_cve"
+        - $ref: "#/components/parameters/fleet_update"
+        - $ref: "#/components/parameters/fleet_severity"
+        - $ref: "#/components/parameters/fleet_exploited"
+        - $ref: "#/components/parameters/fleet_package"
+        - $ref: "#/components/parameters/fleet_version"
+        - $ref: "#/components/parameters/fleet_offset"
+        - $ref: "#/components/parameters/fleet_limit"
+        - $ref: "#/components/parameters/fleet_after"
+        - $ref: "#/components/parameters/fleet_unranked"
+        - $ref: "#/components/parameters/fleet_name_all"
+        - $ref: "#/components/parameters/fleet_format"
+      responses:
+        "200": {$ref: "#/components/responses/FleetFindingAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["vulnerability:read", "syscollector:read"]
+      x-errors: [1701, 1710, 2098, 4000, 8090]
+      x-calls:
+        - function: testudo.fleet.get_findings
+          type: local_master
+          arguments: {agent_list: agents_list, group, system, match, status, cve, update, severity, exploited, package, version, offset, limit, after, unranked, name_all}
+
+  /vulnerabilities/updates:
+    get:
+      operationId: listUpdates
+      tags: [Fleet]
+      summary: List what to upgrade
+      description: >-
+        One row for each update and system. Known exploited ones come first, then the most severe.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/agents_list"
+        - $ref: "#/components/parameters/fleet_group"
+        - $ref: "#/components/parameters/fleet_system"
+        - $ref: "#/components/parameters/fleet_match"
+        - $ref: "#/components/parameters/fleet_status"
+        - $ref: "#/components/parameters/fleet_cve"
+        - $ref: "#/components/parameters/fleet_update"
+        - $ref: "#/components/parameters/fleet_severity"
+        - $ref: "#/components/parameters/fleet_exploited"
+        - $ref: "#/components/parameters/fleet_package"
+        - $ref: "#/components/parameters/fleet_version"
+        - $ref: "#/components/parameters/fleet_offset"
+        - $ref: "#/components/parameters/fleet_limit"
+        - $ref: "#/components/parameters/fleet_after"
+        - $ref: "#/components/parameters/fleet_unranked"
+        - $ref: "#/components/parameters/fleet_name_all"
+        - $ref: "#/components/parameters/fleet_format"
+      responses:
+        "200": {$ref: "#/components/responses/FleetUpdateAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["vulnerability:read", "syscollector:read"]
+      x-errors: [1701, 1710, 2098, 4000, 8090]
+      x-calls:
+        - function: testudo.fleet.get_updates
+          type: local_master
+          arguments: {agent_list: agents_list, group, system, match, status, cve, update, severity, exploited, package, version, offset, limit, after, unranked, name_all}
+
+  /vulnerabilities/acceptances:
+    get:
+      operationId: listAcceptances
+      tags: [Fleet]
+      summary: List the acceptances
+      description: >-
+        Lists the acceptances that can apply to the user's agents, including expired ones.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+      responses:
+        "200": {$ref: "#/components/responses/AcceptancesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["vulnerability:read", "syscollector:read"]
+      x-errors: [4000]
+      x-calls:
+        - function: testudo.fleet.get_acceptances
+          type: local_master
+    post:
+      operationId: acceptFindings
+      tags: [Fleet]
+      summary: Accept findings
+      description: >-
+        Accepts the findings that match all given members. The user becomes the author, and needs
+        the permissions on every agent that the acceptance reaches.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/NewAcceptance"}
+      responses:
+        "200": {$ref: "#/components/responses/AcceptanceAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:modify_group", "vulnerability:read", "syscollector:read"]
+      x-errors: [1710, 2096, 4000]
+      x-calls:
+        - function: testudo.fleet.accept
+          type: local_master
+          arguments:
+            cve: {from-body: cve}
+            package: {from-body: package}
+            agent: {from-body: agent}
+            group: {from-body: group}
+            reason: {from-body: reason}
+            expires: {from-body: expires}
+
+  /vulnerabilities/acceptances/{acceptance_id}:
+    delete:
+      operationId: revokeAcceptance
+      tags: [Fleet]
+      summary: Revoke an acceptance
+      description: >-
+        Deletes an acceptance and returns it. This needs the same permissions as creating it.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - name: acceptance_id
+          in: path
+          description: The ID of the acceptance.
+          required: true
+          schema: {type: string}
+      responses:
+        "200": {$ref: "#/components/responses/AcceptanceAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:modify_group", "vulnerability:read", "syscollector:read"]
+      x-errors: [2097, 4000]
+      x-calls:
+        - function: testudo.fleet.revoke
+          type: local_master
+          arguments: {id: acceptance_id}
+
   /sources:
     get:
       operationId: listSources
@@ -7728,6 +8290,114 @@ components:
       in: query
       description: Only entries with this gateway.
       schema: {type: string, format: alphanumeric}
+    fleet_group:
+      name: group
+      in: query
+      description: Only the agents of this group.
+      schema: {type: string, format: group_names}
+    fleet_system:
+      name: system
+      in: query
+      description: Only agents with this system, as the rows name it, such as `Debian 12`.
+      schema: {type: string}
+    fleet_match:
+      name: match
+      in: query
+      description: A part of a row's name, in any case.
+      schema: {type: string}
+    fleet_status:
+      name: status
+      in: query
+      description: Only findings of this class. The default is `fixable`.
+      schema: {type: string, enum: [fixable, unfixed, unimportant, accepted, all]}
+    fleet_cve:
+      name: cve
+      in: query
+      description: Only this CVE, such as `CVE-2024-3094`.
+      schema: {type: string}
+    fleet_update:
+      name: update
+      in: query
+      description: Only this update, as the rows name it.
+      schema: {type: string}
+    fleet_severity:
+      name: severity
+      in: query
+      description: The lowest severity, which is `low`, `medium`, `high` or `critical`.
+      schema: {type: string}
+    fleet_exploited:
+      name: exploited
+      in: query
+      description: Only known exploited CVEs.
+      schema: {type: boolean}
+    fleet_package:
+      name: package
+      in: query
+      description: A package's whole name, in any case. `*` matches any text.
+      schema: {type: string}
+    fleet_version:
+      name: version
+      in: query
+      description: Only this installed version.
+      schema: {type: string}
+    fleet_port:
+      name: port
+      in: query
+      description: Only this port.
+      schema: {type: integer, minimum: 1, maximum: 65535}
+    fleet_protocol:
+      name: protocol
+      in: query
+      description: Only `tcp` or only `udp`, each with IPv4 and IPv6.
+      schema: {type: string}
+    fleet_process:
+      name: process
+      in: query
+      description: A program's whole name, in any case.
+      schema: {type: string}
+    fleet_policy:
+      name: policy
+      in: query
+      description: A policy's ID.
+      schema: {type: string}
+    fleet_check:
+      name: check
+      in: query
+      description: A check's ID.
+      schema: {type: integer, minimum: 1}
+    fleet_offset:
+      name: offset
+      in: query
+      description: The number of rows to skip.
+      schema: {type: integer, minimum: 0, maximum: 2147483647}
+    fleet_limit:
+      name: limit
+      in: query
+      description: The maximum number of rows. A page never has more than 5,000.
+      schema: {type: integer, minimum: 1, maximum: 100000, default: 500}
+    fleet_after:
+      name: after
+      in: query
+      description: >-
+        The member `next` of the previous page. Repeat the other parameters, except `offset`.
+      schema: {type: string}
+    fleet_unranked:
+      name: unranked
+      in: query
+      description: Sort a ranked list by name, so that no row moves between pages.
+      schema: {type: boolean}
+    fleet_name_all:
+      name: name_all
+      in: query
+      description: Name up to 50,000 more agents in `lacks`, beyond the first 20 of each.
+      schema: {type: boolean}
+    fleet_format:
+      name: format
+      in: query
+      description: >-
+        With `csv`, the answer is one file of up to 50,000 rows, regardless of `offset`, `limit` and
+        `after`. Its last lines begin with `#`, and say what it lacks.
+      schema: {type: string, enum: [csv, json]}
     group_id:
       name: group_id
       in: path
@@ -9292,6 +9962,244 @@ components:
                     description: The answer, as the text of a JSON value.
                     type: string
 
+    FleetCheckAnswer:
+      description: One page of rows, or all rows as CSV.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/FleetPage"
+                      - required: [items]
+                        properties:
+                          items: {type: array, items: {$ref: "#/components/schemas/FleetCheck"}}
+        text/csv:
+          schema: {type: string}
+
+    FleetAgentCheckAnswer:
+      description: One page of rows, or all rows as CSV.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/FleetPage"
+                      - required: [items]
+                        properties:
+                          items: {type: array, items: {$ref: "#/components/schemas/FleetAgentCheck"}}
+        text/csv:
+          schema: {type: string}
+
+    FleetPackageAnswer:
+      description: One page of rows, or all rows as CSV.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/FleetPage"
+                      - required: [items]
+                        properties:
+                          items: {type: array, items: {$ref: "#/components/schemas/FleetPackage"}}
+        text/csv:
+          schema: {type: string}
+
+    FleetAgentPackageAnswer:
+      description: One page of rows, or all rows as CSV.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/FleetPage"
+                      - required: [items]
+                        properties:
+                          items: {type: array, items: {$ref: "#/components/schemas/FleetAgentPackage"}}
+        text/csv:
+          schema: {type: string}
+
+    FleetPortAnswer:
+      description: One page of rows, or all rows as CSV.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/FleetPage"
+                      - required: [items]
+                        properties:
+                          items: {type: array, items: {$ref: "#/components/schemas/FleetPort"}}
+        text/csv:
+          schema: {type: string}
+
+    FleetAgentPortAnswer:
+      description: One page of rows, or all rows as CSV.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/FleetPage"
+                      - required: [items]
+                        properties:
+                          items: {type: array, items: {$ref: "#/components/schemas/FleetAgentPort"}}
+        text/csv:
+          schema: {type: string}
+
+    FleetSystemAnswer:
+      description: One page of rows, or all rows as CSV.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/FleetPage"
+                      - required: [items]
+                        properties:
+                          items: {type: array, items: {$ref: "#/components/schemas/FleetSystem"}}
+        text/csv:
+          schema: {type: string}
+
+    FleetAgentSystemAnswer:
+      description: One page of rows, or all rows as CSV.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/FleetPage"
+                      - required: [items]
+                        properties:
+                          items: {type: array, items: {$ref: "#/components/schemas/FleetAgentSystem"}}
+        text/csv:
+          schema: {type: string}
+
+    FleetExposureAnswer:
+      description: One page of rows, or all rows as CSV.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/FleetPage"
+                      - required: [items]
+                        properties:
+                          items: {type: array, items: {$ref: "#/components/schemas/FleetExposure"}}
+        text/csv:
+          schema: {type: string}
+
+    FleetCVEAnswer:
+      description: One page of rows, or all rows as CSV.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/FleetPage"
+                      - required: [items]
+                        properties:
+                          items: {type: array, items: {$ref: "#/components/schemas/FleetCVE"}}
+        text/csv:
+          schema: {type: string}
+
+    FleetFindingAnswer:
+      description: One page of rows, or all rows as CSV.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/FleetPage"
+                      - required: [items]
+                        properties:
+                          items: {type: array, items: {$ref: "#/components/schemas/FleetFinding"}}
+        text/csv:
+          schema: {type: string}
+
+    FleetUpdateAnswer:
+      description: One page of rows, or all rows as CSV.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/FleetPage"
+                      - required: [items]
+                        properties:
+                          items: {type: array, items: {$ref: "#/components/schemas/FleetUpdate"}}
+        text/csv:
+          schema: {type: string}
+
+    AcceptancesAnswer:
+      description: The acceptances, the oldest first.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {type: array, items: {$ref: "#/components/schemas/Acceptance"}}
+
+    AcceptanceAnswer:
+      description: The acceptance.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/Acceptance"}
+
     SourcesAnswer:
       description: One page of sources.
       content:
@@ -10000,6 +10908,242 @@ components:
         node: {type: string}
         cluster: {type: string}
         type: {type: string}
+
+    FleetPage:
+      description: The place of a page in its list, and the limits of the answer.
+      type: object
+      required: [total, agents, covered, lacks]
+      properties:
+        total: {type: integer, description: "The rows of all pages."}
+        next: {type: string, description: "The value of `after` for the next page; absent on the last."}
+        agents: {type: integer, description: "The selected agents that the user may see."}
+        covered: {type: integer, description: "The agents whose facts are in the answer."}
+        lacks: {type: array, items: {$ref: "#/components/schemas/FleetLack"}}
+        notes: {type: array, items: {type: string}}
+        pending: {type: boolean, description: "Nodes are still reading facts, so a later answer will lack fewer agents."}
+        feeds: {type: array, items: {$ref: "#/components/schemas/FleetFeed"}}
+        counts: {$ref: "#/components/schemas/FindingCounts"}
+
+    FleetLack:
+      description: Agents that an answer lacks for one reason.
+      type: object
+      properties:
+        reason: {type: string}
+        partial: {type: boolean, description: "The agents are covered, but with incomplete or outdated facts."}
+        count: {type: integer, description: "It exceeds the length of `agents` if that list is cut."}
+        agents: {type: array, items: {$ref: "#/components/schemas/FleetAgent"}}
+
+    FleetAgent:
+      description: An agent's ID and name.
+      type: object
+      properties:
+        agent: {type: string}
+        agent_name: {type: string}
+
+    FleetFeed:
+      description: A feed that an answer rests on.
+      type: object
+      properties:
+        name: {type: string}
+        published: {type: string, format: date-time}
+        age_days: {type: integer}
+        old: {type: boolean}
+
+    FindingCounts:
+      description: The selected findings by their status, regardless of the parameter `status`.
+      type: object
+      properties:
+        fixable: {type: integer}
+        unfixed: {type: integer}
+        unimportant: {type: integer}
+        accepted: {type: integer}
+
+    FleetUpdate:
+      description: One thing to upgrade on one system.
+      type: object
+      properties:
+        update: {type: string}
+        system: {type: string}
+        fixed: {type: string, description: "The lowest version that has all fixes."}
+        kb: {type: string}
+        packages: {type: array, items: {type: string}}
+        agents: {type: integer}
+        cves: {type: integer, description: "The distinct CVEs. The next three members count some of them."}
+        exploited: {type: integer}
+        critical: {type: integer}
+        high: {type: integer}
+        severity: {type: string, description: "The highest."}
+        reboots: {type: integer, description: "The agents that only need a reboot."}
+        kernel: {type: boolean}
+        needs_pro: {type: boolean}
+
+    FleetCVE:
+      description: A CVE with its number of agents.
+      type: object
+      properties:
+        cve: {type: string}
+        severity: {type: string}
+        score: {type: number}
+        exploited: {type: boolean}
+        agents: {type: integer}
+        updates: {type: array, items: {type: string}}
+        title: {type: string}
+        published: {type: string, format: date-time}
+        reference: {type: string}
+
+    FleetExposure:
+      description: The sum of one agent's findings.
+      type: object
+      properties:
+        agent: {type: string}
+        agent_name: {type: string}
+        system: {type: string}
+        not_scanned: {type: string, description: "The reason. The row then has no counts."}
+        notes: {type: array, items: {type: string}}
+        as_of: {type: string, format: date-time}
+        versions: {type: array, items: {type: string}}
+        cves: {type: integer, description: "The distinct CVEs. The next three members count some of them."}
+        exploited: {type: integer}
+        critical: {type: integer}
+        high: {type: integer}
+        severity: {type: string, description: "The highest."}
+        fixable: {type: integer}
+        unfixed: {type: integer}
+        unimportant: {type: integer}
+        accepted: {type: integer}
+
+    FleetFinding:
+      description: One CVE of one package on one agent.
+      type: object
+      properties:
+        agent: {type: string}
+        agent_name: {type: string}
+        system: {type: string}
+        package: {type: string}
+        version: {type: string}
+        architecture: {type: string}
+        vendor: {type: string}
+        update: {type: string}
+        cve: {type: string}
+        fixed: {type: string, description: "The version with the fix; empty without a fix."}
+        kb: {type: string}
+        status: {type: string}
+        severity: {type: string}
+        score: {type: number}
+        exploited: {type: boolean}
+        needs_pro: {type: boolean}
+        needs_reboot: {type: boolean}
+        record: {type: string}
+        title: {type: string}
+        feed_published: {type: string, format: date-time}
+        acceptance: {$ref: "#/components/schemas/Acceptance"}
+
+    FleetPackage:
+      description: One version of a package.
+      type: object
+      properties:
+        package: {type: string}
+        version: {type: string}
+        format: {type: string}
+        agents: {type: integer}
+
+    FleetPort:
+      description: A port with the program that listens there.
+      type: object
+      properties:
+        port: {type: integer}
+        protocol: {type: string}
+        process: {type: string}
+        agents: {type: integer}
+        exposed: {type: integer, description: "The agents that listen on an address other than loopback."}
+
+    FleetSystem:
+      description: One release of an operating system.
+      type: object
+      properties:
+        system: {type: string}
+        agents: {type: integer}
+
+    FleetCheck:
+      description: A check with its numbers of agents.
+      type: object
+      properties:
+        policy: {type: string}
+        check: {type: integer}
+        title: {type: string}
+        failed: {type: integer}
+        passed: {type: integer}
+
+    FleetAgentPackage:
+      description: A package on one agent.
+      type: object
+      properties:
+        agent: {type: string}
+        agent_name: {type: string}
+        package: {type: string}
+        version: {type: string}
+        architecture: {type: string}
+        format: {type: string}
+        vendor: {type: string}
+
+    FleetAgentPort:
+      description: A listening socket of one agent.
+      type: object
+      properties:
+        agent: {type: string}
+        agent_name: {type: string}
+        port: {type: integer}
+        protocol: {type: string}
+        address: {type: string}
+        process: {type: string}
+
+    FleetAgentSystem:
+      description: The system of one agent.
+      type: object
+      properties:
+        agent: {type: string}
+        agent_name: {type: string}
+        system: {type: string}
+        version: {type: string}
+        kernel: {type: string}
+        architecture: {type: string}
+
+    FleetAgentCheck:
+      description: A check that fails on one agent.
+      type: object
+      properties:
+        agent: {type: string}
+        agent_name: {type: string}
+        policy: {type: string}
+        check: {type: integer}
+        title: {type: string}
+
+    Acceptance:
+      description: It accepts the findings that match its CVE, package, agent and group.
+      type: object
+      properties:
+        id: {type: string}
+        cve: {type: string}
+        package: {type: string}
+        agent: {type: string}
+        agent_name: {type: string}
+        group: {type: string}
+        author: {type: string}
+        reason: {type: string}
+        created: {type: string, format: date-time}
+        expires: {type: string, format: date-time}
+
+    NewAcceptance:
+      description: An absent member matches anything, but `cve` or `package` must be given.
+      type: object
+      required: [reason, expires]
+      properties:
+        cve: {type: string}
+        package: {type: string, description: "The name of a package or of an update."}
+        agent: {type: string, description: "An agent's ID."}
+        group: {type: string}
+        reason: {type: string}
+        expires: {type: string, description: "A time such as `2030-01-31T00:00:00Z`."}
 
     LogSources:
       description: One page of sources, and the reasons why others may be missing.

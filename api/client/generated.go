@@ -14,6 +14,20 @@ type APIConfig struct {
 	NodeName      string         `json:"node_name,omitempty,omitzero"`
 }
 
+// Acceptance It accepts the findings that match its CVE, package, agent and group.
+type Acceptance struct {
+	Agent     string    `json:"agent,omitempty,omitzero"`
+	AgentName string    `json:"agent_name,omitempty,omitzero"`
+	Author    string    `json:"author,omitempty,omitzero"`
+	Created   time.Time `json:"created,omitempty,omitzero"`
+	Cve       string    `json:"cve,omitempty,omitzero"`
+	Expires   time.Time `json:"expires,omitempty,omitzero"`
+	Group     string    `json:"group,omitempty,omitzero"`
+	ID        string    `json:"id,omitempty,omitzero"`
+	Package   string    `json:"package,omitempty,omitzero"`
+	Reason    string    `json:"reason,omitempty,omitzero"`
+}
+
 // Action Something that a policy can allow or deny.
 type Action struct {
 	Description      string         `json:"description,omitempty,omitzero"`
@@ -628,6 +642,231 @@ type Finding struct {
 	Status    string `json:"status,omitempty,omitzero"`
 }
 
+// FindingCounts The selected findings by their status, regardless of the parameter `status`.
+type FindingCounts struct {
+	Accepted    int `json:"accepted,omitempty,omitzero"`
+	Fixable     int `json:"fixable,omitempty,omitzero"`
+	Unfixed     int `json:"unfixed,omitempty,omitzero"`
+	Unimportant int `json:"unimportant,omitempty,omitzero"`
+}
+
+// FleetAgent An agent's ID and name.
+type FleetAgent struct {
+	Agent     string `json:"agent,omitempty,omitzero"`
+	AgentName string `json:"agent_name,omitempty,omitzero"`
+}
+
+// FleetAgentCheck A check that fails on one agent.
+type FleetAgentCheck struct {
+	Agent     string `json:"agent,omitempty,omitzero"`
+	AgentName string `json:"agent_name,omitempty,omitzero"`
+	Check     int    `json:"check,omitempty,omitzero"`
+	Policy    string `json:"policy,omitempty,omitzero"`
+	Title     string `json:"title,omitempty,omitzero"`
+}
+
+// FleetAgentPackage A package on one agent.
+type FleetAgentPackage struct {
+	Agent        string `json:"agent,omitempty,omitzero"`
+	AgentName    string `json:"agent_name,omitempty,omitzero"`
+	Architecture string `json:"architecture,omitempty,omitzero"`
+	Format       string `json:"format,omitempty,omitzero"`
+	Package      string `json:"package,omitempty,omitzero"`
+	Vendor       string `json:"vendor,omitempty,omitzero"`
+	Version      string `json:"version,omitempty,omitzero"`
+}
+
+// FleetAgentPort A listening socket of one agent.
+type FleetAgentPort struct {
+	Address   string `json:"address,omitempty,omitzero"`
+	Agent     string `json:"agent,omitempty,omitzero"`
+	AgentName string `json:"agent_name,omitempty,omitzero"`
+	Port      int    `json:"port,omitempty,omitzero"`
+	Process   string `json:"process,omitempty,omitzero"`
+	Protocol  string `json:"protocol,omitempty,omitzero"`
+}
+
+// FleetAgentSystem The system of one agent.
+type FleetAgentSystem struct {
+	Agent        string `json:"agent,omitempty,omitzero"`
+	AgentName    string `json:"agent_name,omitempty,omitzero"`
+	Architecture string `json:"architecture,omitempty,omitzero"`
+	Kernel       string `json:"kernel,omitempty,omitzero"`
+	System       string `json:"system,omitempty,omitzero"`
+	Version      string `json:"version,omitempty,omitzero"`
+}
+
+// FleetCVE A CVE with its number of agents.
+type FleetCVE struct {
+	Agents    int       `json:"agents,omitempty,omitzero"`
+	Cve       string    `json:"cve,omitempty,omitzero"`
+	Exploited bool      `json:"exploited,omitempty,omitzero"`
+	Published time.Time `json:"published,omitempty,omitzero"`
+	Reference string    `json:"reference,omitempty,omitzero"`
+	Score     float64   `json:"score,omitempty,omitzero"`
+	Severity  string    `json:"severity,omitempty,omitzero"`
+	Title     string    `json:"title,omitempty,omitzero"`
+	Updates   []string  `json:"updates,omitempty,omitzero"`
+}
+
+// FleetCheck A check with its numbers of agents.
+type FleetCheck struct {
+	Check  int    `json:"check,omitempty,omitzero"`
+	Failed int    `json:"failed,omitempty,omitzero"`
+	Passed int    `json:"passed,omitempty,omitzero"`
+	Policy string `json:"policy,omitempty,omitzero"`
+	Title  string `json:"title,omitempty,omitzero"`
+}
+
+// FleetExposure The sum of one agent's findings.
+type FleetExposure struct {
+	Accepted  int       `json:"accepted,omitempty,omitzero"`
+	Agent     string    `json:"agent,omitempty,omitzero"`
+	AgentName string    `json:"agent_name,omitempty,omitzero"`
+	AsOf      time.Time `json:"as_of,omitempty,omitzero"`
+	Critical  int       `json:"critical,omitempty,omitzero"`
+
+	// Cves The distinct CVEs. The next three members count some of them.
+	Cves      int `json:"cves,omitempty,omitzero"`
+	Exploited int `json:"exploited,omitempty,omitzero"`
+	Fixable   int `json:"fixable,omitempty,omitzero"`
+	High      int `json:"high,omitempty,omitzero"`
+
+	// NotScanned The reason. The row then has no counts.
+	NotScanned string   `json:"not_scanned,omitempty,omitzero"`
+	Notes      []string `json:"notes,omitempty,omitzero"`
+
+	// Severity The highest.
+	Severity    string   `json:"severity,omitempty,omitzero"`
+	System      string   `json:"system,omitempty,omitzero"`
+	Unfixed     int      `json:"unfixed,omitempty,omitzero"`
+	Unimportant int      `json:"unimportant,omitempty,omitzero"`
+	Versions    []string `json:"versions,omitempty,omitzero"`
+}
+
+// FleetFeed A feed that an answer rests on.
+type FleetFeed struct {
+	AgeDays   int       `json:"age_days,omitempty,omitzero"`
+	Name      string    `json:"name,omitempty,omitzero"`
+	Old       bool      `json:"old,omitempty,omitzero"`
+	Published time.Time `json:"published,omitempty,omitzero"`
+}
+
+// FleetFinding One CVE of one package on one agent.
+type FleetFinding struct {
+	// Acceptance It accepts the findings that match its CVE, package, agent and group.
+	Acceptance    Acceptance `json:"acceptance,omitempty,omitzero"`
+	Agent         string     `json:"agent,omitempty,omitzero"`
+	AgentName     string     `json:"agent_name,omitempty,omitzero"`
+	Architecture  string     `json:"architecture,omitempty,omitzero"`
+	Cve           string     `json:"cve,omitempty,omitzero"`
+	Exploited     bool       `json:"exploited,omitempty,omitzero"`
+	FeedPublished time.Time  `json:"feed_published,omitempty,omitzero"`
+
+	// Fixed The version with the fix; empty without a fix.
+	Fixed       string  `json:"fixed,omitempty,omitzero"`
+	Kb          string  `json:"kb,omitempty,omitzero"`
+	NeedsPro    bool    `json:"needs_pro,omitempty,omitzero"`
+	NeedsReboot bool    `json:"needs_reboot,omitempty,omitzero"`
+	Package     string  `json:"package,omitempty,omitzero"`
+	Record      string  `json:"record,omitempty,omitzero"`
+	Score       float64 `json:"score,omitempty,omitzero"`
+	Severity    string  `json:"severity,omitempty,omitzero"`
+	Status      string  `json:"status,omitempty,omitzero"`
+	System      string  `json:"system,omitempty,omitzero"`
+	Title       string  `json:"title,omitempty,omitzero"`
+	Update      string  `json:"update,omitempty,omitzero"`
+	Vendor      string  `json:"vendor,omitempty,omitzero"`
+	Version     string  `json:"version,omitempty,omitzero"`
+}
+
+// FleetLack Agents that an answer lacks for one reason.
+type FleetLack struct {
+	Agents []FleetAgent `json:"agents,omitempty,omitzero"`
+
+	// Count It exceeds the length of `agents` if that list is cut.
+	Count int `json:"count,omitempty,omitzero"`
+
+	// Partial The agents are covered, but with incomplete or outdated facts.
+	Partial bool   `json:"partial,omitempty,omitzero"`
+	Reason  string `json:"reason,omitempty,omitzero"`
+}
+
+// FleetPackage One version of a package.
+type FleetPackage struct {
+	Agents  int    `json:"agents,omitempty,omitzero"`
+	Format  string `json:"format,omitempty,omitzero"`
+	Package string `json:"package,omitempty,omitzero"`
+	Version string `json:"version,omitempty,omitzero"`
+}
+
+// FleetPage The place of a page in its list, and the limits of the answer.
+type FleetPage struct {
+	// Agents The selected agents that the user may see.
+	Agents int `json:"agents"`
+
+	// Counts The selected findings by their status, regardless of the parameter `status`.
+	Counts FindingCounts `json:"counts,omitempty,omitzero"`
+
+	// Covered The agents whose facts are in the answer.
+	Covered int         `json:"covered"`
+	Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
+	Lacks   []FleetLack `json:"lacks"`
+
+	// Next The value of `after` for the next page; absent on the last.
+	Next  string   `json:"next,omitempty,omitzero"`
+	Notes []string `json:"notes,omitempty,omitzero"`
+
+	// Pending Nodes are still reading facts, so a later answer will lack fewer agents.
+	Pending bool `json:"pending,omitempty,omitzero"`
+
+	// Total The rows of all pages.
+	Total int `json:"total"`
+}
+
+// FleetPort A port with the program that listens there.
+type FleetPort struct {
+	Agents int `json:"agents,omitempty,omitzero"`
+
+	// Exposed The agents that listen on an address other than loopback.
+	Exposed  int    `json:"exposed,omitempty,omitzero"`
+	Port     int    `json:"port,omitempty,omitzero"`
+	Process  string `json:"process,omitempty,omitzero"`
+	Protocol string `json:"protocol,omitempty,omitzero"`
+}
+
+// FleetSystem One release of an operating system.
+type FleetSystem struct {
+	Agents int    `json:"agents,omitempty,omitzero"`
+	System string `json:"system,omitempty,omitzero"`
+}
+
+// FleetUpdate One thing to upgrade on one system.
+type FleetUpdate struct {
+	Agents   int `json:"agents,omitempty,omitzero"`
+	Critical int `json:"critical,omitempty,omitzero"`
+
+	// Cves The distinct CVEs. The next three members count some of them.
+	Cves      int `json:"cves,omitempty,omitzero"`
+	Exploited int `json:"exploited,omitempty,omitzero"`
+
+	// Fixed The lowest version that has all fixes.
+	Fixed    string   `json:"fixed,omitempty,omitzero"`
+	High     int      `json:"high,omitempty,omitzero"`
+	Kb       string   `json:"kb,omitempty,omitzero"`
+	Kernel   bool     `json:"kernel,omitempty,omitzero"`
+	NeedsPro bool     `json:"needs_pro,omitempty,omitzero"`
+	Packages []string `json:"packages,omitempty,omitzero"`
+
+	// Reboots The agents that only need a reboot.
+	Reboots int `json:"reboots,omitempty,omitzero"`
+
+	// Severity The highest.
+	Severity string `json:"severity,omitempty,omitzero"`
+	System   string `json:"system,omitempty,omitzero"`
+	Update   string `json:"update,omitempty,omitzero"`
+}
+
 // Group A group of agents that share a configuration.
 type Group struct {
 	// ConfigSum The checksum of `agent.conf`.
@@ -935,6 +1174,21 @@ type MonitoredFile struct {
 		Name string `json:"name,omitempty,omitzero"`
 		Type string `json:"type,omitempty,omitzero"`
 	} `json:"value,omitempty,omitzero"`
+}
+
+// NewAcceptance An absent member matches anything, but `cve` or `package` must be given.
+type NewAcceptance struct {
+	// Agent An agent's ID.
+	Agent string `json:"agent,omitempty,omitzero"`
+	Cve   string `json:"cve,omitempty,omitzero"`
+
+	// Expires A time such as `2030-01-31T00:00:00Z`.
+	Expires string `json:"expires"`
+	Group   string `json:"group,omitempty,omitzero"`
+
+	// Package The name of a package or of an update.
+	Package string `json:"package,omitempty,omitzero"`
+	Reason  string `json:"reason"`
 }
 
 // Node A node of the cluster.
@@ -1450,6 +1704,29 @@ type APIConfigsAnswer struct {
 	Message string `json:"message,omitempty,omitzero"`
 }
 
+// AcceptanceAnswer defines model for AcceptanceAnswer.
+type AcceptanceAnswer struct {
+	// Data It accepts the findings that match its CVE, package, agent and group.
+	Data Acceptance `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// AcceptancesAnswer defines model for AcceptancesAnswer.
+type AcceptancesAnswer struct {
+	Data []Acceptance `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
 // AcceptedSourcesAnswer defines model for AcceptedSourcesAnswer.
 type AcceptedSourcesAnswer struct {
 	Data struct {
@@ -1853,6 +2130,402 @@ type FindingsAnswer struct {
 		// TotalAffectedItems The number of items before `offset` and `limit` apply.
 		TotalAffectedItems int `json:"total_affected_items"`
 		TotalFailedItems   int `json:"total_failed_items"`
+	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// FleetAgentCheckAnswer defines model for FleetAgentCheckAnswer.
+type FleetAgentCheckAnswer struct {
+	Data struct {
+		// Agents The selected agents that the user may see.
+		Agents int `json:"agents"`
+
+		// Counts The selected findings by their status, regardless of the parameter `status`.
+		Counts FindingCounts `json:"counts,omitempty,omitzero"`
+
+		// Covered The agents whose facts are in the answer.
+		Covered int               `json:"covered"`
+		Feeds   []FleetFeed       `json:"feeds,omitempty,omitzero"`
+		Items   []FleetAgentCheck `json:"items"`
+		Lacks   []FleetLack       `json:"lacks"`
+
+		// Next The value of `after` for the next page; absent on the last.
+		Next  string   `json:"next,omitempty,omitzero"`
+		Notes []string `json:"notes,omitempty,omitzero"`
+
+		// Pending Nodes are still reading facts, so a later answer will lack fewer agents.
+		Pending bool `json:"pending,omitempty,omitzero"`
+
+		// Total The rows of all pages.
+		Total int `json:"total"`
+	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// FleetAgentPackageAnswer defines model for FleetAgentPackageAnswer.
+type FleetAgentPackageAnswer struct {
+	Data struct {
+		// Agents The selected agents that the user may see.
+		Agents int `json:"agents"`
+
+		// Counts The selected findings by their status, regardless of the parameter `status`.
+		Counts FindingCounts `json:"counts,omitempty,omitzero"`
+
+		// Covered The agents whose facts are in the answer.
+		Covered int                 `json:"covered"`
+		Feeds   []FleetFeed         `json:"feeds,omitempty,omitzero"`
+		Items   []FleetAgentPackage `json:"items"`
+		Lacks   []FleetLack         `json:"lacks"`
+
+		// Next The value of `after` for the next page; absent on the last.
+		Next  string   `json:"next,omitempty,omitzero"`
+		Notes []string `json:"notes,omitempty,omitzero"`
+
+		// Pending Nodes are still reading facts, so a later answer will lack fewer agents.
+		Pending bool `json:"pending,omitempty,omitzero"`
+
+		// Total The rows of all pages.
+		Total int `json:"total"`
+	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// FleetAgentPortAnswer defines model for FleetAgentPortAnswer.
+type FleetAgentPortAnswer struct {
+	Data struct {
+		// Agents The selected agents that the user may see.
+		Agents int `json:"agents"`
+
+		// Counts The selected findings by their status, regardless of the parameter `status`.
+		Counts FindingCounts `json:"counts,omitempty,omitzero"`
+
+		// Covered The agents whose facts are in the answer.
+		Covered int              `json:"covered"`
+		Feeds   []FleetFeed      `json:"feeds,omitempty,omitzero"`
+		Items   []FleetAgentPort `json:"items"`
+		Lacks   []FleetLack      `json:"lacks"`
+
+		// Next The value of `after` for the next page; absent on the last.
+		Next  string   `json:"next,omitempty,omitzero"`
+		Notes []string `json:"notes,omitempty,omitzero"`
+
+		// Pending Nodes are still reading facts, so a later answer will lack fewer agents.
+		Pending bool `json:"pending,omitempty,omitzero"`
+
+		// Total The rows of all pages.
+		Total int `json:"total"`
+	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// FleetAgentSystemAnswer defines model for FleetAgentSystemAnswer.
+type FleetAgentSystemAnswer struct {
+	Data struct {
+		// Agents The selected agents that the user may see.
+		Agents int `json:"agents"`
+
+		// Counts The selected findings by their status, regardless of the parameter `status`.
+		Counts FindingCounts `json:"counts,omitempty,omitzero"`
+
+		// Covered The agents whose facts are in the answer.
+		Covered int                `json:"covered"`
+		Feeds   []FleetFeed        `json:"feeds,omitempty,omitzero"`
+		Items   []FleetAgentSystem `json:"items"`
+		Lacks   []FleetLack        `json:"lacks"`
+
+		// Next The value of `after` for the next page; absent on the last.
+		Next  string   `json:"next,omitempty,omitzero"`
+		Notes []string `json:"notes,omitempty,omitzero"`
+
+		// Pending Nodes are still reading facts, so a later answer will lack fewer agents.
+		Pending bool `json:"pending,omitempty,omitzero"`
+
+		// Total The rows of all pages.
+		Total int `json:"total"`
+	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// FleetCVEAnswer defines model for FleetCVEAnswer.
+type FleetCVEAnswer struct {
+	Data struct {
+		// Agents The selected agents that the user may see.
+		Agents int `json:"agents"`
+
+		// Counts The selected findings by their status, regardless of the parameter `status`.
+		Counts FindingCounts `json:"counts,omitempty,omitzero"`
+
+		// Covered The agents whose facts are in the answer.
+		Covered int         `json:"covered"`
+		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
+		Items   []FleetCVE  `json:"items"`
+		Lacks   []FleetLack `json:"lacks"`
+
+		// Next The value of `after` for the next page; absent on the last.
+		Next  string   `json:"next,omitempty,omitzero"`
+		Notes []string `json:"notes,omitempty,omitzero"`
+
+		// Pending Nodes are still reading facts, so a later answer will lack fewer agents.
+		Pending bool `json:"pending,omitempty,omitzero"`
+
+		// Total The rows of all pages.
+		Total int `json:"total"`
+	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// FleetCheckAnswer defines model for FleetCheckAnswer.
+type FleetCheckAnswer struct {
+	Data struct {
+		// Agents The selected agents that the user may see.
+		Agents int `json:"agents"`
+
+		// Counts The selected findings by their status, regardless of the parameter `status`.
+		Counts FindingCounts `json:"counts,omitempty,omitzero"`
+
+		// Covered The agents whose facts are in the answer.
+		Covered int          `json:"covered"`
+		Feeds   []FleetFeed  `json:"feeds,omitempty,omitzero"`
+		Items   []FleetCheck `json:"items"`
+		Lacks   []FleetLack  `json:"lacks"`
+
+		// Next The value of `after` for the next page; absent on the last.
+		Next  string   `json:"next,omitempty,omitzero"`
+		Notes []string `json:"notes,omitempty,omitzero"`
+
+		// Pending Nodes are still reading facts, so a later answer will lack fewer agents.
+		Pending bool `json:"pending,omitempty,omitzero"`
+
+		// Total The rows of all pages.
+		Total int `json:"total"`
+	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// FleetExposureAnswer defines model for FleetExposureAnswer.
+type FleetExposureAnswer struct {
+	Data struct {
+		// Agents The selected agents that the user may see.
+		Agents int `json:"agents"`
+
+		// Counts The selected findings by their status, regardless of the parameter `status`.
+		Counts FindingCounts `json:"counts,omitempty,omitzero"`
+
+		// Covered The agents whose facts are in the answer.
+		Covered int             `json:"covered"`
+		Feeds   []FleetFeed     `json:"feeds,omitempty,omitzero"`
+		Items   []FleetExposure `json:"items"`
+		Lacks   []FleetLack     `json:"lacks"`
+
+		// Next The value of `after` for the next page; absent on the last.
+		Next  string   `json:"next,omitempty,omitzero"`
+		Notes []string `json:"notes,omitempty,omitzero"`
+
+		// Pending Nodes are still reading facts, so a later answer will lack fewer agents.
+		Pending bool `json:"pending,omitempty,omitzero"`
+
+		// Total The rows of all pages.
+		Total int `json:"total"`
+	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// FleetFindingAnswer defines model for FleetFindingAnswer.
+type FleetFindingAnswer struct {
+	Data struct {
+		// Agents The selected agents that the user may see.
+		Agents int `json:"agents"`
+
+		// Counts The selected findings by their status, regardless of the parameter `status`.
+		Counts FindingCounts `json:"counts,omitempty,omitzero"`
+
+		// Covered The agents whose facts are in the answer.
+		Covered int            `json:"covered"`
+		Feeds   []FleetFeed    `json:"feeds,omitempty,omitzero"`
+		Items   []FleetFinding `json:"items"`
+		Lacks   []FleetLack    `json:"lacks"`
+
+		// Next The value of `after` for the next page; absent on the last.
+		Next  string   `json:"next,omitempty,omitzero"`
+		Notes []string `json:"notes,omitempty,omitzero"`
+
+		// Pending Nodes are still reading facts, so a later answer will lack fewer agents.
+		Pending bool `json:"pending,omitempty,omitzero"`
+
+		// Total The rows of all pages.
+		Total int `json:"total"`
+	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// FleetPackageAnswer defines model for FleetPackageAnswer.
+type FleetPackageAnswer struct {
+	Data struct {
+		// Agents The selected agents that the user may see.
+		Agents int `json:"agents"`
+
+		// Counts The selected findings by their status, regardless of the parameter `status`.
+		Counts FindingCounts `json:"counts,omitempty,omitzero"`
+
+		// Covered The agents whose facts are in the answer.
+		Covered int            `json:"covered"`
+		Feeds   []FleetFeed    `json:"feeds,omitempty,omitzero"`
+		Items   []FleetPackage `json:"items"`
+		Lacks   []FleetLack    `json:"lacks"`
+
+		// Next The value of `after` for the next page; absent on the last.
+		Next  string   `json:"next,omitempty,omitzero"`
+		Notes []string `json:"notes,omitempty,omitzero"`
+
+		// Pending Nodes are still reading facts, so a later answer will lack fewer agents.
+		Pending bool `json:"pending,omitempty,omitzero"`
+
+		// Total The rows of all pages.
+		Total int `json:"total"`
+	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// FleetPortAnswer defines model for FleetPortAnswer.
+type FleetPortAnswer struct {
+	Data struct {
+		// Agents The selected agents that the user may see.
+		Agents int `json:"agents"`
+
+		// Counts The selected findings by their status, regardless of the parameter `status`.
+		Counts FindingCounts `json:"counts,omitempty,omitzero"`
+
+		// Covered The agents whose facts are in the answer.
+		Covered int         `json:"covered"`
+		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
+		Items   []FleetPort `json:"items"`
+		Lacks   []FleetLack `json:"lacks"`
+
+		// Next The value of `after` for the next page; absent on the last.
+		Next  string   `json:"next,omitempty,omitzero"`
+		Notes []string `json:"notes,omitempty,omitzero"`
+
+		// Pending Nodes are still reading facts, so a later answer will lack fewer agents.
+		Pending bool `json:"pending,omitempty,omitzero"`
+
+		// Total The rows of all pages.
+		Total int `json:"total"`
+	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// FleetSystemAnswer defines model for FleetSystemAnswer.
+type FleetSystemAnswer struct {
+	Data struct {
+		// Agents The selected agents that the user may see.
+		Agents int `json:"agents"`
+
+		// Counts The selected findings by their status, regardless of the parameter `status`.
+		Counts FindingCounts `json:"counts,omitempty,omitzero"`
+
+		// Covered The agents whose facts are in the answer.
+		Covered int           `json:"covered"`
+		Feeds   []FleetFeed   `json:"feeds,omitempty,omitzero"`
+		Items   []FleetSystem `json:"items"`
+		Lacks   []FleetLack   `json:"lacks"`
+
+		// Next The value of `after` for the next page; absent on the last.
+		Next  string   `json:"next,omitempty,omitzero"`
+		Notes []string `json:"notes,omitempty,omitzero"`
+
+		// Pending Nodes are still reading facts, so a later answer will lack fewer agents.
+		Pending bool `json:"pending,omitempty,omitzero"`
+
+		// Total The rows of all pages.
+		Total int `json:"total"`
+	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// FleetUpdateAnswer defines model for FleetUpdateAnswer.
+type FleetUpdateAnswer struct {
+	Data struct {
+		// Agents The selected agents that the user may see.
+		Agents int `json:"agents"`
+
+		// Counts The selected findings by their status, regardless of the parameter `status`.
+		Counts FindingCounts `json:"counts,omitempty,omitzero"`
+
+		// Covered The agents whose facts are in the answer.
+		Covered int           `json:"covered"`
+		Feeds   []FleetFeed   `json:"feeds,omitempty,omitzero"`
+		Items   []FleetUpdate `json:"items"`
+		Lacks   []FleetLack   `json:"lacks"`
+
+		// Next The value of `after` for the next page; absent on the last.
+		Next  string   `json:"next,omitempty,omitzero"`
+		Notes []string `json:"notes,omitempty,omitzero"`
+
+		// Pending Nodes are still reading facts, so a later answer will lack fewer agents.
+		Pending bool `json:"pending,omitempty,omitzero"`
+
+		// Total The rows of all pages.
+		Total int `json:"total"`
 	} `json:"data"`
 
 	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
@@ -3928,6 +4601,226 @@ type ListAllProcessesParams struct {
 	Suser string `query:"suser"`
 }
 
+// ListFleetChecksParams holds the query of [Client.ListFleetChecks].
+type ListFleetChecksParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The IDs of the agents. The default is all agents that the user may use.
+	AgentsList []string `query:"agents_list"`
+	// Only the agents of this group.
+	Group string `query:"group"`
+	// Only agents with this system, as the rows name it, such as `Debian 12`.
+	System string `query:"system"`
+	// A part of a row's name, in any case.
+	Match string `query:"match"`
+	// A policy's ID.
+	Policy string `query:"policy"`
+	// A check's ID.
+	Check *int `query:"check"`
+	// The number of rows to skip.
+	Offset int `query:"offset"`
+	// The maximum number of rows. A page never has more than 5,000.
+	Limit int `query:"limit"`
+	// The member `next` of the previous page. Repeat the other parameters, except `offset`.
+	After string `query:"after"`
+	// Sort a ranked list by name, so that no row moves between pages.
+	Unranked bool `query:"unranked"`
+	// Name up to 50,000 more agents in `lacks`, beyond the first 20 of each.
+	NameAll bool `query:"name_all"`
+}
+
+// ListCheckAgentsParams holds the query of [Client.ListCheckAgents].
+type ListCheckAgentsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The IDs of the agents. The default is all agents that the user may use.
+	AgentsList []string `query:"agents_list"`
+	// Only the agents of this group.
+	Group string `query:"group"`
+	// Only agents with this system, as the rows name it, such as `Debian 12`.
+	System string `query:"system"`
+	// A part of a row's name, in any case.
+	Match string `query:"match"`
+	// A policy's ID.
+	Policy string `query:"policy"`
+	// A check's ID.
+	Check *int `query:"check"`
+	// The number of rows to skip.
+	Offset int `query:"offset"`
+	// The maximum number of rows. A page never has more than 5,000.
+	Limit int `query:"limit"`
+	// The member `next` of the previous page. Repeat the other parameters, except `offset`.
+	After string `query:"after"`
+	// Sort a ranked list by name, so that no row moves between pages.
+	Unranked bool `query:"unranked"`
+	// Name up to 50,000 more agents in `lacks`, beyond the first 20 of each.
+	NameAll bool `query:"name_all"`
+}
+
+// ListFleetPackagesParams holds the query of [Client.ListFleetPackages].
+type ListFleetPackagesParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The IDs of the agents. The default is all agents that the user may use.
+	AgentsList []string `query:"agents_list"`
+	// Only the agents of this group.
+	Group string `query:"group"`
+	// Only agents with this system, as the rows name it, such as `Debian 12`.
+	System string `query:"system"`
+	// A part of a row's name, in any case.
+	Match string `query:"match"`
+	// A package's whole name, in any case. `*` matches any text.
+	Package string `query:"package"`
+	// Only this installed version.
+	Version string `query:"version"`
+	// The number of rows to skip.
+	Offset int `query:"offset"`
+	// The maximum number of rows. A page never has more than 5,000.
+	Limit int `query:"limit"`
+	// The member `next` of the previous page. Repeat the other parameters, except `offset`.
+	After string `query:"after"`
+	// Sort a ranked list by name, so that no row moves between pages.
+	Unranked bool `query:"unranked"`
+	// Name up to 50,000 more agents in `lacks`, beyond the first 20 of each.
+	NameAll bool `query:"name_all"`
+}
+
+// ListPackageAgentsParams holds the query of [Client.ListPackageAgents].
+type ListPackageAgentsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The IDs of the agents. The default is all agents that the user may use.
+	AgentsList []string `query:"agents_list"`
+	// Only the agents of this group.
+	Group string `query:"group"`
+	// Only agents with this system, as the rows name it, such as `Debian 12`.
+	System string `query:"system"`
+	// A part of a row's name, in any case.
+	Match string `query:"match"`
+	// A package's whole name, in any case. `*` matches any text.
+	Package string `query:"package"`
+	// Only this installed version.
+	Version string `query:"version"`
+	// The number of rows to skip.
+	Offset int `query:"offset"`
+	// The maximum number of rows. A page never has more than 5,000.
+	Limit int `query:"limit"`
+	// The member `next` of the previous page. Repeat the other parameters, except `offset`.
+	After string `query:"after"`
+	// Sort a ranked list by name, so that no row moves between pages.
+	Unranked bool `query:"unranked"`
+	// Name up to 50,000 more agents in `lacks`, beyond the first 20 of each.
+	NameAll bool `query:"name_all"`
+}
+
+// ListFleetPortsParams holds the query of [Client.ListFleetPorts].
+type ListFleetPortsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The IDs of the agents. The default is all agents that the user may use.
+	AgentsList []string `query:"agents_list"`
+	// Only the agents of this group.
+	Group string `query:"group"`
+	// Only agents with this system, as the rows name it, such as `Debian 12`.
+	System string `query:"system"`
+	// A part of a row's name, in any case.
+	Match string `query:"match"`
+	// Only this port.
+	Port *int `query:"port"`
+	// Only `tcp` or only `udp`, each with IPv4 and IPv6.
+	Protocol string `query:"protocol"`
+	// A program's whole name, in any case.
+	Process string `query:"process"`
+	// The number of rows to skip.
+	Offset int `query:"offset"`
+	// The maximum number of rows. A page never has more than 5,000.
+	Limit int `query:"limit"`
+	// The member `next` of the previous page. Repeat the other parameters, except `offset`.
+	After string `query:"after"`
+	// Sort a ranked list by name, so that no row moves between pages.
+	Unranked bool `query:"unranked"`
+	// Name up to 50,000 more agents in `lacks`, beyond the first 20 of each.
+	NameAll bool `query:"name_all"`
+}
+
+// ListPortAgentsParams holds the query of [Client.ListPortAgents].
+type ListPortAgentsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The IDs of the agents. The default is all agents that the user may use.
+	AgentsList []string `query:"agents_list"`
+	// Only the agents of this group.
+	Group string `query:"group"`
+	// Only agents with this system, as the rows name it, such as `Debian 12`.
+	System string `query:"system"`
+	// A part of a row's name, in any case.
+	Match string `query:"match"`
+	// Only this port.
+	Port *int `query:"port"`
+	// Only `tcp` or only `udp`, each with IPv4 and IPv6.
+	Protocol string `query:"protocol"`
+	// A program's whole name, in any case.
+	Process string `query:"process"`
+	// The number of rows to skip.
+	Offset int `query:"offset"`
+	// The maximum number of rows. A page never has more than 5,000.
+	Limit int `query:"limit"`
+	// The member `next` of the previous page. Repeat the other parameters, except `offset`.
+	After string `query:"after"`
+	// Sort a ranked list by name, so that no row moves between pages.
+	Unranked bool `query:"unranked"`
+	// Name up to 50,000 more agents in `lacks`, beyond the first 20 of each.
+	NameAll bool `query:"name_all"`
+}
+
+// ListFleetSystemsParams holds the query of [Client.ListFleetSystems].
+type ListFleetSystemsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The IDs of the agents. The default is all agents that the user may use.
+	AgentsList []string `query:"agents_list"`
+	// Only the agents of this group.
+	Group string `query:"group"`
+	// Only agents with this system, as the rows name it, such as `Debian 12`.
+	System string `query:"system"`
+	// A part of a row's name, in any case.
+	Match string `query:"match"`
+	// The number of rows to skip.
+	Offset int `query:"offset"`
+	// The maximum number of rows. A page never has more than 5,000.
+	Limit int `query:"limit"`
+	// The member `next` of the previous page. Repeat the other parameters, except `offset`.
+	After string `query:"after"`
+	// Sort a ranked list by name, so that no row moves between pages.
+	Unranked bool `query:"unranked"`
+	// Name up to 50,000 more agents in `lacks`, beyond the first 20 of each.
+	NameAll bool `query:"name_all"`
+}
+
+// ListSystemAgentsParams holds the query of [Client.ListSystemAgents].
+type ListSystemAgentsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The IDs of the agents. The default is all agents that the user may use.
+	AgentsList []string `query:"agents_list"`
+	// Only the agents of this group.
+	Group string `query:"group"`
+	// Only agents with this system, as the rows name it, such as `Debian 12`.
+	System string `query:"system"`
+	// A part of a row's name, in any case.
+	Match string `query:"match"`
+	// The number of rows to skip.
+	Offset int `query:"offset"`
+	// The maximum number of rows. A page never has more than 5,000.
+	Limit int `query:"limit"`
+	// The member `next` of the previous page. Repeat the other parameters, except `offset`.
+	After string `query:"after"`
+	// Sort a ranked list by name, so that no row moves between pages.
+	Unranked bool `query:"unranked"`
+	// Name up to 50,000 more agents in `lacks`, beyond the first 20 of each.
+	NameAll bool `query:"name_all"`
+}
+
 // DeleteGroupsParams holds the query of [Client.DeleteGroups].
 type DeleteGroupsParams struct {
 	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
@@ -5372,6 +6265,176 @@ type ListTasksParams struct {
 	Status string `query:"status"`
 }
 
+// ListAcceptancesParams holds the query of [Client.ListAcceptances].
+type ListAcceptancesParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+}
+
+// AcceptFindingsParams holds the query of [Client.AcceptFindings].
+type AcceptFindingsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+}
+
+// RevokeAcceptanceParams holds the query of [Client.RevokeAcceptance].
+type RevokeAcceptanceParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+}
+
+// ListExposureParams holds the query of [Client.ListExposure].
+type ListExposureParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The IDs of the agents. The default is all agents that the user may use.
+	AgentsList []string `query:"agents_list"`
+	// Only the agents of this group.
+	Group string `query:"group"`
+	// Only agents with this system, as the rows name it, such as `Debian 12`.
+	System string `query:"system"`
+	// A part of a row's name, in any case.
+	Match string `query:"match"`
+	// Only findings of this class. The default is `fixable`.
+	Status string `query:"status"`
+	// Only this CVE, such as `CVE-2024-3094`.
+	Cve string `query:"cve"`
+	// Only this update, as the rows name it.
+	Update string `query:"update"`
+	// The lowest severity, which is `low`, `medium`, `high` or `critical`.
+	Severity string `query:"severity"`
+	// Only known exploited CVEs.
+	Exploited bool `query:"exploited"`
+	// A package's whole name, in any case. `*` matches any text.
+	Package string `query:"package"`
+	// Only this installed version.
+	Version string `query:"version"`
+	// The number of rows to skip.
+	Offset int `query:"offset"`
+	// The maximum number of rows. A page never has more than 5,000.
+	Limit int `query:"limit"`
+	// The member `next` of the previous page. Repeat the other parameters, except `offset`.
+	After string `query:"after"`
+	// Sort a ranked list by name, so that no row moves between pages.
+	Unranked bool `query:"unranked"`
+	// Name up to 50,000 more agents in `lacks`, beyond the first 20 of each.
+	NameAll bool `query:"name_all"`
+}
+
+// ListCVEsParams holds the query of [Client.ListCVEs].
+type ListCVEsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The IDs of the agents. The default is all agents that the user may use.
+	AgentsList []string `query:"agents_list"`
+	// Only the agents of this group.
+	Group string `query:"group"`
+	// Only agents with this system, as the rows name it, such as `Debian 12`.
+	System string `query:"system"`
+	// A part of a row's name, in any case.
+	Match string `query:"match"`
+	// Only findings of this class. The default is `fixable`.
+	Status string `query:"status"`
+	// Only this CVE, such as `CVE-2024-3094`.
+	Cve string `query:"cve"`
+	// Only this update, as the rows name it.
+	Update string `query:"update"`
+	// The lowest severity, which is `low`, `medium`, `high` or `critical`.
+	Severity string `query:"severity"`
+	// Only known exploited CVEs.
+	Exploited bool `query:"exploited"`
+	// A package's whole name, in any case. `*` matches any text.
+	Package string `query:"package"`
+	// Only this installed version.
+	Version string `query:"version"`
+	// The number of rows to skip.
+	Offset int `query:"offset"`
+	// The maximum number of rows. A page never has more than 5,000.
+	Limit int `query:"limit"`
+	// The member `next` of the previous page. Repeat the other parameters, except `offset`.
+	After string `query:"after"`
+	// Sort a ranked list by name, so that no row moves between pages.
+	Unranked bool `query:"unranked"`
+	// Name up to 50,000 more agents in `lacks`, beyond the first 20 of each.
+	NameAll bool `query:"name_all"`
+}
+
+// ListFindingsParams holds the query of [Client.ListFindings].
+type ListFindingsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The IDs of the agents. The default is all agents that the user may use.
+	AgentsList []string `query:"agents_list"`
+	// Only the agents of this group.
+	Group string `query:"group"`
+	// Only agents with this system, as the rows name it, such as `Debian 12`.
+	System string `query:"system"`
+	// A part of a row's name, in any case.
+	Match string `query:"match"`
+	// Only findings of this class. The default is `fixable`.
+	Status string `query:"status"`
+	// Only this CVE, such as `CVE-2024-3094`.
+	Cve string `query:"cve"`
+	// Only this update, as the rows name it.
+	Update string `query:"update"`
+	// The lowest severity, which is `low`, `medium`, `high` or `critical`.
+	Severity string `query:"severity"`
+	// Only known exploited CVEs.
+	Exploited bool `query:"exploited"`
+	// A package's whole name, in any case. `*` matches any text.
+	Package string `query:"package"`
+	// Only this installed version.
+	Version string `query:"version"`
+	// The number of rows to skip.
+	Offset int `query:"offset"`
+	// The maximum number of rows. A page never has more than 5,000.
+	Limit int `query:"limit"`
+	// The member `next` of the previous page. Repeat the other parameters, except `offset`.
+	After string `query:"after"`
+	// Sort a ranked list by name, so that no row moves between pages.
+	Unranked bool `query:"unranked"`
+	// Name up to 50,000 more agents in `lacks`, beyond the first 20 of each.
+	NameAll bool `query:"name_all"`
+}
+
+// ListUpdatesParams holds the query of [Client.ListUpdates].
+type ListUpdatesParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The IDs of the agents. The default is all agents that the user may use.
+	AgentsList []string `query:"agents_list"`
+	// Only the agents of this group.
+	Group string `query:"group"`
+	// Only agents with this system, as the rows name it, such as `Debian 12`.
+	System string `query:"system"`
+	// A part of a row's name, in any case.
+	Match string `query:"match"`
+	// Only findings of this class. The default is `fixable`.
+	Status string `query:"status"`
+	// Only this CVE, such as `CVE-2024-3094`.
+	Cve string `query:"cve"`
+	// Only this update, as the rows name it.
+	Update string `query:"update"`
+	// The lowest severity, which is `low`, `medium`, `high` or `critical`.
+	Severity string `query:"severity"`
+	// Only known exploited CVEs.
+	Exploited bool `query:"exploited"`
+	// A package's whole name, in any case. `*` matches any text.
+	Package string `query:"package"`
+	// Only this installed version.
+	Version string `query:"version"`
+	// The number of rows to skip.
+	Offset int `query:"offset"`
+	// The maximum number of rows. A page never has more than 5,000.
+	Limit int `query:"limit"`
+	// The member `next` of the previous page. Repeat the other parameters, except `offset`.
+	After string `query:"after"`
+	// Sort a ranked list by name, so that no row moves between pages.
+	Unranked bool `query:"unranked"`
+	// Name up to 50,000 more agents in `lacks`, beyond the first 20 of each.
+	NameAll bool `query:"name_all"`
+}
+
 // GetInfo calls GET /: describe the API.
 //
 // Returns the version of the API, and the host name and time of the node that answers.
@@ -5957,6 +7020,62 @@ func (c *Client) ListAllPorts(ctx context.Context, params *ListAllPortsParams) (
 // Returns the processes that ran during the latest inventory scan. `offset` and `limit` apply to each agent.
 func (c *Client) ListAllProcesses(ctx context.Context, params *ListAllProcessesParams) (*ProcessesAnswer, error) {
 	return call[ProcessesAnswer](ctx, c, request{method: "GET", path: "/experimental/syscollector/processes", params: params})
+}
+
+// ListFleetChecks calls GET /fleet/checks: list the policy checks that fail.
+//
+// One row for each check that fails somewhere. Those that fail most come first.
+func (c *Client) ListFleetChecks(ctx context.Context, params *ListFleetChecksParams) (*FleetCheckAnswer, error) {
+	return call[FleetCheckAnswer](ctx, c, request{method: "GET", path: "/fleet/checks", params: params})
+}
+
+// ListCheckAgents calls GET /fleet/checks/agents: list where policy checks fail.
+//
+// One row for each agent and failed check, by agent.
+func (c *Client) ListCheckAgents(ctx context.Context, params *ListCheckAgentsParams) (*FleetAgentCheckAnswer, error) {
+	return call[FleetAgentCheckAnswer](ctx, c, request{method: "GET", path: "/fleet/checks/agents", params: params})
+}
+
+// ListFleetPackages calls GET /fleet/packages: list the packages of all agents.
+//
+// One row for each package and version, with its number of agents.
+func (c *Client) ListFleetPackages(ctx context.Context, params *ListFleetPackagesParams) (*FleetPackageAnswer, error) {
+	return call[FleetPackageAnswer](ctx, c, request{method: "GET", path: "/fleet/packages", params: params})
+}
+
+// ListPackageAgents calls GET /fleet/packages/agents: list the agents that have a package.
+//
+// One row for each agent and package, by agent.
+func (c *Client) ListPackageAgents(ctx context.Context, params *ListPackageAgentsParams) (*FleetAgentPackageAnswer, error) {
+	return call[FleetAgentPackageAnswer](ctx, c, request{method: "GET", path: "/fleet/packages/agents", params: params})
+}
+
+// ListFleetPorts calls GET /fleet/ports: list the listening ports of all agents.
+//
+// One row for each port, protocol and program, with its number of agents.
+func (c *Client) ListFleetPorts(ctx context.Context, params *ListFleetPortsParams) (*FleetPortAnswer, error) {
+	return call[FleetPortAnswer](ctx, c, request{method: "GET", path: "/fleet/ports", params: params})
+}
+
+// ListPortAgents calls GET /fleet/ports/agents: list the agents that listen on a port.
+//
+// One row for each agent and listening socket, by agent.
+func (c *Client) ListPortAgents(ctx context.Context, params *ListPortAgentsParams) (*FleetAgentPortAnswer, error) {
+	return call[FleetAgentPortAnswer](ctx, c, request{method: "GET", path: "/fleet/ports/agents", params: params})
+}
+
+// ListFleetSystems calls GET /fleet/systems: list the operating systems.
+//
+// One row for each release. The most common comes first.
+func (c *Client) ListFleetSystems(ctx context.Context, params *ListFleetSystemsParams) (*FleetSystemAnswer, error) {
+	return call[FleetSystemAnswer](ctx, c, request{method: "GET", path: "/fleet/systems", params: params})
+}
+
+// ListSystemAgents calls GET /fleet/systems/agents: list the agents that run a system.
+//
+// One row for each agent, with its version and kernel.
+func (c *Client) ListSystemAgents(ctx context.Context, params *ListSystemAgentsParams) (*FleetAgentSystemAnswer, error) {
+	return call[FleetAgentSystemAnswer](ctx, c, request{method: "GET", path: "/fleet/systems/agents", params: params})
 }
 
 // DeleteGroups calls DELETE /groups: delete groups.
@@ -6717,4 +7836,53 @@ func (c *Client) ListAccounts(ctx context.Context, agentID string, params *ListA
 // Lists the upgrade tasks of all agents, by task ID.
 func (c *Client) ListTasks(ctx context.Context, params *ListTasksParams) (*TasksAnswer, error) {
 	return call[TasksAnswer](ctx, c, request{method: "GET", path: "/tasks/status", params: params})
+}
+
+// ListAcceptances calls GET /vulnerabilities/acceptances: list the acceptances.
+//
+// Lists the acceptances that can apply to the user's agents, including expired ones.
+func (c *Client) ListAcceptances(ctx context.Context, params *ListAcceptancesParams) (*AcceptancesAnswer, error) {
+	return call[AcceptancesAnswer](ctx, c, request{method: "GET", path: "/vulnerabilities/acceptances", params: params})
+}
+
+// AcceptFindings calls POST /vulnerabilities/acceptances: accept findings.
+//
+// Accepts the findings that match all given members. The user becomes the author, and needs the permissions on every agent that the acceptance reaches.
+func (c *Client) AcceptFindings(ctx context.Context, params *AcceptFindingsParams, body NewAcceptance) (*AcceptanceAnswer, error) {
+	return call[AcceptanceAnswer](ctx, c, request{method: "POST", path: "/vulnerabilities/acceptances", params: params, contentType: "application/json", body: body})
+}
+
+// RevokeAcceptance calls DELETE /vulnerabilities/acceptances/{acceptance_id}: revoke an acceptance.
+//
+// Deletes an acceptance and returns it. This needs the same permissions as creating it.
+func (c *Client) RevokeAcceptance(ctx context.Context, acceptanceID string, params *RevokeAcceptanceParams) (*AcceptanceAnswer, error) {
+	return call[AcceptanceAnswer](ctx, c, request{method: "DELETE", path: "/vulnerabilities/acceptances/{acceptance_id}", pathValues: []string{acceptanceID}, params: params})
+}
+
+// ListExposure calls GET /vulnerabilities/agents: count each agent's findings.
+//
+// One row for each agent. The most exposed comes first. With a filter on findings, only the agents that have some are listed.
+func (c *Client) ListExposure(ctx context.Context, params *ListExposureParams) (*FleetExposureAnswer, error) {
+	return call[FleetExposureAnswer](ctx, c, request{method: "GET", path: "/vulnerabilities/agents", params: params})
+}
+
+// ListCVEs calls GET /vulnerabilities/cves: list the CVEs of all agents.
+//
+// One row for each CVE. Known exploited ones come first, then the most severe.
+func (c *Client) ListCVEs(ctx context.Context, params *ListCVEsParams) (*FleetCVEAnswer, error) {
+	return call[FleetCVEAnswer](ctx, c, request{method: "GET", path: "/vulnerabilities/cves", params: params})
+}
+
+// ListFindings calls GET /vulnerabilities/findings: list the findings.
+//
+// One row for each agent, package, version and CVE, by agent.
+func (c *Client) ListFindings(ctx context.Context, params *ListFindingsParams) (*FleetFindingAnswer, error) {
+	return call[FleetFindingAnswer](ctx, c, request{method: "GET", path: "/vulnerabilities/findings", params: params})
+}
+
+// ListUpdates calls GET /vulnerabilities/updates: list what to upgrade.
+//
+// One row for each update and system. Known exploited ones come first, then the most severe.
+func (c *Client) ListUpdates(ctx context.Context, params *ListUpdatesParams) (*FleetUpdateAnswer, error) {
+	return call[FleetUpdateAnswer](ctx, c, request{method: "GET", path: "/vulnerabilities/updates", params: params})
 }

@@ -59,7 +59,7 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	r.survey = s.functions.surveyOf(r, &survey.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: m.reasons.All}, nil)
 	alerts := alertapi.Functions{Store: s.functions.alerts, Nodes: func() []alertapi.Node { return s.alertNodes(m) }, Losses: m.holdings.Losses}
 	registry, err := s.functions.registry(s.base, r, functions.Deps{
-		Nodes: m.nodes, Files: workersFiles{m.files, m}, Parts: []functions.Part{securityapi.New(m.users, m.hasher), alerts, r.survey, m.sources},
+		Nodes: m.nodes, Files: workersFiles{m.files, m}, Parts: []functions.Part{securityapi.New(m.users, m.hasher), alerts, r.survey, m.sources, s.fleet(r)},
 	})
 	if err != nil {
 		return nil, err

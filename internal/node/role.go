@@ -124,6 +124,7 @@ type roleParts struct {
 	files     *files
 	election  *election
 	tokens    *auth.Service
+	audit     *auditLog
 	db        *database
 	functions *apiFunctions
 	sightings *sightingQueue

@@ -34,7 +34,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	w.identities = s.workerAuthority(r)
 	r.survey = s.functions.surveyOf(r, nil, &survey.WorkerConfig{Link: w.link, MasterIsTestudo: func() bool { return w.requests.MasterIsTestudo() }})
 	registry, err := s.functions.registry(s.base, r, functions.Deps{
-		Nodes: nodes, Parts: []functions.Part{securityapi.New(nil, nil), alertapi.Functions{Store: s.functions.alerts}, r.survey},
+		Nodes: nodes, Parts: []functions.Part{securityapi.New(nil, nil), alertapi.Functions{Store: s.functions.alerts}, r.survey, s.fleet(r)},
 	})
 	if err != nil {
 		return nil, err
@@ -48,7 +48,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	w.holdings = &holdings.Worker{Shelf: s.functions.shelf, Home: s.home}
 	r.commands = localsock.Commands{
 		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Operator: w.handlers(s.nameMaster(w, nodes)),
-		DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },
+		DAPI: w.requests.Handle, StandsIn: w.requests.StandsIn, Relayed: true, Reload: func() error { return s.askReload(w) },
 		Connected: func() error {
 			if w.isConnected() {
 				return nil

@@ -4,6 +4,9 @@ actions:
   - description: The methods decode JSON, so they have no use for indented or raw answers.
     target: $.paths.*.*.parameters[?(@['$ref'] == '#/components/parameters/pretty' || @['$ref'] == '#/components/parameters/raw')]
     remove: true
+  - description: Nor do they read CSV.
+    target: $.paths.*.*.parameters[?(@['$ref'] == '#/components/parameters/fleet_format')]
+    remove: true
   - description: Choices are plain strings, instead of a type for each parameter of each operation.
     target: $..enum
     remove: true

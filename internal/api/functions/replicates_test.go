@@ -10,7 +10,10 @@ import (
 // would answer before the change is committed.
 func TestTable_WritersWaitForTheLedger(t *testing.T) {
 	verbs := []string{"add", "assign", "create", "delete", "edit", "remove", "set", "update", "upload"}
-	others := map[string]bool{"wazuh.manager.update_ossec_conf": false, "wazuh.security.wrapper_revoke_tokens": true}
+	others := map[string]bool{
+		"wazuh.manager.update_ossec_conf": false, "wazuh.security.wrapper_revoke_tokens": true,
+		"testudo.fleet.accept": true, "testudo.fleet.revoke": true,
+	}
 	for _, f := range fullRegistry(t).Functions() {
 		verb, _, _ := strings.Cut(f.Name, "_")
 		want, listed := others[f.Key()]

@@ -31,7 +31,7 @@ func plainReads() (requests []string) {
 		"{component}", "com", "{configuration}", "internal", "{requirement}", "gdpr", "{policy_id}", "cis", "{field}", "cve",
 	)
 	for _, op := range contract.All() {
-		if op.Method != http.MethodGet || op.Credentials == contract.Basic || slices.Contains(laterReads, op.ID) || op.Tag == "Alerts" || op.ID == "getCommandReport" { // Wazuh lacks the last two
+		if op.Method != http.MethodGet || op.Credentials == contract.Basic || slices.Contains(laterReads, op.ID) || op.Tag == "Alerts" || op.Tag == "Fleet" || op.ID == "getCommandReport" { // Wazuh lacks the last three
 			continue
 		}
 		request := "GET " + values.Replace(op.Path)

@@ -13,7 +13,8 @@ import (
 
 // excused maps operations to the error that they may return even for a valid request.
 var excused = map[string]fault.Code{
-	"acceptSource":  fault.UnknownSource,
+	"acceptSource": fault.UnknownSource, "revokeAcceptance": fault.UnknownAcceptance,
+	"listUpdates": fault.NoScanner, "listCVEs": fault.NoScanner, "listExposure": fault.NoScanner, "listFindings": fault.NoScanner,
 	"clearSyscheck": fault.AgentVersion, "clearAllSyscheck": fault.AgentVersion, // these work only for agents older than 3.12
 	"getNodeRemotedStats": fault.StatsAbsent, "getManagerRemotedStats": fault.StatsAbsent, // a node has no statistics in its first seconds
 	"getNodeAnalysisdStats": fault.StatsAbsent, "getManagerAnalysisdStats": fault.StatsAbsent,

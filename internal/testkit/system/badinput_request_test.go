@@ -153,6 +153,7 @@ var examples = map[string]string{
 
 	"getCommandReport command": "t_status", "runCommand command": "t_export",
 	"acceptSource source":           "gate1",
+	"acceptance_id":                 "abcdefghij",
 	"runActiveResponse agents_list": "001",
 	"deleteAgents agents_list":      "012", "deleteAgents older_than": "0s",
 	"addAgentToGroup group_id": "group2", "removeAgentFromGroup group_id": "group2",
@@ -176,6 +177,7 @@ const policyBody = `{"name":"NEW","policy":{"actions":["agent:read"],"resources"
 // exampleBodies holds a valid body for each operation that takes one, except for ossec.conf.
 var exampleBodies = map[string]string{
 	"runCommand":           `{"secret":""}`,
+	"acceptFindings":       `{"cve":"CVE-2024-3094","reason":"NEW","expires":"9000-01-01T00:00:00Z"}`,
 	"runActiveResponse":    `{"command":"!block","arguments":["a"],"alert":{"data":{}}}`,
 	"addAgent":             `{"name":"NEW"}`,
 	"insertAgent":          `{"name":"NEW"}`,

@@ -78,7 +78,7 @@ func TestExpectations_EveryParameter(t *testing.T) {
 		if op.Method != http.MethodGet || op.Credentials == contract.Basic || op.Unsupported || op.Tag == "MITRE" {
 			continue
 		}
-		if op.Tag == "Alerts" { // their cursors and times have no samples; package apitest covers them
+		if op.Tag == "Alerts" || op.Tag == "Fleet" { // their cursors and times have no samples; other tests cover them
 			continue
 		}
 		if op.ID == "checkUninstall" { // no default role of 4.7.5 may call it

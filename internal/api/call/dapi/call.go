@@ -25,12 +25,16 @@ import (
 // returns send's error, the context's cause, or a *fault.Error if the request is
 // malformed or the node is busy.
 func (m *Master) Handle(ctx context.Context, client string, request []byte, send func(answer ...[]byte) error) error {
-	leave, err := m.admit(local, len(request))
+	return m.answerLocal(ctx, client, request, send)
+}
+
+func (e *engine) answerLocal(ctx context.Context, client string, request []byte, send func(answer ...[]byte) error) error {
+	leave, err := e.admit(local, len(request))
 	if err != nil {
 		return err
 	}
 	defer leave()
-	answer, err := m.answer(ctx, client, local, Via{}, request)
+	answer, err := e.answer(ctx, client, local, Via{}, request)
 	if err != nil {
 		return err
 	}
@@ -52,9 +56,12 @@ func (m *Master) Forward(ctx context.Context, client, node string, request []byt
 	return err
 }
 
-// Handle is like Master.Handle, but passes every request to the master. It returns
+// Handle is like Master.Handle, but passes the request to the master, unless StandsIn is true. It returns
 // error 3023 if the master isn't connected or disconnects before it answers.
 func (w *Worker) Handle(ctx context.Context, client string, request []byte, send func(answer ...[]byte) error) error {
+	if w.StandsIn(request) {
+		return w.answerLocal(ctx, client, request, send)
+	}
 	err := w.relay(ctx, client, masterName, request, send)
 	if errors.Is(err, errGone) {
 		return fault.New(fault.NotConnected, nil)
@@ -95,7 +102,8 @@ type job struct {
 	via    Via     // set if that node is a restricted worker
 	record *Record // the request's entry in Status.Last
 
-	unreachable bool // see Call.Unreachable
+	unreachable bool   // see Call.Unreachable
+	whyAlone    string // see Call.WhyAlone
 }
 
 // reply is the answer of one node. It holds the decoded form (outcome), the encoded
@@ -133,7 +141,7 @@ func (e *engine) answer(ctx context.Context, id, asker string, via Via, request 
 		e.refusals.Log(e.cfg.Log, slog.LevelError, "Error in DAPI request: "+logging.Quote(err.Error()))
 		return reply{}, err
 	}
-	j := &job{Request: r, asker: asker, via: via, record: e.recordReceived(id, asker, r)}
+	j := &job{Request: r, asker: asker, via: via, record: e.recordReceived(id, asker, r), whyAlone: e.whyAlone(r, "")}
 	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, fault.New(fault.APITimeout, nil))
 	defer cancel()
 
@@ -149,6 +157,9 @@ func (e *engine) resolve(ctx context.Context, j *job) reply {
 		if err := e.guard(ctx, j); err != nil {
 			return reply{outcome: e.failed(j.Request, err)}
 		}
+	}
+	if j.whyAlone != "" {
+		return reply{outcome: e.run(ctx, j)}
 	}
 	switch p, err := e.route(ctx, j.Request); {
 	case err != nil:

@@ -69,6 +69,7 @@ func newLink(e *engine, s *session.Session, mux *session.Mux) *link {
 	}
 	mux.Handle(cmdRequest, l.handleRequest)
 	mux.Offer(session.FeatureReplies)
+	e.offerFunctions(mux)
 	if e.master && s.PeerIsRestricted() {
 		mux.Offer(session.FeatureGuarded)
 	}

@@ -63,8 +63,9 @@ func (e *engine) Call(ctx context.Context, request *Request) Answer {
 	defer cancel()
 
 	j := &job{Request: &r, asker: asker, record: &Record{ID: ownID, From: e.cfg.Node, Function: r.Function.Key(), Began: time.Now()}}
+	j.whyAlone = e.whyAlone(&r, tokenOf(ctx))
 	var answer reply
-	if e.master || e.cfg.Single || r.Type == LocalAny {
+	if e.master || e.cfg.Single || r.Type == LocalAny || j.whyAlone != "" {
 		answer = e.resolve(ctx, j)
 	} else {
 		answer = e.askMaster(ctx, j)

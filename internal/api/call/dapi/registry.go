@@ -24,6 +24,7 @@ type Call struct {
 	Broadcasting bool     // the request is for all nodes
 	Via          Via      // the restricted worker that has sent a LocalMaster request, if any
 	Unreachable  bool     // the master stands in for a node that gave no answer; see Function.NamesUnreachable
+	WhyAlone     string   // why this node must answer without the others, if it must; see Function.Feature
 
 	written []string // see Wrote
 }
@@ -47,6 +48,11 @@ type Function struct {
 	NamesUnreachable bool
 	// Yields reports whether a configured Fallback should run the function now. It may be nil.
 	Yields func() bool
+	// Feature, if set, is announced by masters that have the function. A worker whose master can't
+	// run the function for it runs it itself, with Call.WhyAlone.
+	Feature string
+	// Writes means that the function calls Call.Wrote, although its Needs don't imply that.
+	Writes bool
 
 	run func(ctx context.Context, c *Call, args result.Object) (result.Result, error) // the implementation; set by [Typed]
 }

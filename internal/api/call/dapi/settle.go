@@ -40,7 +40,7 @@ var fileActions = []string{
 
 // callWriting is like call, and tells Config.Writing who changes which files.
 func (e *engine) callWriting(ctx context.Context, j *job, f *Function, c *Call) result.Outcome {
-	if e.cfg.Writing != nil && f.needsAny(fileActions...) {
+	if e.cfg.Writing != nil && (f.Writes || f.needsAny(fileActions...)) {
 		done := e.cfg.Writing(c.User)
 		defer func() { done(ctx, c.written) }()
 	}

@@ -44,6 +44,8 @@ type Commands struct {
 	Relayed bool
 	// Connected returns error 3023 if a worker has no master. It is nil on a master.
 	Connected func() error
+	// StandsIn reports whether a worker answers a dapi request without its master. It may be nil.
+	StandsIn func(request []byte) bool
 }
 
 // The names of the queries that Commands.Nodes, Health and Status answer.

@@ -130,7 +130,8 @@ func (h *Commands) refuseIfNoMaster(c *conn, f wire.Frame) bool {
 }
 
 func (h *Commands) dapi(c *conn, f wire.Frame) {
-	if h.refuseIfNoMaster(c, f) {
+	standsIn := h.StandsIn != nil && h.Connected() != nil && h.StandsIn(f.Payload)
+	if !standsIn && h.refuseIfNoMaster(c, f) {
 		return
 	}
 	c.startTask(f, textQueued, func(ctx context.Context) {

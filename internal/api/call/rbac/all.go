@@ -36,3 +36,9 @@ func (p Permissions) DeniesAll(action, kind string) bool {
 	}
 	return none
 }
+
+// Inherit returns the permissions for one action only. For a resource that none of its entries
+// covers, the entries of the parent action decide.
+func (p Permissions) Inherit(name, parent string) Permissions {
+	return Permissions{p.mode, []action{{name, slices.Concat(p.entries(parent), p.entries(name))}}}
+}

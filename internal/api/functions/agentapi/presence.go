@@ -24,8 +24,7 @@ func (a *API) PresenceOf(ctx context.Context, ids []agent.ID) (map[agent.ID]Pres
 	found := map[agent.ID]Presence{}
 	s := query.Statement{SQL: "SELECT id, name, node_name, connection_status, last_keepalive FROM agent WHERE id IN (" + joinIDs(ids) + ") ORDER BY id", Columns: 5}
 	err := a.cfg.Database.Rows(ctx, s, func(r Row) error {
-		text := func(column int) string { return string(r.AppendText(nil, column)) }
-		found[agent.ID(r.Int64(0))] = Presence{Name: text(1), Node: text(2), IsActive: text(3) == "active", KeepAlive: time.Unix(r.Int64(4), 0)}
+		found[agent.ID(r.Int64(0))] = readPresence(r)
 		return nil
 	})
 	if err != nil {

@@ -3,7 +3,7 @@ package fleetapi
 import (
 	"context"
 	"encoding/json"
-	"io"
+	"slices"
 )
 
 // Caller runs a function of Module as a local_master request, and returns the body of its result. The
@@ -25,11 +25,52 @@ func (q Question[R]) Ask(ctx context.Context, call Caller, query Query) (*Answer
 }
 
 // Each passes all rows to visit, page by page. The Coverage names every agent that any page has lacked.
+// It ignores the query's Offset, Limit and After.
 func (q Question[R]) Each(ctx context.Context, call Caller, query Query, visit func(R) error) (Coverage, error) {
-	return Coverage{}, nil
+	rank := ranking[R]()
+	if rank == nil || query.IsUnranked {
+		return q.eachByKey(ctx, call, query, visit)
+	}
+	var rows []R // a row's rank can change between two pages, so the ranking is done here
+	query.IsUnranked = true
+	coverage, err := q.eachByKey(ctx, call, query, func(row R) error {
+		rows = append(rows, row)
+		return nil
+	})
+	if err != nil {
+		return coverage, err
+	}
+	slices.SortStableFunc(rows, rank)
+	return coverage, visitAll(rows, visit)
 }
 
-// WriteCSV writes all rows. The file also names the agents that it lacks, and the feeds' dates.
-func (q Question[R]) WriteCSV(ctx context.Context, call Caller, query Query, w io.Writer) (Coverage, error) {
-	return Coverage{}, nil
+func (q Question[R]) eachByKey(ctx context.Context, call Caller, query Query, visit func(R) error) (coverage Coverage, _ error) {
+	query.Offset = 0
+	query.Limit = MaxRows
+	query.After = ""
+	query.NamesAll = true
+	for {
+		page, err := q.Ask(ctx, call, query)
+		switch {
+		case err != nil:
+			return coverage, err
+		case query.After == "":
+			coverage = page.Coverage
+		default:
+			coverage.merge(&page.Coverage)
+		}
+		if err := visitAll(page.Items, visit); err != nil || page.Next == "" {
+			return coverage, err
+		}
+		query.After = page.Next
+	}
+}
+
+func visitAll[R Row](rows []R, visit func(R) error) error {
+	for _, row := range rows {
+		if err := visit(row); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -71,9 +71,11 @@ type Query struct {
 	Check    int    `json:"check,omitempty"`
 
 	Offset int    `json:"offset,omitempty"`
-	Limit  int    `json:"limit,omitempty"`
+	Limit  int    `json:"limit,omitempty"` // 500 by default, and at most MaxRows
 	After  string `json:"after,omitempty"` // Answer.Next of the previous page
-	// NamesAll lists all agents of each Lack, instead of the first 20.
+	// IsUnranked sorts a ranked list by name, so that rows keep their places while the fleet changes.
+	IsUnranked bool `json:"unranked,omitempty"`
+	// NamesAll lists up to 50,000 more agents in the lacks, beyond the first 20 of each.
 	NamesAll bool `json:"name_all,omitempty"`
 }
 
@@ -82,6 +84,8 @@ type Answer[R Row] struct {
 	Items []R `json:"items"`
 	Total int `json:"total"`
 	// Next continues the list without losing or repeating rows, even if the fleet changes. It is empty on the last page.
+	// A ranked list can't promise that, and has a note if rows have moved. In a list by agent, the
+	// Coverage of a later page describes only the agents that the page has passed.
 	Next string `json:"next,omitempty"`
 	Coverage
 }

@@ -9,6 +9,8 @@ import (
 // Row is an item of an answer.
 type Row interface {
 	Update | CVE | Exposure | Finding | Package | Port | System | Check | AgentPackage | AgentPort | AgentSystem | AgentCheck
+	// key identifies the row, and orders an unranked list. A list by agent has keys within each agent.
+	key() string
 }
 
 // Agent identifies an agent.

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/api/contract"
 	"testudo/internal/api/functions"
 	"testudo/internal/api/functions/agentapi"
+	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/api/functions/mitreapi"
 	"testudo/internal/api/functions/moduleapi"
@@ -31,7 +32,7 @@ func allFunctions() map[string]dapi.Function {
 	for _, f := range functions.Table(functions.Deps{Parts: []functions.Part{
 		agents, agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}), managerapi.New(managerapi.Config{}), rulesetapi.New(rulesetapi.Config{}),
 		moduleapi.New(moduleapi.Config{}), moduleapi.NoScanner{}, mitreapi.New(mitreapi.Config{}), securityapi.New(nil, nil), auth.New(auth.Config{}),
-		remotectl.New(nil, nil, nil), new(sourcewatch.Master),
+		remotectl.New(nil, nil, nil), new(sourcewatch.Master), fleetapi.New(fleetapi.Config{}),
 	}}) {
 		byKey[f.Key()] = f
 	}
@@ -92,7 +93,7 @@ func TestEveryOperation_UsesItsParameters(t *testing.T) {
 		full := sent(sample.Of(op, testHome, true))
 		for i := range op.Params {
 			p := &op.Params[i]
-			if p.In == contract.InPath || p.Name == "pretty" || p.Name == "wait_for_sync" || p.Name == "force_query" {
+			if p.In == contract.InPath || p.Name == "pretty" || p.Name == "wait_for_sync" || p.Name == "force_query" || p.Name == "format" && op.Tag == "Fleet" {
 				continue
 			}
 			s := sample.Of(op, testHome, true)

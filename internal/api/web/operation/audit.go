@@ -31,7 +31,10 @@ var (
 	unaudited = []string{"token", "pretty", "wait_for_complete", "wait_for_sync", "offset", "limit"}
 	// auditedMembers lists the JSON members of a request body that the audit log records.
 	// They name an object or a setting; other members may be secret.
-	auditedMembers = []string{"name", "username", "group_id", "id", "ip", "command", "rbac_mode", "auth_token_exp_timeout"}
+	auditedMembers = []string{
+		"name", "username", "group_id", "id", "ip", "command", "rbac_mode", "auth_token_exp_timeout",
+		"cve", "package", "agent", "group", "expires",
+	}
 )
 
 // object describes what a request is about, such as "agents_list=001,002 group_id=web".

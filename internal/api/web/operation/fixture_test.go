@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
+	"testudo/internal/api/functions/fleetapi"
 )
 
 const testHome = "/srv/node"
@@ -58,6 +59,9 @@ func (c *fakeCluster) Call(_ context.Context, r *dapi.Request) dapi.Answer {
 	c.requests = append(c.requests, r)
 	if o, ok := c.outcomes[r.Function.Name]; ok {
 		return dapi.Answer{Outcome: o}
+	}
+	if r.Function.Module == fleetapi.Module {
+		return dapi.Answer{Outcome: plain(`{"data": {"items": []}}`)}
 	}
 	return dapi.Answer{Outcome: affected()}
 }

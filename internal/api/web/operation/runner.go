@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/api/access/audit"
@@ -59,6 +60,7 @@ type Runner struct {
 	cfg      Config
 	paths    pathCutter
 	failures logging.Refusals
+	exports  atomic.Int32 // see maxExports
 }
 
 // New returns a Runner.
@@ -140,6 +142,9 @@ func (r *Runner) run(ctx context.Context, q *request) (*Answer, error) {
 	}
 	if special := specials[q.op.String()]; special != nil {
 		return special(r, ctx, q)
+	}
+	if q.op.RawType == "text/csv" {
+		return r.askFleet(ctx, q)
 	}
 	if q.params.flag("wait_for_sync") {
 		return r.runAndWait(ctx, q)

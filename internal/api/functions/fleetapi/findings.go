@@ -1,0 +1,153 @@
+package fleetapi
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"testudo/internal/agents/vulnerability/finding"
+	"testudo/internal/api/functions/agentapi"
+)
+
+func listUpdates(ctx context.Context, in *inquiry) (*Answer[Update], error) {
+	if err := in.eachCovered(ctx, in.scan.gather); err != nil {
+		return nil, err
+	}
+	byUpdate := map[build][]*digest{}
+	for _, d := range in.scan.selected {
+		key := build{system: d.system, update: d.Update}
+		byUpdate[key] = append(byUpdate[key], d)
+	}
+	rows := make([]Update, 0, len(byUpdate))
+	for _, digests := range byUpdate {
+		rows = append(rows, in.scan.updateOf(digests))
+	}
+	return pageOf(in, rows), nil
+}
+
+func (s *scan) updateOf(digests []*digest) Update {
+	u := Update{Name: digests[0].Update, System: digests[0].system, Agents: s.agentsOf(digests), Risk: s.riskOf(digests)}
+	var toUpgrade []*digest
+	isCompared := map[string]bool{"": true} // thousands of findings share a few fixes
+	for _, d := range digests {
+		u.Packages = append(u.Packages, d.Package.Name)
+		u.IsKernel = u.IsKernel || d.IsKernel
+		if d.needsUpgrade {
+			toUpgrade = append(toUpgrade, d)
+		}
+		for _, f := range d.findings {
+			u.NeedsPro = u.NeedsPro || f.NeedsPro
+			if isCompared[f.Fixed] {
+				continue
+			}
+			isCompared[f.Fixed] = true
+			if u.Fixed == "" || d.Compare(f.Fixed, u.Fixed) > 0 {
+				u.Fixed = f.Fixed
+				u.KB = f.KB
+			}
+		}
+	}
+	u.Packages = distinct(u.Packages)
+	u.Reboots = u.Agents - s.agentsOf(toUpgrade)
+	return u
+}
+
+// distinct sorts texts and removes repetitions, in place.
+func distinct(texts []string) []string {
+	slices.Sort(texts)
+	return slices.Compact(texts)
+}
+
+func listCVEs(ctx context.Context, in *inquiry) (*Answer[CVE], error) {
+	if err := in.eachCovered(ctx, in.scan.gather); err != nil {
+		return nil, err
+	}
+	type occurrences struct {
+		worst   *finding.Finding // publishers rate a CVE differently
+		digests []*digest
+		updates []string
+	}
+	byCVE := map[string]*occurrences{}
+	for _, d := range in.scan.selected {
+		for _, f := range d.findings {
+			o := valueOf(byCVE, f.CVE.ID)
+			o.digests = append(o.digests, d)
+			if !slices.Contains(o.updates, d.Update) {
+				o.updates = append(o.updates, d.Update)
+			}
+			if o.worst == nil || cmp.Or(cmp.Compare(f.Severity, o.worst.Severity), cmp.Compare(f.CVE.Score, o.worst.CVE.Score)) > 0 {
+				o.worst = f
+			}
+		}
+	}
+	rows := make([]CVE, 0, len(byCVE))
+	for id, o := range byCVE {
+		f := o.worst
+		rows = append(rows, CVE{
+			ID: id, Severity: f.Severity.String(), Score: f.CVE.Score, IsExploited: f.IsExploited,
+			Agents: in.scan.agentsOf(o.digests), Updates: distinct(o.updates),
+			Title: f.CVE.Title, Published: f.CVE.Published, Reference: f.Reference(),
+		})
+	}
+	return pageOf(in, rows), nil
+}
+
+func listExposure(ctx context.Context, in *inquiry) (*Answer[Exposure], error) {
+	in.partOfName = in.Match // here, the name of a row is that of an agent
+	in.Match = ""
+	var rows []Exposure
+	err := in.walk(ctx, agentapi.Range{}, func(h *host) bool {
+		if !in.narrows || countFindings(h) > 0 {
+			rows = append(rows, in.scan.exposureOf(h))
+		}
+		return true
+	})
+	return pageOf(in, rows), err
+}
+
+func (s *scan) exposureOf(h *host) Exposure {
+	e := Exposure{Agent: h.Agent, System: h.system, NotScanned: h.whyLacking, Notes: h.notes, AsOf: h.AsOf}
+	if e.NotScanned != "" {
+		return e
+	}
+	e.Risk = new(s.riskOf(h.digests))
+	e.Counts = &Counts{}
+	listsVersions := s.in.namesSubject()
+	for _, d := range h.digests {
+		e.add(d.counts)
+		if listsVersions && len(d.findings) > 0 && !slices.Contains(e.Versions, d.Package.Version) {
+			e.Versions = append(e.Versions, d.Package.Version)
+		}
+	}
+	slices.SortFunc(e.Versions, func(a, b string) int { return strings.Compare(keyOf(withEpoch(a)), keyOf(withEpoch(b))) })
+	return e
+}
+
+func listFindings(ctx context.Context, in *inquiry) (*Answer[Finding], error) {
+	return pageByAgent(ctx, in, func(h *host) (int, func() []Finding) { return countFindings(h), h.findings })
+}
+
+func countFindings(h *host) (n int) {
+	for _, d := range h.digests {
+		n += len(d.findings)
+	}
+	return n
+}
+
+func (h *host) findings() []Finding {
+	rows := make([]Finding, 0, countFindings(h))
+	for _, d := range h.digests {
+		architectures := strings.Join(distinct(d.installed.architectures), ", ")
+		for _, f := range d.findings {
+			rows = append(rows, Finding{
+				Agent: h.Agent, System: h.system,
+				Package: d.Package.Name, Version: d.Package.Version, Architecture: architectures, Vendor: d.Package.Vendor,
+				Update: d.Update, CVE: f.CVE.ID, Fixed: f.Fixed, KB: f.KB, Status: d.statusOf(f),
+				Severity: f.Severity.String(), Score: f.CVE.Score, IsExploited: f.IsExploited, NeedsPro: f.NeedsPro, NeedsReboot: f.NeedsReboot,
+				Record: f.CVE.Record, Title: f.CVE.Title, FeedPublished: d.feed.Published, Acceptance: d.scope.Of(d.Affected, f),
+			})
+		}
+	}
+	return rows
+}

@@ -1,0 +1,246 @@
+package fleetapi
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"testudo/internal/agents/vulnerability/accepted"
+	"testudo/internal/agents/vulnerability/feed"
+	"testudo/internal/agents/vulnerability/finding"
+	"testudo/internal/installation/fault"
+)
+
+// scan applies an inquiry to findings. It reads the findings of a package once for all agents that
+// have the package and the same acceptances.
+type scan struct {
+	in       *inquiry
+	matcher  *finding.Matcher
+	accepted *accepted.List
+
+	known    map[*accepted.Scope]map[*finding.Affected]*digest
+	builds   map[build]*installed
+	cves     map[string]int // numbers the CVEs for sets
+	selected []*digest      // all digests that have findings
+	spare    []*digest      // the memory of host.digests
+	union    union
+
+	counts Counts
+	feeds  map[feed.Name]*feed.Info
+}
+
+// build identifies a package without its architecture.
+type build struct{ system, name, version, update string }
+
+// installed has a build's architectures on the agent that is being visited.
+type installed struct {
+	tally
+	architectures []string
+}
+
+// digest sums up the findings that the query selects of one package, under one set of acceptances.
+type digest struct {
+	*finding.Affected
+	installed *installed
+	counts    Counts             // of any status
+	findings  []*finding.Finding // of the query's status
+	agents    set                // by host.number; see scan.gather
+
+	scope        *accepted.Scope
+	system       string
+	feed         *feed.Info
+	severity     feed.Severity // the highest
+	needsUpgrade bool          // a reboot doesn't fix all findings
+
+	cves, exploited, critical, highOrCritical set
+}
+
+func newScan(in *inquiry) (*scan, error) {
+	state := in.cfg.Scanning.State()
+	if state.Matcher == nil {
+		return nil, errOff(state.WhyOff)
+	}
+	list, err := in.cfg.Accepted.List()
+	if err != nil { // the error may quote an acceptance that the user may not see
+		in.coverage.note("The file of acceptances is broken, so its latest changes don't apply. 'testudo doctor' on the master says why.")
+	}
+	return &scan{
+		in: in, matcher: state.Matcher, accepted: list, feeds: map[feed.Name]*feed.Info{},
+		known: map[*accepted.Scope]map[*finding.Affected]*digest{}, builds: map[build]*installed{}, cves: map[string]int{},
+	}, nil
+}
+
+func errOff(why string) error {
+	if why == "" {
+		return fault.New(fault.NoScanner, nil)
+	}
+	return fault.New(fault.NoScanner, why)
+}
+
+// add scans a host, and sets its digests: one for each build with findings of any status.
+func (s *scan) add(h *host) {
+	report := s.matcher.Scan(h.Host)
+	if report.Feed != nil {
+		s.feeds[report.Feed.Name] = report.Feed
+	}
+	h.whyLacking = report.NotScanned
+	h.notes = append(h.notes, report.Notes...)
+	scope := s.accepted.For(h.record.ID, h.Name, h.record.Groups, s.in.now)
+	known := s.known[scope]
+	if known == nil {
+		known = map[*finding.Affected]*digest{}
+		s.known[scope] = known
+	}
+	h.digests = s.spare[:0]
+	for _, p := range report.Affected {
+		d, isKnown := known[p]
+		if !isKnown {
+			d = s.digest(p, scope, &report)
+			known[p] = d
+		}
+		if d == nil {
+			continue
+		}
+		if d.installed.add(h) {
+			d.installed.architectures = d.installed.architectures[:0]
+			h.digests = append(h.digests, d)
+			s.counts.add(d.counts)
+		}
+		d.installed.architectures = append(d.installed.architectures, p.Package.Architecture)
+	}
+	s.spare = h.digests
+}
+
+// digest returns nil if the query selects none of the package's findings, whatever their status.
+func (s *scan) digest(p *finding.Affected, scope *accepted.Scope, report *finding.Report) *digest {
+	in := s.in
+	if !in.acceptsPackage(&p.Package) || !accepts(in.Update, p.Update) {
+		return nil
+	}
+	d := &digest{Affected: p, scope: scope, system: report.System, feed: report.Feed}
+	isMentioned := in.mentions(p.Package.Name, p.Update)
+	for i := range p.Findings {
+		f := &p.Findings[i]
+		isUrgent := f.Severity >= in.severity && (f.IsExploited || !in.IsExploited)
+		isNamed := accepts(in.CVE, f.CVE.ID) && (isMentioned || in.mentions(f.CVE.ID))
+		if !isUrgent || !isNamed {
+			continue
+		}
+		status := d.statusOf(f)
+		d.counts.count(status)
+		if status == in.Status || in.Status == AnyStatus {
+			d.include(f, s.numberOf(f.CVE.ID))
+		}
+	}
+	if d.counts == (Counts{}) {
+		return nil
+	}
+	d.installed = valueOf(s.builds, build{d.system, p.Package.Name, p.Package.Version, p.Update})
+	return d
+}
+
+func (s *scan) numberOf(cve string) int {
+	n, isKnown := s.cves[cve]
+	if !isKnown {
+		n = len(s.cves)
+		s.cves[cve] = n
+	}
+	return n
+}
+
+func (d *digest) statusOf(f *finding.Finding) Status {
+	switch {
+	case d.scope.Of(d.Affected, f) != nil:
+		return Accepted
+	case f.IsUnimportant && !f.IsExploited:
+		return Unimportant
+	case f.Fixed == "":
+		return Unfixed
+	}
+	return Fixable
+}
+
+func (d *digest) include(f *finding.Finding, cve int) {
+	d.findings = append(d.findings, f)
+	d.severity = max(d.severity, f.Severity)
+	d.needsUpgrade = d.needsUpgrade || !f.NeedsReboot
+	d.cves.add(cve)
+	if f.IsExploited {
+		d.exploited.add(cve)
+	}
+	if f.Severity >= feed.High {
+		d.highOrCritical.add(cve)
+	}
+	if f.Severity == feed.Critical {
+		d.critical.add(cve)
+	}
+}
+
+func (c *Counts) count(s Status) {
+	c.add(Counts{oneIf(s == Fixable), oneIf(s == Unfixed), oneIf(s == Unimportant), oneIf(s == Accepted)})
+}
+
+func (c *Counts) add(other Counts) {
+	c.Fixable += other.Fixable
+	c.Unfixed += other.Unfixed
+	c.Unimportant += other.Unimportant
+	c.Accepted += other.Accepted
+}
+
+// gather adds a host to the agents of its digests that have findings, and lists these in s.selected.
+func (s *scan) gather(h *host) {
+	for _, d := range h.digests {
+		if len(d.findings) == 0 {
+			continue
+		}
+		if d.agents == nil {
+			s.selected = append(s.selected, d)
+		}
+		d.agents.add(h.number)
+	}
+}
+
+func (s *scan) agentsOf(digests []*digest) int {
+	return s.union.size(digests, func(d *digest) set { return d.agents })
+}
+
+func (s *scan) riskOf(digests []*digest) Risk {
+	r := Risk{
+		CVEs:      s.union.size(digests, func(d *digest) set { return d.cves }),
+		Exploited: s.union.size(digests, func(d *digest) set { return d.exploited }),
+		Critical:  s.union.size(digests, func(d *digest) set { return d.critical }),
+	}
+	r.High = s.union.size(digests, func(d *digest) set { return d.highOrCritical }) - r.Critical
+	highest := feed.Unrated
+	for _, d := range digests {
+		highest = max(highest, d.severity)
+	}
+	if r.CVEs > 0 {
+		r.Severity = highest.String()
+	}
+	return r
+}
+
+// describe adds the counts, and the feeds of the scanned agents with their limits.
+func (s *scan) describe(c *Coverage) {
+	c.Counts = &s.counts
+	switch exploited, err := s.matcher.Feeds().Release(feed.Name(feed.Exploited)); {
+	case err != nil:
+		c.note("The list of known exploited CVEs is damaged, so no finding is marked as exploited. Download or import it again.")
+	case exploited == nil:
+		c.note("The list of known exploited CVEs is missing, so no finding is marked as exploited. Download or import it.")
+	default:
+		s.feeds[exploited.Info.Name] = &exploited.Info
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.feeds)) {
+		info := s.feeds[name]
+		age := max(0, s.in.now.Sub(info.Published))
+		c.Feeds = append(c.Feeds, Feed{name, info.Published, int(age / day), s.in.cfg.IsOld(info)})
+		for _, lack := range info.Lacks {
+			c.note("The feed " + string(name) + " is incomplete: " + strings.TrimSuffix(lack, ".") + ".")
+		}
+	}
+	if s.in.CVE != "" && s.counts == (Counts{}) && s.in.cursor == nil {
+		c.note("No finding of any status matches " + s.in.CVE + ". The feeds may not know this CVE yet.")
+	}
+}
