@@ -21,6 +21,7 @@ import (
 	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/agents/enrol/rows"
 	"testudo/internal/agents/link/control"
+	"testudo/internal/agents/vulnerability/scanner"
 	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions/agentapi"
@@ -71,6 +72,7 @@ type database struct {
 	store      *agentdb.Store
 	inventory  *inventory.Store
 	hosts      *hostfacts.Catalogue
+	scanner    *scanner.Scanner                      // set by newScanner, before any task runs
 	mirror     atomic.Pointer[inventoryindex.Mirror] // nil unless indexer.inventory is on
 	stays      *stays                                // also nil if the listener or the analysis is external
 	tasks      wdb.EmbeddedTasks

@@ -224,6 +224,7 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	}
 	events := n.analysis.events
 	n.add(newLocalLogs(b, n.analysis))
+	n.add(newScanner(b, n.db, n.analysis))
 	n.add(newLastStates(roles))
 	n.monitor = newMonitor(b, n.db, events, roles)
 	n.add(n.monitor)

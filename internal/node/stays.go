@@ -47,6 +47,7 @@ func (db *database) keepStays(b *base) {
 			_ = db.nodeOf(ctx, []agent.ID{id}, func(_ agent.ID, node string) { was = node == name }) // fails only if ctx ends
 			return was || b.isWorker() && b.cfg.DistributedAPI                                       // the master asks a worker only for its agents
 		},
+		Moved:   func(id agent.ID) { db.scanner.Moved(id) },
 		Earlier: db.store.KeepalivesAt(name), LastKeepalive: db.store.LastKeepalive,
 		Confirmed: func(id agent.ID, parts agenttable.Parts) {
 			db.hosts.Confirm(id, parts)

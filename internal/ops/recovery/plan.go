@@ -153,6 +153,9 @@ func targetFor(o Options, b *backup.Contents) (t backup.Target, err error) {
 		return t, err
 	}
 	keepUsedIDs(&t, b)
+	if _, err := os.Lstat(filepath.Join(dir, layout.Findings)); err == nil {
+		t.Extra[layout.Findings] = []byte{} // otherwise the older inventories would count as changes, and raise alerts
+	}
 	if merged := senders.Restored(dir, b.Text(layout.Senders)); merged != nil {
 		t.Extra[layout.Senders] = merged
 	}

@@ -52,6 +52,9 @@ type journal struct {
 // connection. The caller must call Close after the listener has stopped.
 func Open(c Config) *Keeper {
 	c.Log = logging.OrDiscard(c.Log)
+	if c.Moved == nil {
+		c.Moved = func(agent.ID) {}
+	}
 	k := &Keeper{
 		c: c, arrived: make(chan struct{}, 1), queued: make(chan struct{}, 1), surveys: make(chan *recovery, 10*agentsAtOnce),
 		records: map[agent.ID]*record{}, recoveries: map[agent.ID]*recovery{},

@@ -163,6 +163,7 @@ func (k *Keeper) chooseLocked(r *recovery, offers []offer, roll Roll) {
 		r.release()
 		return
 	}
+	k.c.Moved(r.id)
 	r.isFetching = true
 	k.fetches = append(k.fetches, r)
 	wakeup.Notify(k.queued)

@@ -105,6 +105,7 @@ func (k *Keeper) offer(a arrival) (o offer, found bool) {
 	defer k.mu.Unlock()
 	if stored := k.records[id]; stored != nil && stored.LeftAt != own.Heard {
 		stored.LeftAt, k.changed[id] = own.Heard, true
+		k.c.Moved(id)
 	}
 	return o, true
 }

@@ -99,6 +99,8 @@ type Config struct {
 	Earlier iter.Seq2[agent.ID, int64]
 	// Confirmed is called when parts are no longer in doubt. It must be fast.
 	Confirmed func(agent.ID, agenttable.Parts)
+	// Moved is called when another node turns out to have a later stay of an agent. It must be fast, and may be nil.
+	Moved func(agent.ID)
 
 	Log *slog.Logger
 }
