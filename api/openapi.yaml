@@ -10921,6 +10921,7 @@ components:
         lacks: {type: array, items: {$ref: "#/components/schemas/FleetLack"}}
         notes: {type: array, items: {type: string}}
         pending: {type: boolean, description: "Nodes are still reading facts, so a later answer will lack fewer agents."}
+        impaired: {type: boolean, description: "Some lacks come from an absent node or an unreadable database."}
         feeds: {type: array, items: {$ref: "#/components/schemas/FleetFeed"}}
         counts: {$ref: "#/components/schemas/FindingCounts"}
 

@@ -811,7 +811,10 @@ type FleetPage struct {
 	// Covered The agents whose facts are in the answer.
 	Covered int         `json:"covered"`
 	Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
-	Lacks   []FleetLack `json:"lacks"`
+
+	// Impaired Some lacks come from an absent node or an unreadable database.
+	Impaired bool        `json:"impaired,omitempty,omitzero"`
+	Lacks    []FleetLack `json:"lacks"`
 
 	// Next The value of `after` for the next page; absent on the last.
 	Next  string   `json:"next,omitempty,omitzero"`
@@ -2149,10 +2152,13 @@ type FleetAgentCheckAnswer struct {
 		Counts FindingCounts `json:"counts,omitempty,omitzero"`
 
 		// Covered The agents whose facts are in the answer.
-		Covered int               `json:"covered"`
-		Feeds   []FleetFeed       `json:"feeds,omitempty,omitzero"`
-		Items   []FleetAgentCheck `json:"items"`
-		Lacks   []FleetLack       `json:"lacks"`
+		Covered int         `json:"covered"`
+		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
+
+		// Impaired Some lacks come from an absent node or an unreadable database.
+		Impaired bool              `json:"impaired,omitempty,omitzero"`
+		Items    []FleetAgentCheck `json:"items"`
+		Lacks    []FleetLack       `json:"lacks"`
 
 		// Next The value of `after` for the next page; absent on the last.
 		Next  string   `json:"next,omitempty,omitzero"`
@@ -2182,10 +2188,13 @@ type FleetAgentPackageAnswer struct {
 		Counts FindingCounts `json:"counts,omitempty,omitzero"`
 
 		// Covered The agents whose facts are in the answer.
-		Covered int                 `json:"covered"`
-		Feeds   []FleetFeed         `json:"feeds,omitempty,omitzero"`
-		Items   []FleetAgentPackage `json:"items"`
-		Lacks   []FleetLack         `json:"lacks"`
+		Covered int         `json:"covered"`
+		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
+
+		// Impaired Some lacks come from an absent node or an unreadable database.
+		Impaired bool                `json:"impaired,omitempty,omitzero"`
+		Items    []FleetAgentPackage `json:"items"`
+		Lacks    []FleetLack         `json:"lacks"`
 
 		// Next The value of `after` for the next page; absent on the last.
 		Next  string   `json:"next,omitempty,omitzero"`
@@ -2215,10 +2224,13 @@ type FleetAgentPortAnswer struct {
 		Counts FindingCounts `json:"counts,omitempty,omitzero"`
 
 		// Covered The agents whose facts are in the answer.
-		Covered int              `json:"covered"`
-		Feeds   []FleetFeed      `json:"feeds,omitempty,omitzero"`
-		Items   []FleetAgentPort `json:"items"`
-		Lacks   []FleetLack      `json:"lacks"`
+		Covered int         `json:"covered"`
+		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
+
+		// Impaired Some lacks come from an absent node or an unreadable database.
+		Impaired bool             `json:"impaired,omitempty,omitzero"`
+		Items    []FleetAgentPort `json:"items"`
+		Lacks    []FleetLack      `json:"lacks"`
 
 		// Next The value of `after` for the next page; absent on the last.
 		Next  string   `json:"next,omitempty,omitzero"`
@@ -2248,10 +2260,13 @@ type FleetAgentSystemAnswer struct {
 		Counts FindingCounts `json:"counts,omitempty,omitzero"`
 
 		// Covered The agents whose facts are in the answer.
-		Covered int                `json:"covered"`
-		Feeds   []FleetFeed        `json:"feeds,omitempty,omitzero"`
-		Items   []FleetAgentSystem `json:"items"`
-		Lacks   []FleetLack        `json:"lacks"`
+		Covered int         `json:"covered"`
+		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
+
+		// Impaired Some lacks come from an absent node or an unreadable database.
+		Impaired bool               `json:"impaired,omitempty,omitzero"`
+		Items    []FleetAgentSystem `json:"items"`
+		Lacks    []FleetLack        `json:"lacks"`
 
 		// Next The value of `after` for the next page; absent on the last.
 		Next  string   `json:"next,omitempty,omitzero"`
@@ -2283,8 +2298,11 @@ type FleetCVEAnswer struct {
 		// Covered The agents whose facts are in the answer.
 		Covered int         `json:"covered"`
 		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
-		Items   []FleetCVE  `json:"items"`
-		Lacks   []FleetLack `json:"lacks"`
+
+		// Impaired Some lacks come from an absent node or an unreadable database.
+		Impaired bool        `json:"impaired,omitempty,omitzero"`
+		Items    []FleetCVE  `json:"items"`
+		Lacks    []FleetLack `json:"lacks"`
 
 		// Next The value of `after` for the next page; absent on the last.
 		Next  string   `json:"next,omitempty,omitzero"`
@@ -2314,10 +2332,13 @@ type FleetCheckAnswer struct {
 		Counts FindingCounts `json:"counts,omitempty,omitzero"`
 
 		// Covered The agents whose facts are in the answer.
-		Covered int          `json:"covered"`
-		Feeds   []FleetFeed  `json:"feeds,omitempty,omitzero"`
-		Items   []FleetCheck `json:"items"`
-		Lacks   []FleetLack  `json:"lacks"`
+		Covered int         `json:"covered"`
+		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
+
+		// Impaired Some lacks come from an absent node or an unreadable database.
+		Impaired bool         `json:"impaired,omitempty,omitzero"`
+		Items    []FleetCheck `json:"items"`
+		Lacks    []FleetLack  `json:"lacks"`
 
 		// Next The value of `after` for the next page; absent on the last.
 		Next  string   `json:"next,omitempty,omitzero"`
@@ -2347,10 +2368,13 @@ type FleetExposureAnswer struct {
 		Counts FindingCounts `json:"counts,omitempty,omitzero"`
 
 		// Covered The agents whose facts are in the answer.
-		Covered int             `json:"covered"`
-		Feeds   []FleetFeed     `json:"feeds,omitempty,omitzero"`
-		Items   []FleetExposure `json:"items"`
-		Lacks   []FleetLack     `json:"lacks"`
+		Covered int         `json:"covered"`
+		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
+
+		// Impaired Some lacks come from an absent node or an unreadable database.
+		Impaired bool            `json:"impaired,omitempty,omitzero"`
+		Items    []FleetExposure `json:"items"`
+		Lacks    []FleetLack     `json:"lacks"`
 
 		// Next The value of `after` for the next page; absent on the last.
 		Next  string   `json:"next,omitempty,omitzero"`
@@ -2380,10 +2404,13 @@ type FleetFindingAnswer struct {
 		Counts FindingCounts `json:"counts,omitempty,omitzero"`
 
 		// Covered The agents whose facts are in the answer.
-		Covered int            `json:"covered"`
-		Feeds   []FleetFeed    `json:"feeds,omitempty,omitzero"`
-		Items   []FleetFinding `json:"items"`
-		Lacks   []FleetLack    `json:"lacks"`
+		Covered int         `json:"covered"`
+		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
+
+		// Impaired Some lacks come from an absent node or an unreadable database.
+		Impaired bool           `json:"impaired,omitempty,omitzero"`
+		Items    []FleetFinding `json:"items"`
+		Lacks    []FleetLack    `json:"lacks"`
 
 		// Next The value of `after` for the next page; absent on the last.
 		Next  string   `json:"next,omitempty,omitzero"`
@@ -2413,10 +2440,13 @@ type FleetPackageAnswer struct {
 		Counts FindingCounts `json:"counts,omitempty,omitzero"`
 
 		// Covered The agents whose facts are in the answer.
-		Covered int            `json:"covered"`
-		Feeds   []FleetFeed    `json:"feeds,omitempty,omitzero"`
-		Items   []FleetPackage `json:"items"`
-		Lacks   []FleetLack    `json:"lacks"`
+		Covered int         `json:"covered"`
+		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
+
+		// Impaired Some lacks come from an absent node or an unreadable database.
+		Impaired bool           `json:"impaired,omitempty,omitzero"`
+		Items    []FleetPackage `json:"items"`
+		Lacks    []FleetLack    `json:"lacks"`
 
 		// Next The value of `after` for the next page; absent on the last.
 		Next  string   `json:"next,omitempty,omitzero"`
@@ -2448,8 +2478,11 @@ type FleetPortAnswer struct {
 		// Covered The agents whose facts are in the answer.
 		Covered int         `json:"covered"`
 		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
-		Items   []FleetPort `json:"items"`
-		Lacks   []FleetLack `json:"lacks"`
+
+		// Impaired Some lacks come from an absent node or an unreadable database.
+		Impaired bool        `json:"impaired,omitempty,omitzero"`
+		Items    []FleetPort `json:"items"`
+		Lacks    []FleetLack `json:"lacks"`
 
 		// Next The value of `after` for the next page; absent on the last.
 		Next  string   `json:"next,omitempty,omitzero"`
@@ -2479,10 +2512,13 @@ type FleetSystemAnswer struct {
 		Counts FindingCounts `json:"counts,omitempty,omitzero"`
 
 		// Covered The agents whose facts are in the answer.
-		Covered int           `json:"covered"`
-		Feeds   []FleetFeed   `json:"feeds,omitempty,omitzero"`
-		Items   []FleetSystem `json:"items"`
-		Lacks   []FleetLack   `json:"lacks"`
+		Covered int         `json:"covered"`
+		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
+
+		// Impaired Some lacks come from an absent node or an unreadable database.
+		Impaired bool          `json:"impaired,omitempty,omitzero"`
+		Items    []FleetSystem `json:"items"`
+		Lacks    []FleetLack   `json:"lacks"`
 
 		// Next The value of `after` for the next page; absent on the last.
 		Next  string   `json:"next,omitempty,omitzero"`
@@ -2512,10 +2548,13 @@ type FleetUpdateAnswer struct {
 		Counts FindingCounts `json:"counts,omitempty,omitzero"`
 
 		// Covered The agents whose facts are in the answer.
-		Covered int           `json:"covered"`
-		Feeds   []FleetFeed   `json:"feeds,omitempty,omitzero"`
-		Items   []FleetUpdate `json:"items"`
-		Lacks   []FleetLack   `json:"lacks"`
+		Covered int         `json:"covered"`
+		Feeds   []FleetFeed `json:"feeds,omitempty,omitzero"`
+
+		// Impaired Some lacks come from an absent node or an unreadable database.
+		Impaired bool          `json:"impaired,omitempty,omitzero"`
+		Items    []FleetUpdate `json:"items"`
+		Lacks    []FleetLack   `json:"lacks"`
 
 		// Next The value of `after` for the next page; absent on the last.
 		Next  string   `json:"next,omitempty,omitzero"`

@@ -67,6 +67,7 @@ func (l *lacks) sorted() []Lack {
 // merge adds the coverage of a later page.
 func (c *Coverage) merge(later *Coverage) {
 	c.IsPending = c.IsPending || later.IsPending
+	c.IsImpaired = c.IsImpaired || later.IsImpaired
 	for _, note := range later.Notes {
 		c.note(note)
 	}

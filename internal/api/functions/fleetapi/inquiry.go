@@ -206,6 +206,8 @@ func (in *inquiry) count(h *host) {
 	c := &in.coverage
 	c.Agents++
 	c.IsPending = c.IsPending || h.Gap == hostfacts.Unread
+	isNodeAbsent := h.Gap == hostfacts.NodeAbsent || h.record != nil && in.isOutOfReach(h.record)
+	c.IsImpaired = c.IsImpaired || isNodeAbsent || h.Gap == hostfacts.Unreadable
 	if h.whyLacking != "" {
 		in.lacks.add(cause{h.whyLacking, false}, h.Agent, in.NamesAll)
 		return

@@ -98,6 +98,8 @@ type Coverage struct {
 	Notes   []string `json:"notes,omitempty"` // sentences about the whole answer
 	// IsPending means that nodes are still reading agents' facts, so a later answer will lack fewer.
 	IsPending bool `json:"pending,omitempty"`
+	// IsImpaired means that some lacks come from a fault: an absent node or an unreadable database.
+	IsImpaired bool `json:"impaired,omitempty"`
 
 	Feeds  []Feed  `json:"feeds,omitempty"`
 	Counts *Counts `json:"counts,omitempty"` // the findings that the query selects, of any status
