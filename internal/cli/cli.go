@@ -28,6 +28,7 @@ import (
 	"testudo/internal/cli/clustercmd"
 	"testudo/internal/cli/command"
 	"testudo/internal/cli/controlcmd"
+	"testudo/internal/cli/fleetcmd"
 	"testudo/internal/cli/labcmd"
 	"testudo/internal/cli/nodecmd"
 	"testudo/internal/cli/responsecmd"
@@ -49,17 +50,19 @@ type Streams struct {
 // root defines testudo's commands for the kong command-line parser. The help lists them
 // in this order.
 type root struct {
-	Status  statuscmd.Status  `cmd:"" group:"Daily use" help:"Show whether everything is well, on this node and in its cluster."`
-	Doctor  statuscmd.Doctor  `cmd:"" group:"Daily use" help:"Find problems, and say what to do about them. The exit code is 1 for warnings, 2 for errors."`
-	Alerts  alertcmd.Alerts   `cmd:"" group:"Daily use" help:"Search and follow alerts, test their delivery, and verify old ones."`
-	Agents  agentcmd.Agents   `cmd:"" group:"Daily use" help:"Manage agents, their keys and their groups."`
-	Groups  agentcmd.Groups   `cmd:"" group:"Daily use" help:"List, add and remove groups of agents."`
-	Sources statuscmd.Sources `cmd:"" group:"Daily use" help:"Show where logs come from, and which aren't understood."`
-	Logtest rulecmd.Logtest   `cmd:"" group:"Daily use" help:"Show which decoder and rule match a log line."`
-	Ruleset rulecmd.Ruleset   `cmd:"" group:"Daily use" help:"Check and test rules and decoders."`
-	Config  clustercmd.Config `cmd:"" group:"Daily use" help:"Show and undo changes of settings, rules and groups' files."`
-	Restart nodecmd.Restart   `cmd:"" group:"Daily use" help:"Restart this node, or other nodes one at a time."`
-	Backup  backupcmd.Backup  `cmd:"" group:"Daily use" help:"Save the node in one verified archive. It may be running."`
+	Status          statuscmd.Status         `cmd:"" group:"Daily use" help:"Show whether everything is well, on this node and in its cluster."`
+	Doctor          statuscmd.Doctor         `cmd:"" group:"Daily use" help:"Find problems, and say what to do about them. The exit code is 1 for warnings, 2 for errors."`
+	Alerts          alertcmd.Alerts          `cmd:"" group:"Daily use" help:"Search and follow alerts, test their delivery, and verify old ones."`
+	Agents          agentcmd.Agents          `cmd:"" group:"Daily use" help:"Manage agents, their keys and their groups."`
+	Groups          agentcmd.Groups          `cmd:"" group:"Daily use" help:"List, add and remove groups of agents."`
+	Vulnerabilities fleetcmd.Vulnerabilities `cmd:"" group:"Daily use" help:"Show what to upgrade first, and accept findings."`
+	Fleet           fleetcmd.Fleet           `cmd:"" group:"Daily use" help:"Show the packages, ports, systems and failed checks of all agents."`
+	Sources         statuscmd.Sources        `cmd:"" group:"Daily use" help:"Show where logs come from, and which aren't understood."`
+	Logtest         rulecmd.Logtest          `cmd:"" group:"Daily use" help:"Show which decoder and rule match a log line."`
+	Ruleset         rulecmd.Ruleset          `cmd:"" group:"Daily use" help:"Check and test rules and decoders."`
+	Config          clustercmd.Config        `cmd:"" group:"Daily use" help:"Show and undo changes of settings, rules and groups' files."`
+	Restart         nodecmd.Restart          `cmd:"" group:"Daily use" help:"Restart this node, or other nodes one at a time."`
+	Backup          backupcmd.Backup         `cmd:"" group:"Daily use" help:"Save the node in one verified archive. It may be running."`
 
 	Init    setupcmd.Init     `cmd:"" group:"Set up" help:"Create the home of a first node, or of one with the shared key."`
 	Join    setupcmd.Join     `cmd:"" group:"Set up" help:"Join a cluster with a token, and create this node's home."`

@@ -17,6 +17,9 @@ turns their events into alerts. Compatible with Wazuh 4.4 to 4.14.`
 // helpWidth is the maximum line length of the help.
 const helpWidth = 80
 
+// nameWidth is the width of the column of commands. A longer name gets a line of its own.
+const nameWidth = 11
+
 // helpCmd implements "testudo help COMMAND".
 type helpCmd struct {
 	Command []string `arg:"" optional:"" help:"The command, such as: agents add."`
@@ -43,7 +46,12 @@ func printHelp(options kong.HelpOptions, run *kong.Context) error {
 			heading = title
 			fmt.Fprintf(&b, "\n%s:\n", title)
 		}
-		fmt.Fprintf(&b, "  %-11s %s\n", child.Name, firstSentence(child.Help))
+		name := child.Name
+		if len(name) > nameWidth {
+			fmt.Fprintf(&b, "  %s\n", name)
+			name = ""
+		}
+		fmt.Fprintf(&b, "  %-*s %s\n", nameWidth, name, firstSentence(child.Help))
 	}
 	fmt.Fprintf(&b, "\n'%s <command> --help' describes a command and its flags.\n", verb.FullPath())
 	if _, err := io.WriteString(run.Stdout, b.String()); err != nil || verb.DefaultCmd == nil {

@@ -129,7 +129,7 @@ func (c *alertsPruneCmd) finish(e *command.Env, r pruneReport, text string) (err
 		err = e.Print(text)
 	}
 	if err == nil && slices.ContainsFunc(r.Nodes, func(n pruning.Result) bool { return n.Failure != "" }) {
-		return command.CodeError(exitIncomplete)
+		return command.CodeError(command.ExitIncomplete)
 	}
 	return err
 }

@@ -14,7 +14,7 @@ import (
 // queryHelp is the paragraph of help for the commands that take a query.
 const queryHelp = `All words and "quoted phrases" of the query must occur, as whole words; * stands for any text. FIELD:VALUE takes any field, and networks and ranges. Combine conditions with or, not and brackets. Put the whole query in single quotes, or give each condition as an argument; among several arguments, one with spaces is a phrase.`
 
-// incompleteHelp is the sentence of help about exitIncomplete.
+// incompleteHelp is the sentence of help about command.ExitIncomplete.
 const incompleteHelp = "The exit code is 3 if a node or a file couldn't be searched."
 
 // searchFlags are the flags of the commands that search alerts.

@@ -12,9 +12,6 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// exitIncomplete is the exit code if a part of the alerts couldn't be searched.
-const exitIncomplete = 3
-
 // alertSearch runs the requests of one command. It writes everything but the results to
 // standard error: the progress, the summary, and what is missing.
 type alertSearch struct {
@@ -92,7 +89,7 @@ func (s *alertSearch) summarise(a *alertsearch.Answer, found int, more string) {
 // outcome returns the error that sets the exit code.
 func (s *alertSearch) outcome() error {
 	if s.isIncomplete {
-		return command.CodeError(exitIncomplete)
+		return command.CodeError(command.ExitIncomplete)
 	}
 	return nil
 }

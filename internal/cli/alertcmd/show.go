@@ -30,7 +30,7 @@ func (c *alertsShowCmd) Run(e *command.Env) error {
 		a, err := s.finish()
 		switch {
 		case alertsource.RefusalStatus(err) == http.StatusServiceUnavailable:
-			return command.WithExitCode(err, exitIncomplete)
+			return command.WithExitCode(err, command.ExitIncomplete)
 		case err != nil:
 		case a.Item == nil:
 			err = errors.New("the node's answer has no alert")

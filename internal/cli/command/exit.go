@@ -15,7 +15,8 @@ const (
 	ExitFailed = 1
 	ExitUsage  = 2
 
-	ExitUnhealthy = 3 // a node has a problem
+	ExitUnhealthy  = 3 // a node has a problem
+	ExitIncomplete = 3 // an answer lacks a part of the data
 )
 
 // UsageError reports an invalid command line.

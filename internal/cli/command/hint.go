@@ -155,6 +155,14 @@ func (w HintWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// Verbatim returns standard output without the completion of hints, for text from agents and users.
+func (e *Env) Verbatim() io.Writer {
+	if w, ok := e.Out.(HintWriter); ok {
+		return w.W
+	}
+	return e.Out
+}
+
 // Fd returns the underlying file descriptor, so that package screen can detect a
 // terminal.
 func (w HintWriter) Fd() uintptr {

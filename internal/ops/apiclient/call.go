@@ -12,6 +12,7 @@ import (
 
 	"testudo/api/client"
 	"testudo/internal/api/contract"
+	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/ops/ctl"
 )
 
@@ -26,8 +27,8 @@ func (c Cluster) Call(ctx context.Context, op *contract.Operation, args ctl.Args
 		return ctl.Outcome{}, err
 	}
 	text, err := r.send(ctx, c.API, op)
-	if err != nil {
-		return ctl.Outcome{}, err
+	if err != nil || op.Calls[0].Module == fleetapi.Module {
+		return ctl.Outcome{Body: text}, err
 	}
 	var answer struct {
 		Data struct {

@@ -47,6 +47,7 @@ type Outcome struct {
 	Total  int                  // the number of items on all pages
 	Failed map[string]error     // the failed items, by their IDs
 	AsOf   map[string]time.Time // when the data of each agent was current, for the functions that say so
+	Body   json.RawMessage      // the whole result of a function of package fleetapi
 }
 
 // Caller runs the function behind an operation of the HTTP API. If items have failed, it returns
@@ -71,12 +72,16 @@ const securityModule = "wazuh.security"
 
 // CallSecurity is Call for a function about the API's users, which is named directly.
 func (c *Client) CallSecurity(ctx context.Context, function string, args Args) (Outcome, error) {
+	return c.callFunction(ctx, securityModule, function, args)
+}
+
+func (c *Client) callFunction(ctx context.Context, module, function string, args Args) (Outcome, error) {
 	for _, op := range contract.All() {
-		if len(op.Calls) == 1 && op.Calls[0].Module == securityModule && op.Calls[0].Function == function {
+		if len(op.Calls) == 1 && op.Calls[0].Module == module && op.Calls[0].Function == function {
 			return c.Call(ctx, op.ID, args)
 		}
 	}
-	return Outcome{}, fmt.Errorf("the API has no function %s.%s", securityModule, function)
+	return Outcome{}, fmt.Errorf("the API has no function %s.%s", module, function)
 }
 
 // Items decodes the items of a call, unless that has failed.
@@ -149,6 +154,9 @@ func encodeCall(call contract.Call, args Args) ([]byte, error) {
 
 // OutcomeOf converts a function's result. The error is that of the first failed item.
 func OutcomeOf(r result.Result) (Outcome, error) {
+	if plain, ok := r.(*result.Plain); ok {
+		return Outcome{Body: plain.Body}, nil
+	}
 	affected, ok := r.(*result.Affected)
 	if !ok {
 		return Outcome{}, nil

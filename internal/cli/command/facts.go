@@ -1,0 +1,56 @@
+package command
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"testudo/internal/api/functions/fleetapi"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/screen"
+)
+
+const (
+	// askEvery stays well below the API's default of 300 requests a minute.
+	askEvery = 500 * time.Millisecond
+	// stallTime is how long a command waits for an answer to cover more agents.
+	stallTime = time.Minute
+)
+
+// WaitForFacts returns a Caller that repeats a question while nodes are reading their agents' facts. Once
+// the reading has stalled, it returns the incomplete answers at once.
+func (e *Env) WaitForFacts(call fleetapi.Caller) fleetapi.Caller {
+	status := screen.New(e.Err)
+	hasStalled := false
+	return func(ctx context.Context, function string, args json.RawMessage) (json.RawMessage, error) {
+		defer status.Live("")
+		covered, since := -1, time.Now()
+		for {
+			body, err := call(ctx, function, args)
+			if err != nil {
+				return nil, err
+			}
+			var reply struct{ Data fleetapi.Coverage }
+			if err := json.Unmarshal(body, &reply); err != nil {
+				return nil, fmt.Errorf("read the master's answer: %w", err)
+			}
+			c := &reply.Data
+			if !c.IsPending || hasStalled {
+				return body, nil
+			}
+			line := fmt.Sprintf("The nodes have read %d of %s; waiting for the rest.", c.Covered, screen.Plural(c.Agents, "agent"))
+			status.Live(line)
+			if covered < 0 && !status.Terminal() {
+				status.Linef("%s", line)
+			}
+			if c.Covered > covered {
+				covered, since = c.Covered, time.Now()
+			}
+			hasStalled = time.Since(since) > stallTime
+			if !lifecycle.Sleep(ctx, askEvery) {
+				return nil, ctx.Err()
+			}
+		}
+	}
+}

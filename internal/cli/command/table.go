@@ -1,0 +1,23 @@
+package command
+
+import (
+	"slices"
+
+	"testudo/internal/platform/screen"
+)
+
+// SparseTable is screen.Table without the columns in which all cells are empty. Other empty cells get a dash.
+func SparseTable(columns []screen.Column, rows [][]string, width int) string {
+	kept := make([]screen.Column, 0, len(columns))
+	cells := make([][]string, len(rows))
+	for i, column := range columns {
+		if i > 0 && len(rows) > 0 && !slices.ContainsFunc(rows, func(row []string) bool { return row[i] != "" }) {
+			continue
+		}
+		kept = append(kept, column)
+		for j, row := range rows {
+			cells[j] = append(cells[j], screen.OrDash(screen.Printable(row[i])))
+		}
+	}
+	return screen.Table(kept, cells, width)
+}

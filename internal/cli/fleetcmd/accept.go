@@ -1,0 +1,166 @@
+package fleetcmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"testudo/internal/agents/vulnerability/accepted"
+	"testudo/internal/api/call/query"
+	"testudo/internal/api/functions/fleetapi"
+	"testudo/internal/cli/command"
+	"testudo/internal/installation/home"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/screen"
+)
+
+// acceptCmd implements "testudo vulnerabilities accept".
+type acceptCmd struct {
+	agentFlags
+	CVE     string  `arg:"" optional:"" name:"cve" help:"The CVE. Default: all CVEs of the package, also future ones."`
+	Package *string `placeholder:"NAME" help:"Only in this package or update."`
+	Agent   *string `placeholder:"AGENT" xor:"scope" help:"Only on this agent, by ID or name."`
+	Group   *string `placeholder:"GROUP" xor:"scope" help:"Only on the agents of this group."`
+	Reason  string  `required:"" placeholder:"TEXT" help:"Why the risk is acceptable."`
+	Until   string  `required:"" placeholder:"TIME" help:"The last day, as YYYY-MM-DD in UTC; a duration such as 90d or 12h; or a time in RFC 3339."`
+}
+
+// Validate refuses an acceptance that is wider than it looks, as with an unset variable of the shell.
+func (c *acceptCmd) Validate() error {
+	for _, value := range []*string{c.Package, c.Agent, c.Group} {
+		if value != nil && *value == "" {
+			return errors.New("--package, --agent and --group must not be empty")
+		}
+	}
+	if c.CVE == "" && c.Package == nil {
+		return errors.New("name a CVE, or a package with --package")
+	}
+	return nil
+}
+
+// parseExpiry reads the value of --until.
+func parseExpiry(text string, now time.Time) (time.Time, error) {
+	if day, err := time.Parse(time.DateOnly, text); err == nil {
+		return day.AddDate(0, 0, 1).Add(-time.Second), nil
+	}
+	if moment, err := time.Parse(time.RFC3339, text); err == nil {
+		return moment, nil
+	}
+	seconds, ok := query.ParseSpan(text)
+	if !ok || !strings.ContainsAny(text, "dhms") {
+		return time.Time{}, command.UsageError{Text: "--until must be a date as YYYY-MM-DD, or a duration such as 90d"}
+	}
+	return time.Unix(now.Unix()+seconds, 0), nil
+}
+
+// Run adds the acceptance, and says how many findings it matches.
+func (c *acceptCmd) Run(e *command.Env) error {
+	expires, err := parseExpiry(c.Until, time.Now())
+	if err != nil {
+		return err
+	}
+	var agents []string
+	if c.Agent != nil {
+		agents = []string{*c.Agent}
+	}
+	node, ids, err := c.connect(e, agents)
+	if err != nil {
+		return err
+	}
+	args := map[string]string{"reason": c.Reason, "expires": expires.UTC().Format(time.RFC3339)}
+	for name, value := range map[string]*string{"cve": new(strings.ToUpper(c.CVE)), "package": c.Package, "agent": new(cmp.Or(ids...)), "group": c.Group} {
+		if value != nil && *value != "" {
+			args[name] = *value
+		}
+	}
+	a, err := callFor[accepted.Acceptance](e.Ctx, node, "accept", withAuthor(node, args))
+	if err != nil {
+		return err
+	}
+	return c.confirm(e, node, &a)
+}
+
+// withAuthor adds the account that runs this command, also through sudo. The HTTP API knows its user.
+func withAuthor(node ctl.Target, args map[string]string) map[string]string {
+	switch sudoer := os.Getenv("SUDO_USER"); {
+	case node.IsRemote():
+	case sudoer != "" && os.Getuid() == 0:
+		args["author"] = sudoer
+	default:
+		args["author"] = home.UserName(os.Getuid())
+	}
+	return args
+}
+
+func (c *acceptCmd) confirm(e *command.Env, node ctl.Target, a *accepted.Acceptance) error {
+	say := c.Progress(e)
+	say(fmt.Sprintf("Accepted until %s UTC. 'testudo vulnerabilities revoke %s' undoes that.", a.Expires.UTC().Format(time.DateTime), a.ID))
+	matches, coverage, err := countMatches(e.Ctx, e.WaitForFacts(node.Fleet), a)
+	if err != nil {
+		e.Note("testudo: can't count its findings: %s", screen.OneLine(node.Advise(err).Error()))
+	} else {
+		say(fmt.Sprintf("It matches %s now. Scanned %d of %s.", screen.Plural(matches, "finding"), coverage.Covered, screen.Plural(coverage.Agents, "agent")))
+	}
+	if c.JSON {
+		return command.WriteJSON(e.Verbatim(), a)
+	}
+	return nil
+}
+
+// countMatches counts the present findings of an acceptance. Its Package names packages and updates
+// alike, so the count adds both, and subtracts their overlap.
+func countMatches(ctx context.Context, call fleetapi.Caller, a *accepted.Acceptance) (matches int, c fleetapi.Coverage, err error) {
+	terms := []struct {
+		name, update string
+		sign         int
+	}{{a.Package, "", 1}, {"", a.Package, 1}, {a.Package, a.Package, -1}}
+	if a.Package == "" {
+		terms = terms[:1]
+	}
+	for _, term := range terms {
+		answer, err := fleetapi.Findings.Ask(ctx, call, fleetapi.Query{
+			Agents: strings.Fields(a.Agent), Group: a.Group, CVE: a.CVE, Package: term.name, Update: term.update, Status: fleetapi.Accepted, Limit: 1,
+		})
+		if err != nil {
+			return 0, c, err
+		}
+		matches += term.sign * answer.Total
+		c = answer.Coverage
+	}
+	return matches, c, nil
+}
+
+// callFor runs a function about acceptances, and returns the data of its result.
+func callFor[T any](ctx context.Context, node ctl.Target, function string, args map[string]string) (T, error) {
+	var reply struct{ Data T }
+	encoded, _ := json.Marshal(args) // never fails for strings
+	body, err := node.Fleet(ctx, function, encoded)
+	if err != nil {
+		return reply.Data, node.Advise(err)
+	}
+	err = json.Unmarshal(body, &reply)
+	return reply.Data, err
+}
+
+// revokeCmd implements "testudo vulnerabilities revoke".
+type revokeCmd struct {
+	command.ClusterFlags
+	ID string `arg:"" name:"id" help:"The ID of the acceptance, as the command accepted lists it."`
+}
+
+// Run removes the acceptance.
+func (c *revokeCmd) Run(e *command.Env) error {
+	node, err := c.Target(e, c.HomeFlag)
+	if err != nil {
+		return err
+	}
+	if _, err := callFor[json.RawMessage](e.Ctx, node, "revoke", withAuthor(node, map[string]string{"id": c.ID})); err != nil {
+		return err
+	}
+	return e.Report(c.JSON, map[string]string{"revoked": c.ID}, "Revoked "+c.ID+".\n", true)
+}

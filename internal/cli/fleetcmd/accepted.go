@@ -1,0 +1,77 @@
+package fleetcmd
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"testudo/internal/agents/vulnerability/accepted"
+	"testudo/internal/cli/command"
+	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sheet"
+)
+
+// acceptedCmd implements "testudo vulnerabilities accepted".
+type acceptedCmd struct {
+	command.ClusterFlags
+	CSV bool `name:"csv" help:"Write CSV with all rows."`
+}
+
+// Validate checks the flags of the output.
+func (c *acceptedCmd) Validate() error {
+	if c.CSV && c.JSON {
+		return errors.New("--csv and --json can't be used together")
+	}
+	return nil
+}
+
+// Run prints the acceptances.
+func (c *acceptedCmd) Run(e *command.Env) error {
+	node, err := c.Target(e, c.HomeFlag)
+	if err != nil {
+		return err
+	}
+	all, err := callFor[[]accepted.Acceptance](e.Ctx, node, "get_acceptances", map[string]string{})
+	switch {
+	case err != nil:
+		return err
+	case c.JSON:
+		return command.WriteJSON(e.Verbatim(), map[string][]accepted.Acceptance{"items": command.OrEmpty(all)})
+	case c.CSV:
+		return exportAcceptances(e.Verbatim(), all)
+	case len(all) == 0:
+		return e.Print("No acceptances.\n")
+	}
+	_, err = fmt.Fprint(e.Verbatim(), acceptanceTable(all, screen.New(e.Out).Width()))
+	return err
+}
+
+func acceptanceTable(all []accepted.Acceptance, width int) string {
+	rows := make([][]string, len(all))
+	for i, a := range all {
+		until := a.Expires.UTC().Format(time.DateOnly)
+		if a.Expires.Before(time.Now()) {
+			until += ", expired"
+		}
+		rows[i] = []string{a.ID, cmp.Or(a.CVE, "any"), a.Package, a.Agent, a.Group, until, a.Author, a.Reason}
+	}
+	return command.SparseTable([]screen.Column{
+		{Title: "id"}, {Title: "CVE"}, {Title: "package"}, {Title: "agent"}, {Title: "group"}, {Title: "until"}, {Title: "author"}, {Title: "reason"},
+	}, rows, width)
+}
+
+func exportAcceptances(w io.Writer, all []accepted.Acceptance) error {
+	out := bufio.NewWriter(w)
+	fmt.Fprint(out, "\ufeff") // Excel needs the byte order mark to read UTF-8
+	sheet.WriteRow(out, []string{"id", "cve", "package", "agent", "group", "author", "reason", "created", "expires"})
+	for _, a := range all {
+		sheet.WriteRow(out, []string{
+			sheet.Text(a.ID), sheet.Text(a.CVE), sheet.Text(a.Package), a.Agent, sheet.Text(a.Group), sheet.Text(a.Author), sheet.Text(a.Reason),
+			a.Created.UTC().Format(time.RFC3339), a.Expires.UTC().Format(time.RFC3339),
+		})
+	}
+	return out.Flush()
+}
