@@ -30,11 +30,30 @@ type agentsListCmd struct {
 	Keys    bool          `xor:"source" help:"List the agents of etc/client.keys, with the addresses that they may connect from."`
 	Removed bool          `xor:"source" help:"List the removed agents that still have a line in etc/client.keys."`
 	After   string        `placeholder:"ID" help:"Only agents with a higher ID; use this to get the next page."`
-	Limit   int           `default:"100" help:"Maximum number of agents; 0 for all."`
+	Limit   *int          `placeholder:"N" help:"Maximum number of agents; 0 for all. Default: 100, or all with --csv."`
 	Count   bool          `help:"Show only the number of agents by node and state."`
 	Watch   bool          `help:"Refresh until Ctrl-C. With --json, print one line each time."`
 	Every   time.Duration `default:"2s" help:"Refresh interval of --watch, at least 100ms."`
 	JSON    bool          `name:"json" help:"Write JSON."`
+	CSV     bool          `name:"csv" help:"Write CSV."`
+}
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*agentsListCmd) Help() string {
+	return "If the master scans for vulnerabilities, the list has each agent's numbers of fixable and known exploited CVEs. On a worker, that needs --cluster or --url."
+}
+
+const defaultAgents = 100
+
+// limit returns the number of agents to show; 0 for all.
+func (c *agentsListCmd) limit() int {
+	switch {
+	case c.Limit != nil:
+		return *c.Limit
+	case c.CSV:
+		return 0
+	}
+	return defaultAgents
 }
 
 // Validate rejects invalid flag values, and filters combined with --count.
@@ -42,7 +61,9 @@ func (c *agentsListCmd) Validate() error {
 	switch {
 	case slices.ContainsFunc(c.State, func(state string) bool { return !slices.Contains(agentreader.Statuses(), state) }):
 		return fmt.Errorf("--state must be one of %s", strings.Join(agentreader.Statuses(), ", "))
-	case c.Limit < 0:
+	case c.CSV && (c.JSON || c.Count || c.Watch):
+		return errors.New("--csv can't be used with --json, --count or --watch")
+	case c.limit() < 0:
 		return errors.New("--limit must not be negative")
 	case c.Every < command.MinRefresh:
 		return fmt.Errorf("--every must be at least %s", command.MinRefresh)
@@ -68,7 +89,7 @@ func (c *agentsListCmd) filter() agentreader.Filter {
 	}
 	return agentreader.Filter{
 		Status: strings.Join(c.State, ","), Node: strings.Join(c.Node, ","),
-		Version: fullVersion(c.Version), Group: c.Group, Name: c.Name, After: int64(after), Limit: c.Limit,
+		Version: fullVersion(c.Version), Group: c.Group, Name: c.Name, After: int64(after), Limit: c.limit(),
 	}
 }
 
@@ -101,7 +122,7 @@ func (c *agentsListCmd) Run(e *command.Env) error {
 	if way, _ := node.Way(e.Ctx, ctl.ToRead); way == ctl.ByFiles { // a user of the API may not see all names
 		c.warnUnknownNames(e, admin, node.Client)
 	}
-	return c.show(e, node.Where, func() (*agentreader.Reader, error) { return admin.List(e.Ctx, c.source()) })
+	return c.show(e, node, func() (*agentreader.Reader, error) { return admin.List(e.Ctx, c.source()) })
 }
 
 func (c *agentsListCmd) source() agentadmin.Source {
@@ -116,10 +137,9 @@ func (c *agentsListCmd) source() agentadmin.Source {
 	return agentadmin.FromDatabase
 }
 
-// show prints the agents from the reader that open returns. source is the node's home
-// directory or URL.
-func (c *agentsListCmd) show(e *command.Env, source string, open func() (*agentreader.Reader, error)) error {
-	v := &agentView{filter: c.filter(), counts: c.Count, filtered: c.filtered(), home: source}
+// show prints the agents from the reader that open returns.
+func (c *agentsListCmd) show(e *command.Env, node ctl.Target, open func() (*agentreader.Reader, error)) error {
+	v := &agentView{filter: c.filter(), counts: c.Count, filtered: c.filtered(), home: node.Where}
 	if c.Watch {
 		return c.watch(e, open, v)
 	}
@@ -128,7 +148,9 @@ func (c *agentsListCmd) show(e *command.Env, source string, open func() (*agentr
 		return err
 	}
 	defer reader.Close()
-	warnIfIncomplete(e, source, reader)
+	warnIfIncomplete(e, node.Where, reader)
+	v.exposures = c.exposureSource(e, node, reader)
+	defer v.exposures.explain(e)
 	switch {
 	case c.Count && c.JSON:
 		counts, err := reader.Counts(e.Ctx)
@@ -142,10 +164,25 @@ func (c *agentsListCmd) show(e *command.Env, source string, open func() (*agentr
 			return err
 		}
 		return v.writeCounts(e.Out, counts)
+	case c.CSV:
+		return v.writeCSV(e.Ctx, e.Verbatim(), reader)
 	case c.JSON:
-		return v.writeJSON(e.Ctx, e.Out, reader)
+		return v.writeJSON(e.Ctx, e.Verbatim(), reader)
 	}
 	return v.writeText(e.Ctx, e.Out, reader)
+}
+
+// exposureSource asks for vulnerabilities only if the list comes from the running master, so that a
+// worker's list never waits for another node.
+func (c *agentsListCmd) exposureSource(e *command.Env, node ctl.Target, reader *agentreader.Reader) exposureSource {
+	isFromMaster := node.IsRemote() || c.Cluster || reader.Origin() == agentreader.ViaNode && !ctl.IsWorker(e.Ctx, node.Where)
+	switch {
+	case !isFromMaster:
+		return exposureSource{}
+	case c.CSV:
+		return exposureSource{call: e.WaitForFacts(node.Fleet), timeLeft: time.Hour}
+	}
+	return exposureSource{call: node.Fleet, timeLeft: countingTime}
 }
 
 // warnUnknownNames warns if --group names an unknown group or --node looks misspelt.

@@ -2,6 +2,7 @@ package agentcmd
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/cli/command"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sheet"
 )
 
 // agentView prints lists and counts of agents.
@@ -23,6 +25,33 @@ type agentView struct {
 	filter   agentreader.Filter
 	filtered bool // at least one filter flag is set
 	counts   bool // print only counts
+
+	exposures exposureSource
+}
+
+// each passes the listed agents to visit, with their vulnerabilities. It returns the total of Reader.List.
+func (v *agentView) each(ctx context.Context, r *agentreader.Reader, visit func(agentreader.Agent, *exposure) error) (int, error) {
+	var batch []agentreader.Agent
+	flush := func() error {
+		for i, x := range v.exposures.lookUp(ctx, batch) {
+			if err := visit(batch[i], x); err != nil {
+				return err
+			}
+		}
+		batch = batch[:0]
+		return nil
+	}
+	total, err := r.List(ctx, v.filter, func(a agentreader.Agent) error {
+		batch = append(batch, a)
+		if len(batch) < agentsPerQuestion {
+			return nil
+		}
+		return flush()
+	})
+	if err != nil {
+		return 0, err
+	}
+	return total, flush()
 }
 
 // agentJSON is the JSON form of an agent, including the alias fields that [command.WriteJSON]
@@ -31,6 +60,8 @@ type agentJSON struct {
 	agentreader.Agent
 	Address string `json:"address,omitempty"`
 	State   string `json:"state,omitempty"`
+
+	Vulnerabilities *exposure `json:"vulnerabilities,omitempty"`
 }
 
 // writeJSON streams the agents and their total as one JSON object. If the limit was
@@ -40,9 +71,9 @@ func (v *agentView) writeJSON(ctx context.Context, w io.Writer, r *agentreader.R
 	fmt.Fprint(out, `{"agents":[`)
 	count := 0
 	last := ""
-	total, err := r.List(ctx, v.filter, func(a agentreader.Agent) error {
+	total, err := v.each(ctx, r, func(a agentreader.Agent, x *exposure) error {
 		a.Groups = command.OrEmpty(a.Groups)
-		line, err := json.Marshal(agentJSON{a, a.IP, a.Status})
+		line, err := json.Marshal(agentJSON{a, a.IP, a.Status, x})
 		if err != nil {
 			return fmt.Errorf("write JSON: %w", err)
 		}
@@ -82,13 +113,13 @@ func (v *agentView) writeText(ctx context.Context, w io.Writer, r *agentreader.R
 	shown, last := 0, ""
 	flush := func() {
 		if len(page) > 0 {
-			fmt.Fprint(out, screen.Table(agentColumns(), page, width))
+			fmt.Fprint(out, agentTable(page, width))
 		}
 		shown += len(page)
 		page = page[:0]
 	}
-	total, err := r.List(ctx, v.filter, func(a agentreader.Agent) error {
-		page = append(page, agentRow(a))
+	total, err := v.each(ctx, r, func(a agentreader.Agent, x *exposure) error {
+		page = append(page, agentRow(a, x))
 		last = a.ID
 		if len(page) == screen.PageRows {
 			flush()
@@ -115,23 +146,53 @@ func (v *agentView) writeText(ctx context.Context, w io.Writer, r *agentreader.R
 	return nil
 }
 
-func agentColumns() []screen.Column {
-	return []screen.Column{
+// agentTable formats the results of agentRow. It has the system and the counts only if some agent has them.
+func agentTable(rows [][]string, width int) string {
+	return command.SparseTable([]screen.Column{
 		{Title: "id"}, {Title: "name"}, {Title: "address"}, {Title: "state"}, {Title: "node"}, {Title: "version", Optional: true},
-		{Title: "groups", Optional: true}, {Title: "last keep-alive", Optional: true},
-	}
+		{Title: "groups", Optional: true}, {Title: "last keep-alive", Optional: true}, {Title: "system", Optional: true},
+		{Title: "fixable CVEs", Right: true, Optional: true}, {Title: "exploited", Right: true, Optional: true},
+	}, rows, width)
 }
 
-func agentRow(a agentreader.Agent) []string {
+func agentRow(a agentreader.Agent, x *exposure) []string {
 	heard := "-"
 	if a.LastKeepalive > 0 {
 		t := time.Unix(a.LastKeepalive, 0)
 		heard = screen.FormatTime(&t)
 	}
-	return []string{
+	return append([]string{
 		a.ID, a.Name, screen.OrDash(a.IP), screen.OrDash(a.Status), screen.OrDash(a.Node), screen.OrDash(strings.TrimPrefix(a.Version, "Wazuh ")),
-		screen.OrDash(strings.Join(a.Groups, ",")), heard,
+		screen.OrDash(strings.Join(a.Groups, ",")), heard, a.System,
+	}, x.cells()...)
+}
+
+// writeCSV exports the agents. The cells about vulnerabilities are empty unless the master scans.
+func (v *agentView) writeCSV(ctx context.Context, w io.Writer, r *agentreader.Reader) error {
+	out := bufio.NewWriter(w)
+	fmt.Fprint(out, "\ufeff") // Excel needs the byte order mark to read UTF-8
+	sheet.WriteRow(out, []string{
+		"id", "name", "address", "state", "node", "version", "groups", "last_keepalive", "system", "fixable_cves", "exploited", "scan_notes",
+	})
+	_, err := v.each(ctx, r, func(a agentreader.Agent, x *exposure) error {
+		heard, notes := "", ""
+		if a.LastKeepalive > 0 {
+			heard = time.Unix(a.LastKeepalive, 0).UTC().Format(time.RFC3339)
+		}
+		if x != nil {
+			notes = cmp.Or(x.NotScanned, strings.Join(x.Notes, "; "))
+		}
+		counts := x.cells()
+		sheet.WriteRow(out, []string{
+			a.ID, sheet.Text(a.Name), sheet.Text(a.IP), a.Status, sheet.Text(a.Node), sheet.Text(a.Version), sheet.Text(strings.Join(a.Groups, ",")),
+			heard, sheet.Text(a.System), counts[0], counts[1], sheet.Text(notes),
+		})
+		return nil
+	})
+	if err != nil {
+		return err
 	}
+	return out.Flush()
 }
 
 // writeCounts prints the table of agent counts.

@@ -86,9 +86,9 @@ func (v *agentView) render(p agentSnapshot, width int) string {
 	}
 	rows := make([][]string, 0, len(p.Agents))
 	for _, a := range p.Agents {
-		rows = append(rows, agentRow(a))
+		rows = append(rows, agentRow(a, nil))
 	}
-	b.WriteString("\n" + screen.Table(agentColumns(), rows, width))
+	b.WriteString("\n" + agentTable(rows, width))
 	if len(rows) < p.Total {
 		fmt.Fprintf(&b, "%d of %s", len(rows), screen.Plural(p.Total, "agent"))
 	}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/enrol/agentsetup"
@@ -117,6 +118,7 @@ func masterAgents(ctx context.Context, node ctl.Target) (*agentreader.Reader, er
 	agents := make([]agentreader.Agent, len(listed))
 	for i, a := range listed {
 		agents[i] = agentreader.Agent{ID: a.ID, Name: a.Name, IP: a.IP, Status: a.Status, Node: a.Node, Version: a.Version, Groups: a.Groups}
+		agents[i].System = strings.TrimSpace(a.OS.Name + " " + a.OS.Version)
 		if !a.Keepalive.IsZero() {
 			agents[i].LastKeepalive = a.Keepalive.Unix()
 		}

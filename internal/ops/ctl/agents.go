@@ -25,6 +25,8 @@ type ListedAgent struct {
 	RegisterIP string    `json:"registerIP"`
 	Groups     []string  `json:"group"`
 	Keepalive  time.Time `json:"lastKeepAlive"`
+
+	OS struct{ Name, Version string } `json:"os"`
 }
 
 // ListAgents returns all agents in the master's database, sorted by ID, without the master's own entry 000.
@@ -41,7 +43,7 @@ func (c *Client) listAgents(ctx context.Context, args Args) (all []ListedAgent, 
 	}
 	args["limit"] = limit
 	args["sort"] = Sort{Fields: []string{"id"}, Order: "asc"}
-	args["select"] = []string{"id", "name", "ip", "registerIP", "status", "node_name", "version", "group", "lastKeepAlive"}
+	args["select"] = []string{"id", "name", "ip", "registerIP", "status", "node_name", "version", "group", "lastKeepAlive", "os.name", "os.version"}
 	for {
 		page, err := Items[ListedAgent](c.Call(ctx, "listAgents", args))
 		all = append(all, page...)
