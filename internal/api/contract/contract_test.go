@@ -9,7 +9,7 @@ import (
 // ignore it.
 func TestTable_BindsEveryParameter(t *testing.T) {
 	// These parameters are exempt, because the HTTP server handles them itself.
-	general := []string{"pretty", "wait_for_complete", "wait_for_sync", "local", "raw", "force_query"}
+	general := []string{"pretty", "wait_for_complete", "wait_for_sync", "local", "raw", "force_query", "format"}
 	for _, op := range All() {
 		if op.Tag == "Alerts" { // they have no calls; package operation tests their parameters
 			continue

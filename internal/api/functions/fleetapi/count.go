@@ -29,36 +29,50 @@ func (t *tally) add(h *host) bool {
 }
 
 // set is a sparse bitset. It is smallest if its numbers are added in ascending order.
-type set []word
+type set struct {
+	last    word // most sets have no other, and most additions go here
+	earlier []word
+}
 
 type word struct {
 	index int
 	bits  uint64
 }
 
+func (s *set) isEmpty() bool { return s.last.bits == 0 }
+
 func (s *set) add(n int) {
-	if len(*s) == 0 || (*s)[len(*s)-1].index != n/64 {
-		*s = append(*s, word{index: n / 64})
+	if s.last.index != n/64 {
+		if !s.isEmpty() {
+			s.earlier = append(s.earlier, s.last)
+		}
+		s.last = word{index: n / 64}
 	}
-	(*s)[len(*s)-1].bits |= 1 << (n % 64)
+	s.last.bits |= 1 << (n % 64)
 }
 
 // union counts the distinct numbers of several sets, 64 at a time. Its memory is reused.
 type union []uint64
 
 // size returns the size of the union of one set of each digest.
-func (u *union) size(digests []*digest, setOf func(*digest) set) (n int) {
-	words := *u
-	clear(words)
+func (u *union) size(digests []*digest, setOf func(*digest) *set) (n int) {
+	clear(*u)
 	for _, d := range digests {
-		for _, w := range setOf(d) {
-			for w.index >= len(words) {
-				words = append(words, 0)
-			}
-			n += bits.OnesCount64(w.bits &^ words[w.index])
-			words[w.index] |= w.bits
+		s := setOf(d)
+		u.add(s.last)
+		for _, w := range s.earlier {
+			u.add(w)
 		}
 	}
-	*u = words
+	for _, w := range *u {
+		n += bits.OnesCount64(w)
+	}
 	return n
+}
+
+func (u *union) add(w word) {
+	for w.index >= len(*u) {
+		*u = append(*u, 0)
+	}
+	(*u)[w.index] |= w.bits
 }

@@ -138,16 +138,27 @@ func countFindings(h *host) (n int) {
 func (h *host) findings() []Finding {
 	rows := make([]Finding, 0, countFindings(h))
 	for _, d := range h.digests {
-		architectures := strings.Join(distinct(d.installed.architectures), ", ")
+		architectures := h.architecturesOf(d)
 		for _, f := range d.findings {
+			acceptance := h.scope.Of(d.Affected, f)
 			rows = append(rows, Finding{
 				Agent: h.Agent, System: h.system,
 				Package: d.Package.Name, Version: d.Package.Version, Architecture: architectures, Vendor: d.Package.Vendor,
-				Update: d.Update, CVE: f.CVE.ID, Fixed: f.Fixed, KB: f.KB, Status: d.statusOf(f),
+				Update: d.Update, CVE: f.CVE.ID, Fixed: f.Fixed, KB: f.KB, Status: statusOf(f, acceptance),
 				Severity: f.Severity.String(), Score: f.CVE.Score, IsExploited: f.IsExploited, NeedsPro: f.NeedsPro, NeedsReboot: f.NeedsReboot,
-				Record: f.CVE.Record, Title: f.CVE.Title, FeedPublished: d.feed.Published, Acceptance: d.scope.Of(d.Affected, f),
+				Record: f.CVE.Record, Title: f.CVE.Title, FeedPublished: d.feed.Published, Acceptance: acceptance,
 			})
 		}
 	}
 	return rows
+}
+
+func (h *host) architecturesOf(d *digest) string {
+	list := []string{d.Package.Architecture}
+	for _, twin := range h.twins {
+		if twin.holders == d.holders {
+			list = append(list, twin.Package.Architecture)
+		}
+	}
+	return strings.Join(distinct(list), ", ")
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/hostfacts"
+	"testudo/internal/agents/vulnerability/accepted"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/agentapi"
@@ -43,7 +44,10 @@ type host struct {
 	whyLacking string   // empty if the answer covers the agent
 	notes      []string // the limits of its facts
 	number     int      // counts the covered agents from 0
-	digests    []*digest
+
+	scope   *accepted.Scope
+	digests []*digest
+	twins   []*digest // the same builds for further architectures
 }
 
 // checkNames fails if the query names an unknown agent or group, or only denied agents.

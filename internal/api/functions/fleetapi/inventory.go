@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/netip"
 	"strconv"
-	"strings"
 	"unique"
 
 	"testudo/internal/agents/db/hostfacts"
@@ -104,12 +103,9 @@ func listPackageAgents(ctx context.Context, in *inquiry) (*Answer[AgentPackage],
 	})
 }
 
-// protocolOf drops the version of IP from "tcp6" and "udp6".
-func protocolOf(p hostfacts.Port) string { return strings.TrimRight(strings.ToLower(p.Protocol), "46") }
-
 func (f *filter) selectsPort(p hostfacts.Port) bool {
 	number := int(p.Number)
-	isNamed := (f.Port == 0 || f.Port == number) && accepts(f.Protocol, protocolOf(p)) && accepts(f.Process, p.Process)
+	isNamed := (f.Port == 0 || f.Port == number) && accepts(f.Protocol, p.Protocol) && accepts(f.Process, p.Process)
 	return isNamed && f.mentions(p.Process, strconv.Itoa(number))
 }
 
@@ -120,7 +116,7 @@ func isLoopback(address string) bool {
 
 func listPorts(ctx context.Context, in *inquiry) (*Answer[Port], error) {
 	rowOf := func(p hostfacts.Port) Port {
-		return Port{Number: int(p.Number), Protocol: protocolOf(p), Process: p.Process}
+		return Port{Number: int(p.Number), Protocol: p.Protocol, Process: p.Process}
 	}
 	ports := newGroups(in.selectsPort, rowOf)
 	exposed := newGroups(func(p hostfacts.Port) bool { return in.selectsPort(p) && !isLoopback(p.Address) }, rowOf)
@@ -139,7 +135,7 @@ func listPorts(ctx context.Context, in *inquiry) (*Answer[Port], error) {
 
 func listPortAgents(ctx context.Context, in *inquiry) (*Answer[AgentPort], error) {
 	ports := newGroups(in.selectsPort, func(p hostfacts.Port) AgentPort {
-		return AgentPort{Number: int(p.Number), Protocol: protocolOf(p), Address: p.Address, Process: p.Process}
+		return AgentPort{Number: int(p.Number), Protocol: p.Protocol, Address: p.Address, Process: p.Process}
 	})
 	return pageByAgent(ctx, in, func(h *host) (int, func() []AgentPort) {
 		return ports.rowsOf(h, h.Host.Ports, func(r *AgentPort) *Agent { return &r.Agent })

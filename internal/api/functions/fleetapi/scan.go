@@ -17,9 +17,10 @@ type scan struct {
 	in       *inquiry
 	matcher  *finding.Matcher
 	accepted *accepted.List
+	subjects map[string]bool // see subjectsOf
 
-	known    map[*accepted.Scope]map[*finding.Affected]*digest
-	builds   map[build]*installed
+	plain    map[*finding.Affected]*digest // without acceptances
+	builds   map[build]*tally
 	cves     map[string]int // numbers the CVEs for sets
 	selected []*digest      // all digests that have findings
 	spare    []*digest      // the memory of host.digests
@@ -32,21 +33,15 @@ type scan struct {
 // build identifies a package without its architecture.
 type build struct{ system, name, version, update string }
 
-// installed has a build's architectures on the agent that is being visited.
-type installed struct {
-	tally
-	architectures []string
-}
-
 // digest sums up the findings that the query selects of one package, under one set of acceptances.
 type digest struct {
 	*finding.Affected
-	installed *installed
-	counts    Counts             // of any status
-	findings  []*finding.Finding // of the query's status
-	agents    set                // by host.number; see scan.gather
+	variants *variants
+	holders  *tally             // of the build, in any architecture
+	counts   Counts             // of any status
+	findings []*finding.Finding // of the query's status
+	agents   set                // by host.number; see scan.gather
 
-	scope        *accepted.Scope
 	system       string
 	feed         *feed.Info
 	severity     feed.Severity // the highest
@@ -65,8 +60,8 @@ func newScan(in *inquiry) (*scan, error) {
 		in.coverage.note("The file of acceptances is broken, so its latest changes don't apply. 'testudo doctor' on the master says why.")
 	}
 	return &scan{
-		in: in, matcher: state.Matcher, accepted: list, feeds: map[feed.Name]*feed.Info{},
-		known: map[*accepted.Scope]map[*finding.Affected]*digest{}, builds: map[build]*installed{}, cves: map[string]int{},
+		in: in, matcher: state.Matcher, accepted: list, subjects: subjectsOf(list), feeds: map[feed.Name]*feed.Info{},
+		plain: map[*finding.Affected]*digest{}, builds: map[build]*tally{}, cves: map[string]int{},
 	}, nil
 }
 
@@ -85,39 +80,28 @@ func (s *scan) add(h *host) {
 	}
 	h.whyLacking = report.NotScanned
 	h.notes = append(h.notes, report.Notes...)
-	scope := s.accepted.For(h.record.ID, h.Name, h.record.Groups, s.in.now)
-	known := s.known[scope]
-	if known == nil {
-		known = map[*finding.Affected]*digest{}
-		s.known[scope] = known
-	}
+	h.scope = s.accepted.For(h.record.ID, h.Name, h.record.Groups, s.in.now)
 	h.digests = s.spare[:0]
 	for _, p := range report.Affected {
-		d, isKnown := known[p]
-		if !isKnown {
-			d = s.digest(p, scope, &report)
-			known[p] = d
-		}
-		if d == nil {
-			continue
-		}
-		if d.installed.add(h) {
-			d.installed.architectures = d.installed.architectures[:0]
+		switch d := s.digestFor(p, h.scope, &report); {
+		case d == nil:
+		case d.holders.add(h):
 			h.digests = append(h.digests, d)
 			s.counts.add(d.counts)
+		default:
+			h.twins = append(h.twins, d)
 		}
-		d.installed.architectures = append(d.installed.architectures, p.Package.Architecture)
 	}
 	s.spare = h.digests
 }
 
-// digest returns nil if the query selects none of the package's findings, whatever their status.
-func (s *scan) digest(p *finding.Affected, scope *accepted.Scope, report *finding.Report) *digest {
+// newDigest returns nil if the query selects none of the package's findings, whatever their status.
+func (s *scan) newDigest(p *finding.Affected, scope *accepted.Scope, report *finding.Report) *digest {
 	in := s.in
 	if !in.acceptsPackage(&p.Package) || !accepts(in.Update, p.Update) {
 		return nil
 	}
-	d := &digest{Affected: p, scope: scope, system: report.System, feed: report.Feed}
+	d := &digest{Affected: p, system: report.System, feed: report.Feed}
 	isMentioned := in.mentions(p.Package.Name, p.Update)
 	for i := range p.Findings {
 		f := &p.Findings[i]
@@ -126,7 +110,7 @@ func (s *scan) digest(p *finding.Affected, scope *accepted.Scope, report *findin
 		if !isUrgent || !isNamed {
 			continue
 		}
-		status := d.statusOf(f)
+		status := statusOf(f, scope.Of(p, f))
 		d.counts.count(status)
 		if status == in.Status || in.Status == AnyStatus {
 			d.include(f, s.numberOf(f.CVE.ID))
@@ -135,7 +119,7 @@ func (s *scan) digest(p *finding.Affected, scope *accepted.Scope, report *findin
 	if d.counts == (Counts{}) {
 		return nil
 	}
-	d.installed = valueOf(s.builds, build{d.system, p.Package.Name, p.Package.Version, p.Update})
+	d.holders = valueOf(s.builds, build{d.system, p.Package.Name, p.Package.Version, p.Update})
 	return d
 }
 
@@ -148,9 +132,9 @@ func (s *scan) numberOf(cve string) int {
 	return n
 }
 
-func (d *digest) statusOf(f *finding.Finding) Status {
+func statusOf(f *finding.Finding, acceptance *accepted.Acceptance) Status {
 	switch {
-	case d.scope.Of(d.Affected, f) != nil:
+	case acceptance != nil:
 		return Accepted
 	case f.IsUnimportant && !f.IsExploited:
 		return Unimportant
@@ -193,7 +177,7 @@ func (s *scan) gather(h *host) {
 		if len(d.findings) == 0 {
 			continue
 		}
-		if d.agents == nil {
+		if d.agents.isEmpty() {
 			s.selected = append(s.selected, d)
 		}
 		d.agents.add(h.number)
@@ -201,16 +185,16 @@ func (s *scan) gather(h *host) {
 }
 
 func (s *scan) agentsOf(digests []*digest) int {
-	return s.union.size(digests, func(d *digest) set { return d.agents })
+	return s.union.size(digests, func(d *digest) *set { return &d.agents })
 }
 
 func (s *scan) riskOf(digests []*digest) Risk {
 	r := Risk{
-		CVEs:      s.union.size(digests, func(d *digest) set { return d.cves }),
-		Exploited: s.union.size(digests, func(d *digest) set { return d.exploited }),
-		Critical:  s.union.size(digests, func(d *digest) set { return d.critical }),
+		CVEs:      s.union.size(digests, func(d *digest) *set { return &d.cves }),
+		Exploited: s.union.size(digests, func(d *digest) *set { return &d.exploited }),
+		Critical:  s.union.size(digests, func(d *digest) *set { return &d.critical }),
 	}
-	r.High = s.union.size(digests, func(d *digest) set { return d.highOrCritical }) - r.Critical
+	r.High = s.union.size(digests, func(d *digest) *set { return &d.highOrCritical }) - r.Critical
 	highest := feed.Unrated
 	for _, d := range digests {
 		highest = max(highest, d.severity)
@@ -240,7 +224,7 @@ func (s *scan) describe(c *Coverage) {
 			c.note("The feed " + string(name) + " is incomplete: " + strings.TrimSuffix(lack, ".") + ".")
 		}
 	}
-	if s.in.CVE != "" && s.counts == (Counts{}) && s.in.cursor == nil {
+	if s.in.CVE != "" && s.counts == (Counts{}) && c.Covered > 0 && s.in.cursor == nil {
 		c.note("No finding of any status matches " + s.in.CVE + ". The feeds may not know this CVE yet.")
 	}
 }
