@@ -14,6 +14,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/node/failover"
+	"testudo/internal/node/feedsync"
 	"testudo/internal/node/history"
 	"testudo/internal/node/holdings"
 	"testudo/internal/node/pruning"
@@ -29,6 +30,7 @@ var operatorCommands = []operator.Spec{
 	balance.Command.Spec(),
 	drops.Command.Spec(),
 	failover.Command.Spec(),
+	feedsync.Command.Spec(),
 	history.Command.Spec(),
 	holdings.Command.Spec(),
 	pruning.Command.Spec(),
@@ -46,6 +48,7 @@ func (m *masterRole) handlers() operator.Handlers {
 		authority.Command.Name: authority.Command.Handler(m.authority.Handle),
 		balance.Command.Name:   balance.Command.Handler(m.balance.Handle),
 		drops.Command.Name:     drops.Command.Handler(m.drops.Handle),
+		feedsync.Command.Name:  feedsync.Command.Handler(m.feeds.Handle),
 		history.Command.Name:   history.Command.Handler(m.history.Handle),
 		holdings.Command.Name:  holdings.Command.Handler(m.holdings.Handle),
 		pruning.Command.Name:   pruning.Command.Handler(m.pruning.Handle),
@@ -66,6 +69,7 @@ func (w *workerRole) handlers(refuse operator.Handler) operator.Handlers {
 		authority.Command.Name: w.identities.Handle,
 		balance.Command.Name:   w.balance.Handle,
 		drops.Command.Name:     drops.Command.Handler(w.drops.Handle),
+		feedsync.Command.Name:  feedsync.Command.Handler(w.feeds.Handle),
 		why.Command.Name:       w.reasons.Ask,
 		why.ForgetCommand.Name: w.reasons.Forget,
 

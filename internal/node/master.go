@@ -34,6 +34,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/node/feedsync"
 	"testudo/internal/node/filecheck"
 	"testudo/internal/node/haproxy"
 	"testudo/internal/node/history"
@@ -64,6 +65,7 @@ type masterRole struct {
 	haproxy   *haproxy.Helper      // nil unless <haproxy_helper> is enabled
 	balance   *balance.Master
 	drops     *drops.Master
+	feeds     *feedsync.Master
 	sources   *sourcewatch.Master
 	reasons   *why.Master
 	restarts  *rollout.Master
@@ -103,6 +105,7 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	if err := s.masterMounted(ctx, r, spec.lease); err != nil {
 		return err
 	}
+	r.master.feeds = feedsync.NewMaster(s.feedSupplier(r), s.cfg.Cluster.NodeName, func() []string { return s.expectedNodes(r.master) })
 	agents := s.masterAgents(r)
 	agents = append(agents, s.db.stays.masterEnd(s.base, r)...)
 	agents = append(agents, s.masterHosts(r))
@@ -116,7 +119,7 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	if err != nil {
 		return err
 	}
-	return s.masterCluster(ctx, r, spec.lease, slices.Concat(agents, []member.Exchange{r.master.files, r.master.settings, r.master.senders, s.election.controller.Announcer()}, api, s.sightings.masterEnd(), s.logins.masterEnd()))
+	return s.masterCluster(ctx, r, spec.lease, slices.Concat(agents, []member.Exchange{r.master.files, r.master.settings, r.master.senders, r.master.feeds, s.election.controller.Announcer()}, api, s.sightings.masterEnd(), s.logins.masterEnd()))
 }
 
 // takeOver opens the master's stores. On an elected master, each store first brings its

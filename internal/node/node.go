@@ -167,6 +167,8 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	feeds := newFeeds(b)
+	n.add(feeds)
 	n.audit = newAuditLog(b)
 	n.add(n.audit)
 	n.tokens = newTokens(b, n.audit, roles)
@@ -183,7 +185,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	n.logins = newLoginQueue(b, counter)
 	senders := newSenders(b, func() map[string]httpinput.Counts { return n.input.input.Counts() }) // Late: n.input is built later
 	n.runner, err = newRoleRunner(ctx, b, roles, roleParts{
-		files: n.files, election: n.election, tokens: n.tokens, audit: n.audit, db: n.db, functions: n.functions, sightings: n.sightings, logins: n.logins, senders: senders,
+		files: n.files, election: n.election, tokens: n.tokens, audit: n.audit, db: n.db, functions: n.functions, sightings: n.sightings, logins: n.logins, senders: senders, feeds: feeds.store,
 		whyTurnsAway: func() string { return n.listen.whyTurnsAway() },                                      // Late: n.listen is built later
 		agentPort:    func(o balance.Order) balance.State { return n.drain.apply(o) },                       // Late: n.drain is built later
 		sampleAgents: n.sampleAgents,                                                                        // Late: n.listen is built later

@@ -22,6 +22,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/failover"
+	"testudo/internal/node/feedsync"
 	"testudo/internal/node/report"
 	"testudo/internal/node/senders"
 	"testudo/internal/platform/lifecycle"
@@ -130,6 +131,7 @@ type roleParts struct {
 	sightings *sightingQueue
 	logins    *loginQueue
 	senders   senders.Node
+	feeds     *feedsync.Store
 
 	isReady      func() bool                                      // see Node.takesAgents
 	whyTurnsAway func() string                                    // see listener.Listener.WhyTurnsAway

@@ -30,6 +30,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/node/feedsync"
 	"testudo/internal/node/filecheck"
 	"testudo/internal/node/holdings"
 	"testudo/internal/node/senders"
@@ -53,6 +54,7 @@ type workerRole struct {
 	identities  *authority.Worker
 	balance     *balance.Worker
 	drops       *drops.Worker
+	feeds       *feedsync.Worker
 	sources     *sourcewatch.Worker
 	holdings    *holdings.Worker
 	relay       rollcall.Relay
@@ -74,6 +76,7 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 	s.workerFiles(r)
 	r.worker.settings = settings.NewWorker(s.files.settings, r.health)
 	hosts := s.workerHosts(r)
+	r.worker.feeds = feedsync.NewWorker(s.feedSupplier(r))
 	api, err := s.workerAPI(r)
 	if err != nil {
 		return err
@@ -84,7 +87,7 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 	if r.worker.keySync != nil {
 		agents = append(agents, r.worker.keySync)
 	}
-	s.workerCluster(r, slices.Concat(agents, []member.Exchange{r.worker.files, r.worker.settings, senders.Worker(s.senders), s.election.controller.Follower()}, api, s.sightings.workerEnd(), s.logins.workerEnd()))
+	s.workerCluster(r, slices.Concat(agents, []member.Exchange{r.worker.files, r.worker.settings, senders.Worker(s.senders), r.worker.feeds, s.election.controller.Follower()}, api, s.sightings.workerEnd(), s.logins.workerEnd()))
 	s.workerKeys(r)
 	return nil
 }

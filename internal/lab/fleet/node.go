@@ -13,6 +13,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"testudo/internal/node/feedsync"
 )
 
 var (
@@ -149,7 +151,7 @@ func environment() []string {
 			env = append(env, pair)
 		}
 	}
-	return env
+	return append(env, feedsync.OfflineVariable+"=1")
 }
 
 func (n *Node) outputPath() string { return filepath.Join(n.fleet.dir, n.Name+".out") }

@@ -22,6 +22,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/node/failover"
+	"testudo/internal/node/feedsync"
 	"testudo/internal/node/history"
 	"testudo/internal/node/holdings"
 	"testudo/internal/node/pruning"
@@ -181,6 +182,12 @@ var table = map[string]row{
 		return map[string]rule{
 			authority.OpList: read(nodes), authority.OpInvite: changes, authority.OpRevoke: changes, authority.OpRotate: changes, authority.OpMigrate: changes,
 		}[r.Op]
+	}),
+	feedsync.Command.Name: typed(feedsync.Command, "data", func(r feedsync.Request) rule {
+		if r.Op == feedsync.OpList {
+			return read(nodes)
+		}
+		return change(admin)
 	}),
 	holdings.Command.Name: typed(holdings.Command, "", func(r holdings.Request) rule {
 		if r == (holdings.Request{}) {

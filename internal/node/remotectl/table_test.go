@@ -59,6 +59,7 @@ var requests = func() [][3]string {
 		{"t_restart", `{"restart": "w"}`, "operator cluster"}, {"t_restart", `{"restart": "w", "RESTART": "m"}`, "cluster"},
 		{"t_balance", `{}`, everyReader}, {"t_balance", `{"node": "w", "drained": true}`, "operator cluster"}, {"t_balance", `{"node": "m"}`, "cluster"},
 		{"t_balance", `{"node": "w", "rebalance": true}`, "cluster"}, {"t_balance", `{"stop": true}`, "cluster"},
+		{"t_feeds", `{"op": "list"}`, everyReader}, {"t_feeds", `{"op": "write"}`}, {"t_feeds", `{"op": "install"}`}, {"t_feeds", `{"op": "update"}`},
 		{"t_lossy", `{}`, readers},
 		{"t_prune", `{"keep": ["1d"]}`, readers}, {"t_prune", `{"node": "w", "consent": {}}`},
 		{"t_gaps", `{}`, everyReader}, {"t_gaps", `{"accept": "w"}`}, {"t_gaps", `{"accept_all": true}`},

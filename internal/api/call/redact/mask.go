@@ -120,6 +120,9 @@ func Lines(text string) []string {
 // yamlKey matches a key of a YAML text, even in a comment. Its capture group is the key.
 var yamlKey = regexp.MustCompile(`(?:^[\s-]*|^\s*#\s*|[{,]\s*)["']?([\w.-]+)["']?\s*(?::\s|:$|=)`)
 
+// mirrorKey matches the settings with the URLs of feeds, any part of which may be a credential.
+var mirrorKey = regexp.MustCompile(`^(?:debian|ubuntu|redhat|almalinux|windows|kev)_url$`)
+
 // YAMLLines is like Lines, for testudo.yaml and api.yaml. It also masks the value of each unknown
 // key: these files only name the files of credentials, but a user may have written the credential.
 func YAMLLines(text string) []string {
@@ -132,7 +135,8 @@ func YAMLLines(text string) []string {
 			if isComment && unicode.IsUpper(rune(line[at[2]])) {
 				break // a sentence
 			}
-			hide, start = !slices.Contains(known, line[at[2]:at[3]]), at[1]
+			key := line[at[2]:at[3]]
+			hide, start = !slices.Contains(known, key) || mirrorKey.MatchString(key), at[1]
 			if hide {
 				break
 			}

@@ -1,0 +1,224 @@
+package fleetcmd
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/agents/vulnerability/feed"
+	"testudo/internal/cli/command"
+	"testudo/internal/node/feedsync"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/owned"
+	"testudo/internal/platform/screen"
+)
+
+// Import is "testudo vulnerabilities import".
+type Import struct {
+	command.ClusterFlags
+	Files []string `arg:"" name:"file" help:"Feeds as their publishers offer them, or - for standard input. The content tells their kind."`
+	Force bool     `help:"Replace a feed even with an older or much smaller one."`
+}
+
+// Run compiles the files, and waits until the nodes use them.
+func (c *Import) Run(e *command.Env) error {
+	target, err := c.Target(e, c.HomeFlag)
+	if err != nil {
+		return err
+	}
+	scratch, err := makeScratch(target)
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(scratch)
+	inputs := make([]feed.Input, len(c.Files))
+	for i, name := range c.Files {
+		if inputs[i], err = feedInput(e, name, scratch); err != nil {
+			return err
+		}
+	}
+	infos, err := target.ImportFeeds(e.Ctx, scratch, inputs, c.Force)
+	if err != nil {
+		return err
+	}
+	report, err := target.AwaitFeeds(e.Ctx)
+	if err != nil {
+		return fmt.Errorf("the feeds are imported, but may not have reached all nodes: %w", err)
+	}
+	return c.print(e, infos, report)
+}
+
+// makeScratch creates a temporary directory. A container may have no /tmp, so the home's owner can use
+// the home instead.
+func makeScratch(target ctl.Target) (string, error) {
+	dir, err := os.MkdirTemp("", "testudo-feeds-")
+	if err != nil && !target.IsRemote() && os.Geteuid() != 0 {
+		dir, err = owned.MkdirTemp(target.Where, ".testudo-feeds-")
+	}
+	if err != nil {
+		return "", fmt.Errorf("create a temporary directory: %w; set TMPDIR to a writable directory", err)
+	}
+	return dir, nil
+}
+
+// feedInput returns the input for an argument. It copies a pipe to a file in scratch.
+func feedInput(e *command.Env, name, scratch string) (feed.Input, error) {
+	if !command.IsPipe(name) {
+		return feed.Input{Path: name}, nil
+	}
+	pipe, err := command.OpenInput(e, name)
+	if err != nil {
+		return feed.Input{}, err
+	}
+	defer pipe.Close()
+	file, err := owned.CreateTemp(scratch, "input-")
+	if err != nil {
+		return feed.Input{}, err
+	}
+	defer file.Close()
+	_, err = io.Copy(file, io.LimitReader(pipe, feed.MaxInputSize+1)) // the compiler refuses the excess
+	return feed.Input{Path: file.Name(), Label: command.InputName(name)}, err
+}
+
+func (c *Import) print(e *command.Env, infos []feed.Info, report feedsync.Report) error {
+	result := struct {
+		Imported []feed.Name `json:"imported"`
+		feedsync.Report
+	}{[]feed.Name{}, report}
+	var text strings.Builder
+	for _, f := range report.Feeds {
+		switch i := slices.IndexFunc(infos, func(info feed.Info) bool { return info.Name == f.Name }); {
+		case i < 0:
+		case infos[i].Digest != f.Digest:
+			fmt.Fprintf(&text, "Kept %s of %s, which is later or much larger; --force replaces it.\n", f.Name, publicationOf(f))
+		default:
+			result.Imported = append(result.Imported, f.Name)
+			fmt.Fprintf(&text, "Imported %s of %s (%s old); advisories: %d.\n%s", f.Name, publicationOf(f), ageOfFeed(f), f.Advisories, limitsOfFeed(f))
+		}
+	}
+	return e.Report(c.JSON, result, text.String()+supplyNotes(&report), len(result.Imported) > 0)
+}
+
+// Feeds is "testudo vulnerabilities feeds".
+type Feeds struct{ command.ClusterFlags }
+
+// Run prints the feeds.
+func (c *Feeds) Run(e *command.Env) error {
+	target, err := c.Target(e, c.HomeFlag)
+	if err != nil {
+		return err
+	}
+	report, err := target.Feeds(e.Ctx)
+	if err != nil {
+		return err
+	}
+	return e.Report(c.JSON, report, describeSupply(e, &report), true)
+}
+
+// Update is "testudo vulnerabilities update".
+type Update struct {
+	command.ClusterFlags
+	Force bool `help:"Replace a feed even with an older or much smaller one."`
+}
+
+// Run downloads the feeds now. The exit code is 1 if a download fails.
+func (c *Update) Run(e *command.Env) error {
+	target, err := c.Target(e, c.HomeFlag)
+	if err != nil {
+		return err
+	}
+	report, err := target.UpdateFeeds(e.Ctx, c.Force)
+	if err != nil {
+		return err
+	}
+	text := describeSupply(e, &report)
+	if len(report.Downloads) == 0 {
+		text += "Nothing was downloaded, because no agent runs a system that has a feed.\n"
+	}
+	hasFailed := slices.ContainsFunc(report.Downloads, func(d feedsync.Download) bool { return d.Error != "" })
+	return e.Report(c.JSON, report, text, !hasFailed)
+}
+
+func publicationOf(f feedsync.Feed) string { return f.Published.UTC().Format(time.DateOnly) }
+
+func ageOfFeed(f feedsync.Feed) string {
+	hours := int(f.AgeSeconds / 3600)
+	if hours < 48 {
+		return screen.Plural(hours, "hour")
+	}
+	return screen.Plural(hours/24, "day")
+}
+
+func limitsOfFeed(f feedsync.Feed) string {
+	var text strings.Builder
+	if f.IsEnded {
+		fmt.Fprintf(&text, "  %s: The publisher no longer updates this release.\n", f.Name)
+	}
+	for _, lack := range f.Lacks {
+		fmt.Fprintf(&text, "  %s: %s\n", f.Name, screen.Printable(lack))
+	}
+	return text.String()
+}
+
+func describeSupply(e *command.Env, r *feedsync.Report) string {
+	var notes strings.Builder
+	rows := make([][]string, len(r.Feeds))
+	for i, f := range r.Feeds {
+		age := ageOfFeed(f)
+		if f.IsOld {
+			age += " (old)"
+		}
+		rows[i] = []string{screen.Printable(string(f.Name)), publicationOf(f), age, fmt.Sprint(f.Advisories), screen.OrDash(screen.Printable(f.Source))}
+		notes.WriteString(limitsOfFeed(f))
+	}
+	for _, d := range r.Downloads {
+		notes.WriteString(screen.Printable(describeDownload(d)) + "\n")
+	}
+	notes.WriteString(supplyNotes(r))
+	table := "No feed is installed.\n"
+	if len(rows) > 0 {
+		columns := []screen.Column{{Title: "Feed"}, {Title: "Published"}, {Title: "Age"}, {Title: "Advisories"}, {Title: "Source"}}
+		table = screen.Table(columns, rows, screen.New(e.Out).Width())
+	}
+	if notes.Len() == 0 {
+		return table
+	}
+	return table + "\n" + notes.String()
+}
+
+func describeDownload(d feedsync.Download) string {
+	switch {
+	case d.Next.IsZero():
+		return fmt.Sprintf("Downloading %s from %s.", d.Kind, d.Server)
+	case d.Error != "":
+		return fmt.Sprintf("Can't update %s: %s. Next attempt: %s.", d.Kind, d.Error, screen.FormatTime(&d.Next))
+	}
+	return fmt.Sprintf("Checked %s at %s; next at %s.", d.Kind, screen.FormatTime(&d.Succeeded), screen.FormatTime(&d.Next))
+}
+
+// supplyNotes returns a line for each thing that keeps a feed from being used.
+func supplyNotes(r *feedsync.Report) string {
+	var text strings.Builder
+	line := func(format string, args ...any) {
+		text.WriteString(screen.Printable(fmt.Sprintf(format, args...)) + "\n")
+	}
+	for _, name := range r.Lost {
+		line("The file of %s is damaged or deleted; import or download it again.", name)
+	}
+	for _, kind := range r.Missing {
+		line("Agents need the feed %s, which is missing; see docs/reference/feeds.md.", kind)
+	}
+	for _, n := range r.Nodes {
+		line("Node %s may lack these feeds: %s.", n.Name, n.Reason)
+	}
+	if !r.IsScanning {
+		line("Scanning is off. %s", r.WhyOff)
+	}
+	if r.Note != "" {
+		line("%s", r.Note)
+	}
+	return text.String()
+}

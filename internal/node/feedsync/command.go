@@ -1,0 +1,143 @@
+package feedsync
+
+import (
+	"slices"
+	"time"
+
+	"testudo/internal/agents/vulnerability/feed"
+	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/platform/status"
+)
+
+// Command is the request of "testudo vulnerabilities import", "feeds" and "update".
+var Command = operator.Command[Request, Answer]{Name: "t_feeds", Timeout: 2 * time.Minute, OnWorker: operator.Relayed}
+
+// nodeCommand goes from the master to a worker.
+var nodeCommand = operator.Command[Request, Answer]{Name: "t_feed_node"}
+
+const feature = "feeds"
+
+// Op says what a Request asks for.
+type Op string
+
+// The operations. Only OpList is open to readers and to restricted workers.
+const (
+	OpList    Op = "list"    // answers with a Report
+	OpBegin   Op = "begin"   // answers with the node's Editions
+	OpRead    Op = "read"    // answers with a chunk of an installed file
+	OpWrite   Op = "write"   // adds a chunk to an upload
+	OpCancel  Op = "cancel"  // deletes an upload
+	OpInstall Op = "install" // installs an upload
+	OpUpdate  Op = "update"  // starts the downloads
+)
+
+// Request is a message to a node.
+type Request struct {
+	Op     Op          `json:"op"`
+	Upload string      `json:"upload,omitempty"`
+	Name   feed.Name   `json:"name,omitempty"`
+	Offset int64       `json:"offset,omitempty"`
+	Data   []byte      `json:"data,omitempty"`
+	Names  []feed.Name `json:"names,omitempty"` // the files of an import
+	Force  bool        `json:"force,omitempty"` // take a feed although it is older or has shrunk
+
+	// Only the master sends these, with OpBegin and OpInstall.
+	Choice   choice   `json:"choice,omitempty"`
+	Editions Editions `json:"editions,omitempty"`
+}
+
+// Answer is the reply to a Request.
+type Answer struct {
+	Report   Report   `json:"report,omitzero"`
+	Editions Editions `json:"editions,omitempty"`
+	Data     []byte   `json:"data,omitempty"`
+}
+
+// Status describes one node's feeds. It is the key "vulnerability_feeds" of /status.
+type Status struct {
+	IsScanning bool   `json:"scanning"`
+	WhyOff     string `json:"why_off,omitempty"`
+	Feeds      []Feed `json:"feeds"`
+}
+
+// Feed describes an installed file.
+type Feed struct {
+	Name feed.Name `json:"name"`
+	Edition
+	Advisories int      `json:"advisories"`
+	AgeSeconds int64    `json:"age_seconds"`
+	IsOld      bool     `json:"old"`
+	IsEnded    bool     `json:"ended,omitempty"`
+	Lacks      []string `json:"lacks,omitempty"`
+}
+
+// Report describes the feeds of a cluster.
+type Report struct {
+	Status
+	Lost      []feed.Name `json:"lost,omitempty"`    // damaged or deleted files
+	Missing   []feed.Kind `json:"missing,omitempty"` // agents need these
+	Downloads []Download  `json:"downloads,omitempty"`
+	Nodes     []Straggler `json:"nodes,omitempty"`
+	Note      string      `json:"note,omitempty"` // why the report covers only one node
+}
+
+// Download is the state of the downloads of one feed.
+type Download struct {
+	Kind      feed.Kind `json:"kind"`
+	Server    string    `json:"server"`
+	Succeeded time.Time `json:"succeeded,omitzero"`
+	Next      time.Time `json:"next,omitzero"`
+	IsPending bool      `json:"pending,omitempty"` // its first attempt, or one that an operator has asked for, hasn't ended
+	Error     string    `json:"error,omitempty"`
+}
+
+// Straggler is a node that isn't known to have the master's feeds.
+type Straggler struct {
+	Name      string `json:"name"`
+	Reason    string `json:"reason"`
+	IsPending bool   `json:"pending,omitempty"` // files are on their way
+}
+
+// IsDownloading reports whether a download is pending.
+func (r *Report) IsDownloading() bool {
+	return slices.ContainsFunc(r.Downloads, func(d Download) bool { return d.IsPending })
+}
+
+// IsSpreading reports whether files are on their way to a node.
+func (r *Report) IsSpreading() bool {
+	return slices.ContainsFunc(r.Nodes, func(n Straggler) bool { return n.IsPending })
+}
+
+// Status returns the state of this node. While scanning is off, it may list no feeds.
+func (s *Store) Status() Status { return s.view().status() }
+
+func (v *view) status() Status {
+	s := Status{IsScanning: v.whyOff == "", WhyOff: v.whyOff, Feeds: []Feed{}}
+	for _, info := range v.feeds.Infos() {
+		s.Feeds = append(s.Feeds, Feed{
+			Name: info.Name, Edition: v.present[info.Name], Advisories: info.Advisories, IsEnded: info.IsEnded, Lacks: info.Lacks,
+			AgeSeconds: max(int64(time.Since(info.Published).Seconds()), 0), IsOld: v.isOld(info.Kind, info.Published),
+		})
+	}
+	return s
+}
+
+// patchCycle is the longest time between two of Microsoft's monthly updates.
+const patchCycle = 35 * 24 * time.Hour
+
+func (v *view) isOld(kind feed.Kind, published time.Time) bool {
+	if kind == feed.Windows {
+		published = published.Add(patchCycle)
+	}
+	return time.Since(published) > v.settings.MaxAge
+}
+
+// Measure adds the metrics.
+func (s Status) Measure(m status.Samples) {
+	if !s.IsScanning {
+		return
+	}
+	for _, f := range s.Feeds {
+		m.Gauge("vulnerability_feed_age_seconds", "Age of the latest record in a feed of vulnerabilities.", float64(f.AgeSeconds), "feed", string(f.Name))
+	}
+}

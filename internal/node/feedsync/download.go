@@ -1,0 +1,254 @@
+package feedsync
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path"
+	"testing"
+	"time"
+
+	"testudo/internal/agents/vulnerability/feed"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/download"
+	"testudo/internal/platform/lifecycle"
+)
+
+// OfflineVariable names an environment variable that keeps a node from contacting the publishers.
+// Benchmarks and the demo set it.
+const OfflineVariable = "TESTUDO_NO_PUBLISHERS"
+
+const (
+	downloadTime = time.Hour
+	maxDocument  = 256 << 20   // one of Microsoft's months, or their index
+	monthPause   = time.Second // between two requests to Microsoft
+)
+
+// origin is the place from which a feed is downloaded.
+type origin struct {
+	kind        feed.Kind
+	url         config.Secret
+	isPublisher bool
+}
+
+// origins returns all feeds in the order of their downloads. The list of known exploited CVEs is the
+// first, so that an agent's first scan has it.
+func origins(mirrors *config.FeedURLs) []origin {
+	const osv = "https://osv-vulnerabilities.storage.googleapis.com/"
+	choose := func(kind feed.Kind, mirror config.SecretURL, publisher config.Secret) origin {
+		if mirror.Secret != "" {
+			return origin{kind, mirror.Secret, false}
+		}
+		return origin{kind, publisher, true}
+	}
+	return []origin{
+		choose(feed.Exploited, mirrors.Exploited, "https://www.cisa.gov/sites/default/files/feeds/known_exploited_vulnerabilities.json"),
+		choose(feed.AlmaLinux, mirrors.AlmaLinux, osv+"AlmaLinux/all.zip"),
+		choose(feed.RedHat, mirrors.RedHat, osv+"Red%20Hat/all.zip"),
+		choose(feed.Debian, mirrors.Debian, osv+"Debian/all.zip"),
+		choose(feed.Windows, mirrors.Windows, "https://api.msrc.microsoft.com/cvrf/v3.0/updates"),
+		choose(feed.Ubuntu, mirrors.Ubuntu, "https://security-metadata.canonical.com/osv/osv-all.tar.xz"),
+	}
+}
+
+func (o origin) server() string { return download.Server(o.url.Reveal()) }
+
+// hash stands for the URL on disk.
+func (o origin) hash() string { return fmt.Sprintf("%x", sha256.Sum256([]byte(o.url.Reveal()))) }
+
+// isForbidden guards the publishers' servers, since Wazuh's default ossec.conf turns downloads on.
+// Tests run their nodes from the test's own binary, so the guard also holds in child processes.
+func (o origin) isForbidden() bool {
+	return o.isPublisher && (testing.Testing() || os.Getenv(OfflineVariable) != "")
+}
+
+// receipt describes the last successful download of a feed.
+type receipt struct {
+	URLHash   string           `json:"url_hash"`
+	Version   download.Version `json:"validators"`
+	Succeeded time.Time        `json:"succeeded"`
+	Files     Editions         `json:"files"` // the feed's files afterwards
+}
+
+// receiptOf returns the last download from an origin, or zero.
+func (v *view) receiptOf(o origin) receipt {
+	if r := v.downloads[o.kind]; r.URLHash == o.hash() {
+		return r
+	}
+	return receipt{}
+}
+
+// download fetches, compiles and installs one feed, unless it is unchanged.
+func (s *Supplier) download(ctx context.Context, o origin, force bool) error {
+	if o.isForbidden() {
+		return fmt.Errorf("this node doesn't contact %s, because it runs in a test or with %s", o.server(), OfflineVariable)
+	}
+	v := s.Store.look()
+	last := v.receiptOf(o)
+	if force || len(last.Files.without(v.present)) > 0 {
+		last.Version = download.Version{}
+	}
+	dir := path.Join(layout.FeedsWorkDir, string(o.kind))
+	file := path.Join(dir, "download")
+	defer s.Store.discard(file)
+	result, err := s.fetch(ctx, o, file, last.Version)
+	if err != nil {
+		return err
+	}
+	inputs := []feed.Input{{Path: s.Store.path(file), Label: "the answer of " + o.server()}}
+	previous := v.feeds
+	if force {
+		previous = &feed.Set{}
+	}
+	if o.kind == feed.Windows && !result.IsUnchanged {
+		months, isWhole, err := s.fetchMonths(ctx, o, file, previous)
+		if err != nil {
+			return err // the months so far stay for the next attempt
+		}
+		inputs = append(inputs, months...)
+		result.IsUnchanged = len(months) == 0 && len(v.present.ofKind(o.kind)) > 0
+		if !isWhole {
+			result.Version = download.Version{}
+		}
+	}
+	defer s.Store.discard(dir)
+	if !result.IsUnchanged {
+		if err := s.compile(ctx, o, inputs, previous, force); err != nil {
+			return err
+		}
+	}
+	return s.Store.saveReceipt(o, result.Version)
+}
+
+func (s *Store) saveReceipt(o origin, version download.Version) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.record.Downloads[o.kind] = receipt{o.hash(), version, time.Now().UTC(), s.viewLocked().present.ofKind(o.kind)}
+	return s.saveLocked()
+}
+
+func (s *Supplier) compile(ctx context.Context, o origin, inputs []feed.Input, previous *feed.Set, force bool) error {
+	dir := path.Join(layout.FeedsWorkDir, string(o.kind), "compiled")
+	if err := s.Store.checkRoom(roomToCompile(inputs[0])); err != nil {
+		return err
+	}
+	if err := s.Store.home.MkdirAll(dir, 0o750); err != nil {
+		return err
+	}
+	infos, err := feed.Compile(ctx, s.Store.path(dir), inputs, feed.Options{Previous: previous, Rest: s.Rest})
+	if err != nil {
+		return err
+	}
+	names := editionsOf(infos).ofKind(o.kind).names()
+	if len(names) == 0 {
+		return fmt.Errorf("the answer of %s is another kind of feed", o.server())
+	}
+	return s.Store.accept(dir, names, o.server(), force)
+}
+
+// roomToCompile estimates the size of the compiler's temporary and final files.
+func roomToCompile(archive feed.Input) (size int64) {
+	if info, err := os.Stat(archive.Path); err == nil {
+		size = 4 * info.Size()
+	}
+	return size
+}
+
+// fetch downloads a URL into a file of the home. After an error, the file doesn't exist.
+func (s *Supplier) fetch(ctx context.Context, o origin, name string, known download.Version) (download.Result, error) {
+	if err := s.Store.home.MkdirAll(path.Dir(name), 0o750); err != nil {
+		return download.Result{}, err
+	}
+	file, err := s.Store.home.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
+	if err != nil {
+		return download.Result{}, err
+	}
+	client := download.Client{Transport: s.Transport, MaxBytes: feed.MaxInputSize, Timeout: downloadTime}
+	if o.kind == feed.Windows {
+		client.MaxBytes, client.Accept = maxDocument, "application/xml"
+	}
+	result, err := client.Get(ctx, o.url.Reveal(), known, sparing{file, s.Store})
+	if err = errors.Join(err, file.Close()); err != nil {
+		s.Store.discard(name)
+	}
+	return result, err
+}
+
+// sparing is a writer that stops while the disk still has room for alerts.
+type sparing struct {
+	to    io.Writer
+	store *Store
+}
+
+func (w sparing) Write(p []byte) (int, error) {
+	if err := w.store.checkRoom(int64(len(p)) + 16<<20); err != nil {
+		return 0, err
+	}
+	return w.to.Write(p)
+}
+
+// fetchMonths downloads the changed documents of Microsoft's index into its directory. isWhole is false
+// if the server lacks one; the compiled feed then names that month as missing.
+func (s *Supplier) fetchMonths(ctx context.Context, o origin, indexFile string, previous *feed.Set) (inputs []feed.Input, isWhole bool, err error) {
+	file, err := s.Store.home.Open(indexFile)
+	if err != nil {
+		return nil, false, err
+	}
+	defer file.Close()
+	index, err := feed.ParseIndex(file)
+	if err != nil {
+		return nil, false, fmt.Errorf("read the answer of %s: %w", o.server(), err)
+	}
+	installed, _ := previous.Info(feed.Name(feed.Windows))
+	var absence error
+	for _, month := range feed.ChangedMonths(index, installed) {
+		name := fmt.Sprintf("%s/%s-%d", path.Dir(indexFile), month.ID, month.Released.Unix())
+		err := s.fetchMonth(ctx, o.month(month), name)
+		switch refusal, _ := errors.AsType[*download.StatusError](err); {
+		case err == nil:
+			inputs = append(inputs, feed.Input{Path: s.Store.path(name), Label: month.ID + " of " + o.server()})
+		case refusal != nil && refusal.Code == http.StatusNotFound:
+			absence = fmt.Errorf("%s: %w", month.ID, err)
+		default:
+			return nil, false, fmt.Errorf("%s: %w", month.ID, err)
+		}
+	}
+	if len(inputs) == 0 {
+		return nil, absence == nil, absence
+	}
+	return inputs, absence == nil, nil
+}
+
+// fetchMonth downloads a document, unless an earlier attempt has left it.
+func (s *Supplier) fetchMonth(ctx context.Context, o origin, name string) error {
+	if _, err := s.Store.home.Stat(name); err == nil {
+		return nil
+	}
+	if o.isPublisher && !lifecycle.Sleep(ctx, monthPause) {
+		return ctx.Err()
+	}
+	_, err := s.fetch(ctx, o, name, download.Version{})
+	return err
+}
+
+// month returns the origin of a monthly document. It has the server, login and query of the index. A
+// mirror's index may still name Microsoft's server; the document is then cvrf/ID beside the index.
+func (o origin) month(m feed.Month) origin {
+	index, _ := url.Parse(o.url.Reveal()) // it has been downloaded
+	document, err := index.Parse(m.URL)
+	if err != nil || m.URL == "" || download.Server(document.String()) != o.server() {
+		document = index.JoinPath("..", "cvrf", m.ID)
+	}
+	document.User = index.User
+	if document.RawQuery == "" {
+		document.RawQuery = index.RawQuery
+	}
+	o.url = config.Secret(document.String())
+	return o
+}

@@ -1,0 +1,82 @@
+package feedsync
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"testudo/internal/agents/vulnerability/feed"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/owned"
+)
+
+// Import compiles files in this process, and installs the result on a node. So the node needs neither
+// access to the files nor the memory. scratch is an empty directory. Import returns the compiled files;
+// a bad one fails with fault.FeedRefused.
+func Import(ctx context.Context, node Sender, scratch string, inputs []feed.Input, force bool) ([]feed.Info, error) {
+	installed, err := node(ctx, Request{Op: OpBegin})
+	if err != nil {
+		return nil, err
+	}
+	base := installed.Editions.ofKind(feed.Windows) // new months are added to the installed ones
+	if force {
+		base = nil
+	}
+	if err := copyFiles(ctx, node, directory(scratch).send, "", base); err != nil {
+		return nil, err
+	}
+	previous, err := feed.Open(scratch)
+	if err != nil {
+		return nil, err
+	}
+	defer previous.Close()
+	compiled := filepath.Join(scratch, "compiled")
+	if err := owned.Mkdir(compiled, 0o700); err != nil {
+		return nil, err
+	}
+	infos, err := feed.Compile(ctx, compiled, inputs, feed.Options{Previous: previous})
+	if _, isOfDisk := errors.AsType[*fs.PathError](err); err != nil && !isOfDisk && ctx.Err() == nil {
+		err = fault.Wrap(fault.FeedRefused, err.Error(), err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	files, upload := editionsOf(infos), rand.Text()
+	if err := copyFiles(ctx, directory(compiled).send, node, upload, files); err != nil {
+		return nil, err
+	}
+	_, err = node(ctx, Request{Op: OpInstall, Upload: upload, Names: files.names(), Force: force})
+	return infos, err
+}
+
+// directory is a command's end of copyFiles.
+type directory string
+
+func (d directory) send(_ context.Context, r Request) (Answer, error) {
+	switch r.Op {
+	case OpRead:
+		return readChunk(os.Open, string(d), r)
+	case OpWrite:
+		return Answer{}, writeAt(owned.OpenFile, string(d), r)
+	}
+	return Answer{}, nil
+}
+
+// Handle answers the requests of Import.
+func (s *Store) Handle(ctx context.Context, r Request) (Answer, error) {
+	switch r.Op {
+	case OpBegin:
+		return Answer{Editions: s.look().present}, nil
+	case OpInstall:
+		dir, err := uploadDir(r.Upload)
+		if err != nil {
+			return Answer{}, err
+		}
+		return Answer{}, s.accept(dir, slices.Compact(slices.Sorted(slices.Values(r.Names))), imported, r.Force)
+	}
+	return s.transfer(ctx, r)
+}

@@ -1,0 +1,155 @@
+package feedsync
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"time"
+
+	"testudo/internal/agents/vulnerability/feed"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
+)
+
+// verify checks and syncs all compiled files in a directory.
+func (s *Store) verify(dir string, names []feed.Name) ([]feed.Info, error) {
+	infos := make([]feed.Info, 0, len(names))
+	for _, name := range names {
+		if err := checkName(name); err != nil {
+			return nil, err
+		}
+		file := path.Join(dir, name.File())
+		info, err := feed.Verify(s.path(file))
+		if err != nil {
+			return nil, fmt.Errorf("check the copy of %s: %w", name, err)
+		}
+		if info.Name != name {
+			return nil, fmt.Errorf("the copy of %s holds %s", name, info.Name)
+		}
+		if err := s.sync(file); err != nil {
+			return nil, err
+		}
+		infos = append(infos, info)
+	}
+	return infos, nil
+}
+
+func (s *Store) sync(name string) error {
+	file, err := s.home.Open(name)
+	if err != nil {
+		return err
+	}
+	return errors.Join(file.Sync(), file.Close())
+}
+
+// accept installs newly compiled files as new editions, and deletes their directory. If one is older or
+// has shrunk, it installs none, and fails with fault.FeedRefused.
+func (s *Store) accept(dir string, names []feed.Name, source string, force bool) error {
+	defer s.discard(dir)
+	infos, err := s.verify(dir, names)
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.openLocked()
+	next := Editions{}
+	var shrunk error
+	passed := map[feed.Kind]bool{}
+	for _, info := range infos {
+		if installed, isInstalled := s.feeds.Info(info.Name); isInstalled && !force {
+			err = feed.CheckSuccessor(installed, info)
+			if errors.Is(err, feed.ErrShrunk) && info.IsEnded { // publishers empty a release after its end
+				shrunk = err
+				continue
+			}
+			if err != nil {
+				return refusal(err)
+			}
+		}
+		passed[info.Kind] = true
+		if installed, _ := s.feeds.Info(info.Name); force || installed.Digest != info.Digest {
+			next[info.Name] = successor(s.record.Editions[info.Name], info, source, force)
+		}
+	}
+	for _, info := range infos {
+		if !passed[info.Kind] {
+			return refusal(shrunk)
+		}
+	}
+	return s.installLocked(dir, next)
+}
+
+func refusal(err error) error {
+	return fault.Wrap(fault.FeedRefused, err.Error()+"; --force takes it anyway", err)
+}
+
+// successor returns the edition of a new file. It is later than previous, whatever the clock says.
+func successor(previous Edition, info feed.Info, source string, force bool) Edition {
+	e := Edition{Digest: info.Digest, Size: info.Size, Published: info.Published, Source: source, Installed: time.Now().UTC(), Forced: previous.Forced}
+	if !e.Installed.After(previous.Installed) {
+		e.Installed = previous.Installed.Add(time.Millisecond)
+	}
+	if force {
+		e.Forced = e.Installed
+	}
+	return e
+}
+
+// adopt installs another node's editions, as far as they are later than this node's. The upload has
+// the files that this node lacks.
+func (s *Store) adopt(upload string, offered Editions) error {
+	dir, err := uploadDir(upload)
+	if err != nil {
+		return err
+	}
+	defer s.discard(dir)
+	infos, err := s.verify(dir, offered.without(s.look().present).names())
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	present := s.viewLocked().present
+	later := offered.laterThan(present).filter(func(_ feed.Name, e Edition) bool { return e.Digest != "" })
+	if wrong := later.without(present).without(editionsOf(infos)); len(wrong) > 0 {
+		return fmt.Errorf("the copy of %s isn't the announced one", wrong.names()[0])
+	}
+	return s.installLocked(dir, later)
+}
+
+// installLocked moves verified files into place. Scans then get all of them at once.
+func (s *Store) installLocked(dir string, next Editions) error {
+	if len(next) == 0 {
+		return nil
+	}
+	added := next.filter(func(name feed.Name, _ Edition) bool { return s.record.Editions[name].Digest == "" })
+	if len(s.record.Editions)+len(added) > maxFeeds {
+		return fmt.Errorf("a node keeps at most %d feeds", maxFeeds)
+	}
+	if err := s.saveLocked(); err != nil { // an unwritable directory fails before anything has changed
+		return err
+	}
+	err := s.moveLocked(dir, next)
+	s.openLocked()
+	s.applyLocked()
+	s.changed.Notify()
+	return errors.Join(err, s.saveLocked()) // it also syncs the directory
+}
+
+func (s *Store) moveLocked(dir string, next Editions) error {
+	for _, name := range next.names() {
+		e := next[name]
+		if installed, _ := s.feeds.Info(name); installed.Digest != e.Digest {
+			if err := s.home.Rename(path.Join(dir, name.File()), fileOf(name)); err != nil {
+				return fmt.Errorf("move a feed to %s: %w", layout.FeedsDir, err)
+			}
+			s.listing = "" // the new file may have the size and time of the old one
+			s.log.Info("Installed a feed of vulnerabilities.", "feed", name, "published", day(e.Published))
+		}
+		s.record.Editions[name] = e
+	}
+	return nil
+}
+
+func day(t time.Time) string { return t.UTC().Format(time.DateOnly) }

@@ -1,0 +1,255 @@
+package feedsync
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/agents/vulnerability/feed"
+	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+const (
+	// The pause between two rounds with a worker doubles from roundPause to maxRoundPause while they fail.
+	roundPause, maxRoundPause = 5 * time.Second, 2 * time.Minute
+	// reportWait is how long a report waits for the workers' rounds.
+	reportWait = 3 * time.Second
+)
+
+// feedsDiffer means that a connected worker has other feeds of vulnerabilities than the master, so
+// that its alerts may disagree with the master's answers (docs/reference/feeds.md#conditions).
+var feedsDiffer = status.Declaration{
+	Name:     "feeds-differ:",
+	Subject:  "NODE",
+	Severity: status.Warning,
+	Title:    "A node lacks the master's feeds of vulnerabilities",
+}
+
+var errUntrusted = errors.New("the master takes no feed from a plain worker")
+
+// Master is the master's end of the exchange. It sends all requests, so a worker can't push a feed.
+type Master struct {
+	supplier *Supplier
+	store    *Store
+	name     string
+	expected func() []string
+	taking   sync.Mutex // held while the master fetches files, so that it takes each from one worker
+
+	mu    sync.Mutex
+	peers map[string]*peer
+}
+
+// peer is a connected worker.
+type peer struct {
+	*session.Session
+	asks chan chan<- error // each message asks for a round, and takes its outcome
+}
+
+// NewMaster makes a node's own setting the cluster's. expected names the nodes that may be absent. The
+// caller runs the Supplier.
+func NewMaster(s *Supplier, name string, expected func() []string) *Master {
+	s.Store.setRole(true)
+	return &Master{supplier: s, store: s.Store, name: name, expected: expected, peers: map[string]*peer{}}
+}
+
+// Offer implements member.Exchange.
+func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	mux.Offer(feature)
+	rollcall.HandleSlow(mux, Command.Name, maxMessage, Command.Handler(func(ctx context.Context, r Request) (Answer, error) {
+		if s.PeerIsRestricted() && r.Op != OpList {
+			return Answer{}, fault.RunOnMasterOrLogIn(m.name)
+		}
+		return m.Handle(ctx, r)
+	}))
+	return func(ctx context.Context) {
+		p := &peer{s, make(chan chan<- error)}
+		m.mu.Lock()
+		m.peers[s.Name()] = p
+		m.mu.Unlock()
+		if s.PeerHas(feature) {
+			m.serve(ctx, p)
+		}
+		<-ctx.Done()
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if m.peers[s.Name()] == p {
+			delete(m.peers, s.Name())
+		}
+	}
+}
+
+func (p *peer) send(ctx context.Context, r Request) (Answer, error) {
+	return nodeCommand.Call(ctx, func(ctx context.Context, payload []byte) ([]byte, error) {
+		reply, err := p.Request(ctx, nodeCommand.Name, payload)
+		if len(reply) > maxMessage {
+			return nil, errors.New("its answer is too long")
+		}
+		return reply, err
+	}, r)
+}
+
+// serve runs a round with a worker after each change, and at intervals while scanning is on.
+func (m *Master) serve(ctx context.Context, p *peer) {
+	health := m.supplier.Health.Scope()
+	defer health.ClearOwn()
+	var outcome chan<- error
+	for pause := roundPause; ; {
+		v := m.store.view()
+		err := m.round(ctx, p, v)
+		tick := v.tick(roundPause)
+		if err == nil {
+			pause = roundPause
+			health.ClearOwn()
+		} else {
+			tick = time.After(pause)
+			pause = min(2*pause, maxRoundPause)
+		}
+		isRelevant := v.whyOff == "" || errors.Is(err, errUntrusted)
+		if err != nil && isRelevant && ctx.Err() == nil {
+			raiseDifference(health, p.Name(), err)
+		}
+		if outcome != nil {
+			outcome <- err
+			outcome = nil
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case outcome = <-p.asks:
+		case <-v.changed:
+		case <-tick:
+		}
+	}
+}
+
+func raiseDifference(health *status.Board, node string, err error) {
+	remedy := "Check that node's disk and log. The master keeps trying."
+	if errors.Is(err, errUntrusted) {
+		remedy = "Give the master current feeds with 'testudo vulnerabilities update' or 'testudo vulnerabilities import FILE'."
+	}
+	health.Raise(feedsDiffer.For(node), fmt.Sprintf("The feeds of %s differ from the master's: %s.", node, logging.Printable(err.Error())), remedy)
+}
+
+// round tells a worker the master's choice, and makes their files equal.
+func (m *Master) round(ctx context.Context, p *peer, v *view) error {
+	answer, err := p.send(ctx, Request{Op: OpBegin, Choice: v.master})
+	if err != nil || !v.master.spreadsFeeds() {
+		return err
+	}
+	if len(answer.Editions) > maxFeeds {
+		return fmt.Errorf("it lists more than %d feeds", maxFeeds)
+	}
+	theirs := answer.Editions.filter(func(name feed.Name, _ Edition) bool { return checkName(name) == nil }) // a later release may know more kinds
+	return cmp.Or(m.give(ctx, p, theirs), m.take(ctx, p, theirs))
+}
+
+func (c choice) spreadsFeeds() bool { return c == on || c == afterImport }
+
+// give sends the master's later editions to a worker.
+func (m *Master) give(ctx context.Context, p *peer, theirs Editions) error {
+	later, upload := m.store.view().present.laterThan(theirs), rand.Text()
+	if len(later) == 0 {
+		return nil
+	}
+	if err := copyFiles(ctx, m.store.transfer, p.send, upload, later.without(theirs)); err != nil {
+		return err
+	}
+	_, err := p.send(ctx, Request{Op: OpInstall, Upload: upload, Editions: later})
+	return err
+}
+
+// take fetches a worker's later editions. A restricted worker can only return a file that the master
+// has lost, because the master knows its digest.
+func (m *Master) take(ctx context.Context, p *peer, theirs Editions) error {
+	if len(theirs.laterThan(m.store.view().present)) == 0 {
+		return nil
+	}
+	m.taking.Lock()
+	defer m.taking.Unlock()
+	v, upload := m.store.view(), rand.Text()
+	later := theirs.laterThan(v.present)
+	wanted := later
+	if p.PeerIsRestricted() {
+		wanted = v.lost.filter(func(name feed.Name, e Edition) bool { return e.Digest == later[name].Digest })
+	}
+	if err := copyFiles(ctx, p.send, m.store.transfer, upload, wanted.without(v.present)); err != nil {
+		return err
+	}
+	if err := m.store.adopt(upload, wanted); err != nil {
+		return err
+	}
+	if left := later.without(wanted).without(v.present); len(left) > 0 {
+		return fmt.Errorf("it has later editions of %s, and %w", left.names(), errUntrusted)
+	}
+	return nil
+}
+
+// Handle answers an operator's request.
+func (m *Master) Handle(ctx context.Context, r Request) (Answer, error) {
+	if r.Op != OpList {
+		return m.supplier.handle(ctx, r)
+	}
+	m.store.look()
+	nodes := m.stragglers(ctx) // first, because the rounds may bring files
+	answer, err := m.supplier.handle(ctx, r)
+	if answer.Report.IsScanning {
+		answer.Report.Nodes = nodes
+	}
+	return answer, err
+}
+
+// stragglers runs a round with each worker, and returns the nodes that may lack the master's feeds.
+func (m *Master) stragglers(ctx context.Context) []Straggler {
+	ctx, cancel := context.WithTimeout(ctx, reportWait)
+	defer cancel()
+	m.mu.Lock()
+	peers := maps.Clone(m.peers)
+	m.mu.Unlock()
+	names := slices.AppendSeq(m.expected(), maps.Keys(peers))
+	slices.Sort(names)
+	names = slices.Compact(names)
+	list := make([]Straggler, len(names))
+	var asking sync.WaitGroup
+	for i, name := range names {
+		n := &list[i]
+		n.Name = name
+		switch p := peers[name]; {
+		case name == m.name:
+		case p == nil:
+			n.Reason = "it isn't connected, and gets them when it returns"
+		case !p.PeerHas(feature):
+			n.Reason = "it runs Wazuh or an older Testudo"
+		default:
+			asking.Go(func() { n.Reason, n.IsPending = p.awaitRound(ctx) })
+		}
+	}
+	asking.Wait()
+	return slices.DeleteFunc(list, func(n Straggler) bool { return n.Reason == "" })
+}
+
+// awaitRound asks for a new round. It returns "" if that has succeeded.
+func (p *peer) awaitRound(ctx context.Context) (reason string, isPending bool) {
+	outcome := make(chan error, 1)
+	for asks := p.asks; ; asks = nil {
+		select {
+		case asks <- outcome:
+		case <-ctx.Done():
+			return "it hasn't confirmed them yet", true
+		case err := <-outcome:
+			if err != nil {
+				reason = logging.Printable(err.Error())
+			}
+			return reason, false
+		}
+	}
+}

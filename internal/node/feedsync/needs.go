@@ -1,0 +1,129 @@
+package feedsync
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"testudo/internal/agents/vulnerability/feed"
+	"testudo/internal/agents/vulnerability/finding"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/status"
+)
+
+// feedMissing means that scanning is on, and that a feed which agents need has never arrived, or is
+// damaged or deleted (docs/reference/feeds.md#conditions).
+var feedMissing = status.Declaration{
+	Name:     "feed-missing:",
+	Subject:  "FEED",
+	Severity: status.Warning,
+	Title:    "A feed of vulnerabilities is missing",
+}
+
+// feedOld means that the latest record of a feed which agents need is older than
+// vulnerabilities.max_age (docs/reference/feeds.md#conditions).
+var feedOld = status.Declaration{
+	Name:     "feed-old:",
+	Subject:  "FEED",
+	Severity: status.Warning,
+	Title:    "A feed of vulnerabilities is old",
+}
+
+// downloadFails means that the last download of a feed has failed, or was refused
+// (docs/reference/feeds.md#conditions).
+var downloadFails = status.Declaration{
+	Name:     "feed-download-fails:",
+	Subject:  "FEED",
+	Severity: status.Warning,
+	Title:    "A feed of vulnerabilities can't be downloaded",
+}
+
+// System is an operating system as the agent database has it.
+type System struct {
+	Platform string `json:"os_platform"`
+	Version  string `json:"os_version"`
+}
+
+// needs lists the feeds that agents need, each with the versions of their systems.
+type needs map[feed.Kind][]string
+
+func needsOf(systems []System) needs {
+	n := needs{}
+	for _, system := range systems {
+		if kind, isScanned := finding.KindFor(system.Platform); isScanned {
+			n[kind] = append(n[kind], system.Version)
+			n[feed.Exploited] = nil
+		}
+	}
+	return n
+}
+
+func (n needs) has(kind feed.Kind) bool {
+	_, has := n[kind]
+	return has
+}
+
+// used returns the files of a feed whose releases the agents run.
+func (n needs) used(kind feed.Kind, files Editions) Editions {
+	return files.ofKind(kind).filter(func(name feed.Name, _ Edition) bool {
+		_, release, hasRelease := strings.Cut(string(name), "-")
+		return !hasRelease || slices.ContainsFunc(n[kind], func(version string) bool { return strings.HasPrefix(version, release) })
+	})
+}
+
+// missing returns the needed feeds without any file, and those that have lost a used one.
+func (n needs) missing(v *view) []feed.Kind {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(n)), func(kind feed.Kind) bool {
+		return len(v.present.ofKind(kind)) > 0 && len(n.used(kind, v.lost)) == 0
+	})
+}
+
+func (v *view) isLost(name feed.Name) bool {
+	_, isLost := v.lost[name]
+	return isLost
+}
+
+// oldest returns the file that gives a feed's age: the oldest used one, or else the newest.
+func (n needs) oldest(v *view, kind feed.Kind) (name feed.Name, found bool) {
+	byDate := func(a, b feed.Name) int { return v.present[a].Published.Compare(v.present[b].Published) }
+	if used := n.used(kind, v.present); len(used) > 0 {
+		return slices.MinFunc(used.names(), byDate), true
+	}
+	if all := v.present.ofKind(kind); len(all) > 0 {
+		return slices.MaxFunc(all.names(), byDate), true
+	}
+	return "", false
+}
+
+// conditions returns at most one condition for each needed feed.
+func conditions(v *view, n needs, downloads []Download) (list status.Conditions) {
+	missing := n.missing(v)
+	for kind := range n {
+		failure, remedy := "", "Import a current one with 'testudo vulnerabilities import FILE', or turn downloads on; see docs/reference/feeds.md."
+		switch i := slices.IndexFunc(downloads, func(d Download) bool { return d.Kind == kind }); {
+		case i < 0:
+		case downloads[i].Error != "":
+			failure = " The last download has failed: " + downloads[i].Error + "."
+			remedy = fmt.Sprintf("Check that this node reaches %s, and run 'testudo vulnerabilities update'. Without a network, set vulnerabilities.download "+
+				"to false in %s, and use 'testudo vulnerabilities import FILE'.", downloads[i].Server, layout.Settings)
+		case downloads[i].Next.IsZero():
+			remedy = "Wait for its download; 'testudo vulnerabilities feeds' shows the state."
+		default:
+			remedy = downloads[i].Server + " had nothing newer. Check that it is kept current, and that the release is still supported."
+		}
+		name, found := n.oldest(v, kind)
+		published := v.present[name].Published
+		switch {
+		case kind == feed.Exploited && !found:
+			list = append(list, feedMissing.For(string(kind)).With("The feed kev is missing, so no finding is marked as known exploited."+failure, remedy))
+		case slices.Contains(missing, kind):
+			list = append(list, feedMissing.For(string(kind)).With(fmt.Sprintf("The feed %s is missing or damaged, so its agents aren't scanned.%s", kind, failure), remedy))
+		case v.isOld(kind, published):
+			list = append(list, feedOld.For(string(kind)).With(fmt.Sprintf("The feed %s is from %s, so the findings lack everything later.%s", name, day(published), failure), remedy))
+		case failure != "":
+			list = append(list, downloadFails.For(string(kind)).With(fmt.Sprintf("The feed %s of %s stays in use.%s", kind, day(published), failure), remedy))
+		}
+	}
+	return list
+}

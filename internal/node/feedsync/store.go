@@ -1,0 +1,316 @@
+package feedsync
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"path"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/agents/vulnerability/feed"
+	"testudo/internal/agents/vulnerability/finding"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/statefile"
+	"testudo/internal/platform/wakeup"
+)
+
+// choice is a master's word on scanning: its setting vulnerabilities.enabled, or unsupplied.
+type choice string
+
+const (
+	on          choice = "true"
+	off         choice = "false"
+	afterImport choice = config.Auto
+	unsupplied  choice = "none" // the master supplies no feeds, so each worker follows its own setting
+)
+
+// checkEvery is the pause between two looks at the files and the agents' systems.
+const checkEvery = 2 * time.Second
+
+const (
+	offByWazuh   = "Wazuh's own scanner runs on this node, so Testudo's stays off. To switch, turn Wazuh's off in ossec.conf, and set " + config.ScanSetting + " to true."
+	offBySetting = config.ScanSetting + " is false. Set it to true in the master's " + layout.Settings + ", and run 'testudo reload'."
+	offByDefault = "No feed has been imported. Set " + config.ScanSetting + " to true in the master's " + layout.Settings +
+		" and run 'testudo reload', or use 'testudo vulnerabilities import FILE'."
+)
+
+// record is the state beside the files. Without it, the files still work.
+type record struct {
+	Version   int                   `json:"version"`
+	Master    choice                `json:"master,omitempty"` // empty if no master has spoken yet
+	Editions  Editions              `json:"editions"`         // also those whose files are lost
+	Downloads map[feed.Kind]receipt `json:"downloads"`
+}
+
+var recordFile = statefile.File[record]{Name: layout.FeedsDir + "/state.json", Mode: 0o640, Version: 1}
+
+// Store holds a node's compiled files, and outlives its roles. It is safe for concurrent use.
+type Store struct {
+	home     confine.Dir
+	dir      string // the home's path
+	scanning *finding.Current
+	log      *slog.Logger
+	staging  sync.Mutex // held while an upload grows
+
+	mu       sync.Mutex
+	changed  wakeup.Broadcast // the settings, the master's choice or the files
+	settings *config.Config
+	isMaster bool
+	record   record
+	feeds    *feed.Set
+	listing  string // of the directory, when feeds was opened
+	failures logging.Recurring
+}
+
+// Open returns the Store of a home whose lock the caller holds, and sets scanning. It deletes the
+// remains of interrupted transfers.
+func Open(home confine.Dir, settings *config.Config, scanning *finding.Current, log *slog.Logger) *Store {
+	s := load(home, settings, scanning, log)
+	s.discard(layout.FeedsWorkDir)
+	s.wake()
+	return s
+}
+
+// Inspect returns the report on a stopped node. It writes nothing.
+func Inspect(home confine.Dir, settings *config.Config) Report {
+	s := load(home, settings, new(finding.Current), nil)
+	defer s.Close()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.openLocked()
+	v := s.viewLocked()
+	v.whyOff = s.whyOffLocked()
+	return Report{Status: v.status(), Lost: v.lost.names(), Note: "The node isn't running. It uses and shares its feeds when it starts."}
+}
+
+func load(home confine.Dir, settings *config.Config, scanning *finding.Current, log *slog.Logger) *Store {
+	s := &Store{
+		home: home, dir: settings.Home, scanning: scanning, log: logging.OrDiscard(log),
+		settings: settings, isMaster: settings.Cluster.Role != config.Worker, feeds: &feed.Set{},
+	}
+	saved, err := recordFile.Load(s.home)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		s.log.Warn("Can't read where the feeds came from; they stay in use.", "error", err)
+	}
+	s.record = record{Version: recordFile.Version, Master: saved.Master, Editions: Editions{}, Downloads: map[feed.Kind]receipt{}}
+	maps.Copy(s.record.Editions, saved.Editions)
+	maps.Copy(s.record.Downloads, saved.Downloads)
+	return s
+}
+
+func (s *Store) saveLocked() error {
+	if err := s.home.MkdirAll(layout.FeedsDir, 0o750); err != nil {
+		return err
+	}
+	return recordFile.Save(s.home, s.record)
+}
+
+// Close closes the present files. Nothing may scan afterwards.
+func (s *Store) Close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.feeds.Close()
+}
+
+func (s *Store) path(name string) string { return filepath.Join(s.dir, name) }
+
+func fileOf(name feed.Name) string { return path.Join(layout.FeedsDir, name.File()) }
+
+// Configure applies changed settings.
+func (s *Store) Configure(next *config.Config) { s.update(func() { s.settings = next }) }
+
+func (s *Store) setRole(isMaster bool) { s.update(func() { s.isMaster = isMaster }) }
+
+// follow applies the master's choice.
+func (s *Store) follow(c choice) {
+	if s.view().master != c {
+		s.update(func() { s.rememberLocked(c) })
+	}
+}
+
+// wake makes all tasks look at the Store again.
+func (s *Store) wake() { s.update(func() {}) }
+
+func (s *Store) update(change func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change()
+	s.applyLocked()
+	s.changed.Notify()
+}
+
+// rememberLocked keeps the master's choice for a start without a master. A node without feeds saves
+// nothing.
+func (s *Store) rememberLocked(c choice) {
+	if s.record.Master == c {
+		return
+	}
+	s.record.Master = c
+	s.changed.Notify()
+	if len(s.record.Editions) == 0 {
+		return
+	}
+	if err := s.saveLocked(); err != nil {
+		s.log.Warn("Can't save whether the cluster scans for vulnerabilities; after a restart, the master says it again.", "error", err)
+	}
+}
+
+// choiceLocked returns the setting that holds for this node.
+func (s *Store) choiceLocked() choice {
+	if s.isMaster || s.record.Master == "" || s.record.Master == unsupplied {
+		return choice(s.settings.Vulnerabilities.Enabled)
+	}
+	return s.record.Master
+}
+
+// applyLocked makes scanning agree with the settings and the files.
+func (s *Store) applyLocked() {
+	whyOff := s.whyOffLocked()
+	switch {
+	case s.isMaster && whyOff == offByWazuh:
+		s.rememberLocked(unsupplied)
+	case s.isMaster:
+		s.rememberLocked(s.choiceLocked())
+	}
+	switch now := s.scanning.State(); {
+	case whyOff == "" && (now.Matcher == nil || now.Matcher.Feeds() != s.feeds):
+		s.scanning.Use(s.feeds)
+	case whyOff != now.WhyOff:
+		s.scanning.TurnOff(whyOff)
+		if whyOff == offByWazuh || now.Matcher != nil {
+			s.log.Info("This node doesn't scan for vulnerabilities. " + whyOff)
+		}
+	default:
+		return
+	}
+	s.changed.Notify()
+}
+
+// whyOffLocked returns "" if the node scans. It reads the files only if the settings allow a scan.
+func (s *Store) whyOffLocked() string {
+	switch {
+	case s.settings.WazuhScans():
+		return offByWazuh
+	case s.choiceLocked() == off:
+		return offBySetting
+	}
+	s.openLocked()
+	if s.choiceLocked() != on && len(s.record.Editions) == 0 {
+		return offByDefault
+	}
+	return ""
+}
+
+// openLocked opens the files if they have changed.
+func (s *Store) openLocked() {
+	listing := s.list()
+	if listing == s.listing {
+		return
+	}
+	feeds, err := feed.Open(s.path(layout.FeedsDir))
+	if err != nil {
+		s.failures.Fail(s.log, slog.LevelWarn, "Can't open the feeds of vulnerabilities; retrying.", slog.Any("error", err))
+		return
+	}
+	s.failures.Recovered(s.log, "The feeds of vulnerabilities are readable again.")
+	s.feeds, s.listing = feeds, listing
+	maps.Copy(s.record.Editions, editionsOf(feeds.Infos()).without(s.record.Editions))
+	for name, err := range feeds.Damaged() {
+		s.log.Warn("A feed is damaged, and isn't used until another node, a download or an import replaces it.", "feed", name, "error", err)
+		if _, isKnown := s.record.Editions[name]; !isKnown {
+			s.record.Editions[name] = Edition{}
+		}
+	}
+}
+
+// list returns a text that changes whenever a compiled file does.
+func (s *Store) list() string {
+	var listing strings.Builder
+	files, _ := fs.Glob(s.home.FS(), fileOf("*")) // the pattern is valid
+	for _, file := range files {
+		if info, err := s.home.Stat(file); err == nil {
+			fmt.Fprintln(&listing, file, info.Size(), info.Mode(), info.ModTime().UnixNano())
+		}
+	}
+	return listing.String()
+}
+
+// view is a Store at one moment.
+type view struct {
+	settings   config.Vulnerabilities
+	master     choice
+	choice     choice // the setting that holds for this node
+	isSupplier bool   // this node takes imports and downloads
+	whyOff     string
+	feeds      *feed.Set
+	present    Editions
+	lost       Editions // their files are damaged or deleted
+	downloads  map[feed.Kind]receipt
+	changed    <-chan struct{}
+}
+
+// view reads no files. While scanning is off, it may lack them; see look.
+func (s *Store) view() *view {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.viewLocked()
+}
+
+func (s *Store) viewLocked() *view {
+	v := &view{
+		settings: s.settings.Vulnerabilities, master: s.record.Master, choice: s.choiceLocked(),
+		isSupplier: s.isMaster || s.record.Master == unsupplied, whyOff: s.scanning.State().WhyOff,
+		feeds: s.feeds, present: Editions{}, lost: Editions{}, downloads: maps.Clone(s.record.Downloads), changed: s.changed.Next(),
+	}
+	for name, e := range s.record.Editions {
+		if _, isPresent := s.feeds.Info(name); isPresent {
+			v.present[name] = e
+		} else {
+			v.lost[name] = e
+		}
+	}
+	return v
+}
+
+// look is like view, but first checks the files.
+func (s *Store) look() *view {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.openLocked()
+	s.applyLocked()
+	return s.viewLocked()
+}
+
+// tick returns a timer for periodic work. While scanning is off, it never fires.
+func (v *view) tick(d time.Duration) <-chan time.Time {
+	if v.whyOff != "" && v.whyOff != offByWazuh { // Wazuh's scanner may stop
+		return nil
+	}
+	return lifecycle.Tick(d)
+}
+
+// Run notices damaged and deleted files until ctx ends.
+func (s *Store) Run(ctx context.Context) error {
+	for {
+		s.mu.Lock()
+		s.applyLocked()
+		v := s.viewLocked()
+		s.mu.Unlock()
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-v.changed:
+		case <-v.tick(checkEvery):
+		}
+	}
+}
