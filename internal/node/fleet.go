@@ -1,10 +1,9 @@
 package node
 
 import (
-	"time"
-
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/api/functions/fleetapi"
+	"testudo/internal/node/feedsync"
 )
 
 // fleet builds a role's answers about all agents. r.hosts must be set.
@@ -12,7 +11,7 @@ func (s *roleRunner) fleet(r *role) *fleetapi.API {
 	return fleetapi.New(fleetapi.Config{
 		Agents: s.functions.agents, Hosts: r.hosts, Scanning: &s.scanning, Accepted: s.accepted, Audit: s.audit.trail,
 		IsOld: func(info *feed.Info) bool {
-			return time.Since(info.Published) > s.current().Vulnerabilities.MaxAge
+			return feedsync.IsOld(info.Kind, info.Published, s.current().Vulnerabilities.MaxAge)
 		},
 	})
 }

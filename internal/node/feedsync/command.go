@@ -116,7 +116,7 @@ func (v *view) status() Status {
 	for _, info := range v.feeds.Infos() {
 		s.Feeds = append(s.Feeds, Feed{
 			Name: info.Name, Edition: v.present[info.Name], Advisories: info.Advisories, IsEnded: info.IsEnded, Lacks: info.Lacks,
-			AgeSeconds: max(int64(time.Since(info.Published).Seconds()), 0), IsOld: v.isOld(info.Kind, info.Published),
+			AgeSeconds: max(int64(time.Since(info.Published).Seconds()), 0), IsOld: IsOld(info.Kind, info.Published, v.settings.MaxAge),
 		})
 	}
 	return s
@@ -125,11 +125,12 @@ func (v *view) status() Status {
 // patchCycle is the longest time between two of Microsoft's monthly updates.
 const patchCycle = 35 * 24 * time.Hour
 
-func (v *view) isOld(kind feed.Kind, published time.Time) bool {
+// IsOld reports whether a feed deserves a warning, by the setting vulnerabilities.max_age.
+func IsOld(kind feed.Kind, published time.Time, maxAge time.Duration) bool {
 	if kind == feed.Windows {
 		published = published.Add(patchCycle)
 	}
-	return time.Since(published) > v.settings.MaxAge
+	return time.Since(published) > maxAge
 }
 
 // Measure adds the metrics.

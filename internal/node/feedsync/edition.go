@@ -28,11 +28,9 @@ const imported = "import"
 // supersedes reports whether e should replace other, which may be zero. The later publication wins,
 // except that --force overrules all editions that were installed before it.
 func (e Edition) supersedes(other Edition) bool {
-	switch {
-	case e.Forced.After(other.Installed):
-		return true
-	case other.Forced.After(e.Installed):
-		return false
+	overrules, isOverruled := e.Forced.After(other.Installed), other.Forced.After(e.Installed)
+	if overrules != isOverruled {
+		return overrules
 	}
 	return cmp.Or(e.Published.Compare(other.Published), e.Installed.Compare(other.Installed), cmp.Compare(e.Digest, other.Digest)) > 0
 }

@@ -119,7 +119,7 @@ func conditions(v *view, n needs, downloads []Download) (list status.Conditions)
 			list = append(list, feedMissing.For(string(kind)).With("The feed kev is missing, so no finding is marked as known exploited."+failure, remedy))
 		case slices.Contains(missing, kind):
 			list = append(list, feedMissing.For(string(kind)).With(fmt.Sprintf("The feed %s is missing or damaged, so its agents aren't scanned.%s", kind, failure), remedy))
-		case v.isOld(kind, published):
+		case IsOld(kind, published, v.settings.MaxAge):
 			list = append(list, feedOld.For(string(kind)).With(fmt.Sprintf("The feed %s is from %s, so the findings lack everything later.%s", name, day(published), failure), remedy))
 		case failure != "":
 			list = append(list, downloadFails.For(string(kind)).With(fmt.Sprintf("The feed %s of %s stays in use.%s", kind, day(published), failure), remedy))
