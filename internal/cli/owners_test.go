@@ -115,6 +115,7 @@ func newMachine(t *testing.T, hasAccount bool) *machine {
 		"passwd":         "root:x:0:0::/:/bin/sh\n",
 		"group":          "root:x:0:\n",
 		"sigma/rule.yml": "title: A\nlevel: high\nstatus: stable\nlogsource: {product: linux}\ndetection: {keywords: [unusual], condition: keywords}\n",
+		"kev.json":       `{"dateReleased": "2024-01-01T12:00:00Z", "count": 1, "vulnerabilities": [{"cveID": "CVE-2024-1001"}]}`,
 		"attack.json": `{"type": "bundle", "objects": [{"type": "attack-pattern", "id": "attack-pattern--1", "name": "A",
 			"kill_chain_phases": [{"kill_chain_name": "mitre-attack", "phase_name": "b"}],
 			"external_references": [{"source_name": "mitre-attack", "external_id": "T9000", "url": "https://example.org"}]},

@@ -19,6 +19,9 @@ type Vulnerabilities struct {
 	Accept   acceptCmd   `cmd:"" help:"Accept findings until a date, with a reason."`
 	Accepted acceptedCmd `cmd:"" help:"List the acceptances."`
 	Revoke   revokeCmd   `cmd:"" help:"Remove an acceptance."`
+	Feeds    Feeds       `cmd:"" help:"Show the age and source of each feed."`
+	Import   Import      `cmd:"" help:"Install feeds from files, without a network."`
+	Update   Update      `cmd:"" help:"Download the feeds that the agents need now."`
 }
 
 // incompleteHelp is the sentence of help about command.ExitIncomplete.
