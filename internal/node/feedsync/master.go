@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -76,6 +77,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		m.mu.Lock()
 		m.peers[s.Name()] = p
 		m.mu.Unlock()
+		awaitIntroduction(ctx, s)
 		if s.PeerHas(feature) {
 			m.serve(ctx, p)
 		}
@@ -87,6 +89,18 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		}
 	}
 }
+
+// awaitIntroduction waits until a worker has named its features, which it does after the master's tasks
+// have started. For a Wazuh worker, it waits until ctx ends.
+func awaitIntroduction(ctx context.Context, s *session.Session) {
+	pause := time.Millisecond
+	for !s.PeerIsTestudo() && lifecycle.Sleep(ctx, pause) {
+		pause = min(2*pause, time.Hour)
+	}
+}
+
+// isIntroducing reports whether a worker that looks like Wazuh may still name its features.
+func (p *peer) isIntroducing() bool { return !p.PeerIsTestudo() && time.Since(p.Opened()) < reportWait }
 
 func (p *peer) send(ctx context.Context, r Request) (Answer, error) {
 	return nodeCommand.Call(ctx, func(ctx context.Context, payload []byte) ([]byte, error) {
@@ -227,7 +241,7 @@ func (m *Master) stragglers(ctx context.Context) []Straggler {
 		case name == m.name:
 		case p == nil:
 			n.Reason = "it isn't connected, and gets them when it returns"
-		case !p.PeerHas(feature):
+		case !p.isIntroducing() && !p.PeerHas(feature):
 			n.Reason = "it runs Wazuh or an older Testudo"
 		default:
 			asking.Go(func() { n.Reason, n.IsPending = p.awaitRound(ctx) })
