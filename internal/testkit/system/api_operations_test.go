@@ -40,7 +40,9 @@ func sendOperation(c *apitest.Client, op *contract.Operation, target, body strin
 	if op.Body != nil {
 		r.Header.Set("Content-Type", op.Body.ContentType)
 	}
-	if a = c.Send(r); a.Status != http.StatusOK || op.RawType == "" || bytes.HasPrefix(a.Body, []byte("{")) {
+	a = c.Send(r)
+	isJSON := op.RawType == "" || bytes.HasPrefix(a.Body, []byte("{"))
+	if a.Status != http.StatusOK || isJSON && op.ID != "listAcceptances" { // its data is an array
 		a.Decode(&o)
 	}
 	return a, o

@@ -167,7 +167,8 @@ func (in *inquiry) hostsOf(ctx context.Context, agents []agentapi.Record) []*hos
 
 // selects keeps an agent whose system is unknown, so that the answer names it.
 func (in *inquiry) selects(h *host) bool {
-	isBareManager := h.record.ID == agent.Manager && h.Host == nil && len(in.ids) == 0
+	mayHaveFacts := h.Host != nil || h.Gap == hostfacts.Unread || h.Gap == hostfacts.Unreadable
+	isBareManager := h.record.ID == agent.Manager && !mayHaveFacts && len(in.ids) == 0
 	hasSystem := h.system == "" || accepts(in.System, h.system)
 	hasName := in.partOfName == "" || in.partOfName == h.ID || strings.Contains(strings.ToLower(h.Name), in.partOfName)
 	return !isBareManager && hasSystem && hasName

@@ -57,7 +57,7 @@ func newScan(in *inquiry) (*scan, error) {
 	}
 	list, err := in.cfg.Accepted.List()
 	if err != nil { // the error may quote an acceptance that the user may not see
-		in.coverage.note("The file of acceptances is broken, so its latest changes don't apply. 'testudo doctor' on the master says why.")
+		in.coverage.note("The file of acceptances is broken, so its latest changes don't apply. Correct " + accepted.Path + " on the master.")
 	}
 	return &scan{
 		in: in, matcher: state.Matcher, accepted: list, subjects: subjectsOf(list), feeds: map[feed.Name]*feed.Info{},
