@@ -73,9 +73,11 @@ func jsonStamp(object string) (Stamp, bool) {
 			s := jsontext.NewScanner(object, jsontext.Lenient)
 			for s.Enter('{'); s.More('}'); {
 				name, value := s.Key(), s.Value(maxDepth)
-				if strings.HasPrefix(value, "{") {
+				switch {
+				case name == "vulnerability": // its dates are those of a CVE
+				case strings.HasPrefix(value, "{"):
 					objects = append(objects, value)
-				} else if timeMembers[fold.ToLower(name)] {
+				case timeMembers[fold.ToLower(name)]:
 					if found, ok := valueStamp(value); ok {
 						return found, true
 					}
