@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/agents/vulnerability/accepted"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/installation/config"
 )
@@ -73,6 +74,8 @@ func verdicts(t *testing.T, c *Checker, changes ...*integrity.Change) (texts []s
 
 func TestCheck(t *testing.T) {
 	for _, test := range []struct{ path, content, previous, want string }{
+		{accepted.Path, `{"version":1,"acceptances":[]}`, "", "ok"},
+		{accepted.Path, `{"version":1,"acceptances":[{}]}`, "", "acceptance 1: name a CVE, a package or both"},
 		{"etc/rules/sigma/a.yml", "title: no rule, but YAML", "", "ok"},
 		{"etc/rules/sigma/a.yml", "title: a\n\tb", "", "line 2: it isn't valid YAML"},
 		{keysPath, twoKeys + "a note\n", "", "ok"},
