@@ -18,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/node/feedsync"
 	"testudo/internal/testkit/long"
 )
 
@@ -311,5 +312,12 @@ func TestFindMaster_NamesTheNodesThatDontAnswer(t *testing.T) {
 	})
 	if !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "ask "+f.Master().Name+" for /status: status 404") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestEnvironment_KeepsNodesFromThePublishers(t *testing.T) {
+	t.Setenv(feedsync.OfflineVariable, "")
+	if env := environment(); env[len(env)-1] != feedsync.OfflineVariable+"=1" { // the last value counts
+		t.Error("the nodes may download feeds")
 	}
 }

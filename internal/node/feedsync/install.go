@@ -43,7 +43,8 @@ func (s *Store) sync(name string) error {
 }
 
 // accept installs newly compiled files as new editions, and deletes their directory. If one is older or
-// has shrunk, it installs none, and fails with fault.FeedRefused.
+// has shrunk, it installs none, and fails with fault.FeedRefused. But an ended release that has shrunk
+// only keeps its file, if another release of its feed passes.
 func (s *Store) accept(dir string, names []feed.Name, source string, force bool) error {
 	defer s.discard(dir)
 	infos, err := s.verify(dir, names)

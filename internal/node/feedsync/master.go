@@ -164,7 +164,7 @@ func (m *Master) round(ctx context.Context, p *peer, v *view) error {
 		return fmt.Errorf("it lists more than %d feeds", maxFeeds)
 	}
 	theirs := answer.Editions.filter(func(name feed.Name, _ Edition) bool { return checkName(name) == nil }) // a later release may know more kinds
-	return cmp.Or(m.give(ctx, p, theirs), m.take(ctx, p, theirs))
+	return cmp.Or(m.give(ctx, p, theirs), m.take(ctx, p, theirs))                                            // they move different files
 }
 
 func (c choice) spreadsFeeds() bool { return c == on || c == afterImport }

@@ -99,7 +99,7 @@ func (n needs) oldest(v *view, kind feed.Kind) (name feed.Name, found bool) {
 // conditions returns at most one condition for each needed feed.
 func conditions(v *view, n needs, downloads []Download) (list status.Conditions) {
 	missing := n.missing(v)
-	for kind := range n {
+	for _, kind := range slices.Sorted(maps.Keys(n)) {
 		failure, remedy := "", "Import a current one with 'testudo vulnerabilities import FILE', or turn downloads on; see docs/reference/feeds.md."
 		switch i := slices.IndexFunc(downloads, func(d Download) bool { return d.Kind == kind }); {
 		case i < 0:

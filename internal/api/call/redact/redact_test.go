@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"testudo/internal/installation/config"
 )
 
 func identity(text string) string { return text }
@@ -124,4 +126,17 @@ func FuzzRestore(f *testing.F) {
 			t.Errorf("copied: %s", got)
 		}
 	})
+}
+
+func TestYAMLLines_MasksMirrorsOfFeeds(t *testing.T) {
+	for _, key := range config.YAMLKeys() {
+		if !strings.HasSuffix(key, "_url") || key == "oauth_token_url" {
+			continue
+		}
+		for _, form := range []string{"  KEY: https://m/hush", "#KEY: https://m/hush", "KEY:\n  https://m/hush", "vulnerabilities: {KEY: 'https://m/hush'}"} {
+			if got := strings.Join(YAMLLines(strings.ReplaceAll(form, "KEY", key)), ""); strings.Contains(got, "hush") {
+				t.Errorf("got %q", got)
+			}
+		}
+	}
 }
