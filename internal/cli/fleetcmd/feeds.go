@@ -54,7 +54,7 @@ func (c *Import) Run(e *command.Env) error {
 // makeScratch creates a temporary directory. A container may have no /tmp, so the home's owner can use
 // the home instead.
 func makeScratch(target ctl.Target) (string, error) {
-	dir, err := os.MkdirTemp("", "testudo-feeds-")
+	dir, err := owned.MkdirTemp("", "testudo-feeds-")
 	if err != nil && !target.IsRemote() && os.Geteuid() != 0 {
 		dir, err = owned.MkdirTemp(target.Where, ".testudo-feeds-")
 	}

@@ -44,7 +44,7 @@ func (s *Store) sync(name string) error {
 
 // accept installs newly compiled files as new editions, and deletes their directory. If one is older or
 // has shrunk, it installs none, and fails with fault.FeedRefused. But an ended release that has shrunk
-// only keeps its file, if another release of its feed passes.
+// only keeps its file, because publishers empty a release after its end.
 func (s *Store) accept(dir string, names []feed.Name, source string, force bool) error {
 	defer s.discard(dir)
 	infos, err := s.verify(dir, names)
@@ -55,34 +55,18 @@ func (s *Store) accept(dir string, names []feed.Name, source string, force bool)
 	defer s.mu.Unlock()
 	s.openLocked()
 	next := Editions{}
-	var shrunk error
-	passed := map[feed.Kind]bool{}
 	for _, info := range infos {
-		if installed, isInstalled := s.feeds.Info(info.Name); isInstalled && !force {
-			err = feed.CheckSuccessor(installed, info)
-			if errors.Is(err, feed.ErrShrunk) && info.IsEnded { // publishers empty a release after its end
-				shrunk = err
-				continue
-			}
-			if err != nil {
-				return refusal(err)
-			}
+		installed, isInstalled := s.feeds.Info(info.Name)
+		switch err := feed.CheckSuccessor(installed, info); {
+		case force || !isInstalled:
+		case errors.Is(err, feed.ErrShrunk) && info.IsEnded, installed.Digest == info.Digest:
+			continue
+		case err != nil:
+			return fault.Wrap(fault.FeedRefused, err.Error()+"; --force takes it anyway", err)
 		}
-		passed[info.Kind] = true
-		if installed, _ := s.feeds.Info(info.Name); force || installed.Digest != info.Digest {
-			next[info.Name] = successor(s.record.Editions[info.Name], info, source, force)
-		}
-	}
-	for _, info := range infos {
-		if !passed[info.Kind] {
-			return refusal(shrunk)
-		}
+		next[info.Name] = successor(s.record.Editions[info.Name], info, source, force)
 	}
 	return s.installLocked(dir, next)
-}
-
-func refusal(err error) error {
-	return fault.Wrap(fault.FeedRefused, err.Error()+"; --force takes it anyway", err)
 }
 
 // successor returns the edition of a new file. It is later than previous, whatever the clock says.

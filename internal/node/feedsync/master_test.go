@@ -51,14 +51,18 @@ func TestImport_KeepsAnEmptiedReleaseAfterItsEnd(t *testing.T) {
 	m := newNode(t, config.Master)
 	var all []feedtest.Advisory
 	for i := range 5 {
-		all = append(all, feedtest.Advisory{Ecosystem: "Debian:10", Package: "curl", CVE: fmt.Sprint("CVE-2020-", 1000+i)})
+		all = append(all, feedtest.Advisory{Ecosystem: "Debian:10", Package: "curl", CVE: fmt.Sprint("CVE-2020-", 1000+i), Modified: time.Now().AddDate(-3, 0, 0)})
+	}
+	later := []feedtest.Advisory{all[0]}
+	for i := range 200 {
+		later = append(later, feedtest.Advisory{Package: "curl", CVE: fmt.Sprint("CVE-2024-", 1000+i)})
 	}
 	check.Must(t, m.importFile(feedtest.OSV(t, all...), false))
 	if err := m.importFile(feedtest.OSV(t, all[0]), false); !fault.Has(err, fault.FeedRefused) {
 		t.Errorf("a feed without any good release gives %v", err)
 	}
-	check.Must(t, m.importFile(feedtest.OSV(t, all[0], feedtest.Advisory{Package: "curl", CVE: "CVE-2024-1000"}), false))
-	m.wantScans("debian-10=5 debian-12=1")
+	check.Must(t, m.importFile(feedtest.OSV(t, later...), false))
+	m.wantScans("debian-10=5 debian-12=200")
 }
 
 func TestMaster_TakesLaterEditionsBack(t *testing.T) {

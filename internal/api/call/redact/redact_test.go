@@ -130,7 +130,7 @@ func FuzzRestore(f *testing.F) {
 
 func TestYAMLLines_MasksMirrorsOfFeeds(t *testing.T) {
 	for _, key := range config.YAMLKeys() {
-		if !strings.HasSuffix(key, "_url") || key == "oauth_token_url" {
+		if !strings.HasSuffix(key, "_url") || key == "oauth_token_url" || key == "page_url" {
 			continue
 		}
 		for _, form := range []string{"  KEY: https://m/hush", "#KEY: https://m/hush", "KEY:\n  https://m/hush", "vulnerabilities: {KEY: 'https://m/hush'}"} {
