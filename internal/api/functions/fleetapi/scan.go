@@ -1,6 +1,7 @@
 package fleetapi
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -53,7 +54,7 @@ type digest struct {
 func newScan(in *inquiry) (*scan, error) {
 	state := in.cfg.Scanning.State()
 	if state.Matcher == nil {
-		return nil, errOff(state.WhyOff)
+		return nil, fault.New(fault.NoScanner, cmp.Or(strings.TrimSuffix(state.WhyOff, "."), "The node is still starting"))
 	}
 	list, err := in.cfg.Accepted.List()
 	if err != nil { // the error may quote an acceptance that the user may not see
@@ -63,13 +64,6 @@ func newScan(in *inquiry) (*scan, error) {
 		in: in, matcher: state.Matcher, accepted: list, subjects: subjectsOf(list), feeds: map[feed.Name]*feed.Info{},
 		plain: map[*finding.Affected]*digest{}, builds: map[build]*tally{}, cves: map[string]int{},
 	}, nil
-}
-
-func errOff(why string) error {
-	if why == "" {
-		return fault.New(fault.NoScanner, nil)
-	}
-	return fault.New(fault.NoScanner, why)
 }
 
 // add scans a host, and sets its digests: one for each build with findings of any status.
