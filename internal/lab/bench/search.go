@@ -215,7 +215,7 @@ func (b *searchBench) disturb(ctx context.Context, r *SearchReport, messages [][
 			return errors.Join(err, failure)
 		}
 		rates[turn%2] = append(rates[turn%2], run.PerSecond)
-		if err := b.waitUntilIdle(ctx); err != nil {
+		if err := waitUntilIdle(ctx, b.node); err != nil {
 			return err
 		}
 	}
@@ -223,19 +223,19 @@ func (b *searchBench) disturb(ctx context.Context, r *SearchReport, messages [][
 	return nil
 }
 
-// waitUntilIdle waits for the node to index the new alerts, and to stop the cancelled scans.
-func (b *searchBench) waitUntilIdle(ctx context.Context) error {
+// waitUntilIdle waits for a node to end its work in the background, such as indexing or cancelled searches.
+func waitUntilIdle(ctx context.Context, n *fleet.Node) error {
 	const interval = 500 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	last := time.Duration(0)
 	err := poll.Until(ctx, interval, func() (isIdle bool, err error) {
-		usage, err := b.node.Usage()
+		usage, err := n.Usage()
 		isIdle, last = usage.CPU-last < interval/10, usage.CPU
 		return isIdle, err
 	})
 	if err != nil {
-		return fmt.Errorf("wait for the cancelled searches to stop: %w", err)
+		return fmt.Errorf("wait until %s is idle: %w", n.Name, err)
 	}
 	return nil
 }

@@ -123,13 +123,18 @@ func writeAgentLines(path string, agents int, text func(id int) string) error {
 	return errors.Join(out.Flush(), file.Close())
 }
 
+// createDatabase creates an agent database that has only the schema.
+func createDatabase(ctx context.Context, path string) error {
+	store, err := agentdb.Open(ctx, agentdb.Options{Path: path, Master: true})
+	if err != nil {
+		return err
+	}
+	return store.Close()
+}
+
 // seedDatabase creates an agent database in which each agent has two groups.
 func seedDatabase(ctx context.Context, path string, agents int) error {
-	store, err := agentdb.Open(ctx, agentdb.Options{Path: path, Master: true}) // opened only to create the schema
-	if err == nil {
-		err = store.Close()
-	}
-	if err != nil {
+	if err := createDatabase(ctx, path); err != nil {
 		return err
 	}
 	return fillDatabase(ctx, path, agents, func(id int) seedRow {

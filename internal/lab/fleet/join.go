@@ -9,21 +9,54 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"time"
+
+	"testudo/internal/lab/poll"
+	"testudo/internal/platform/lifecycle"
 )
 
 // Run runs a command of the node's program in the node's home, such as "ctl invite", and
 // returns its standard output. input is its standard input.
 func (n *Node) Run(ctx context.Context, input string, args ...string) (string, error) {
+	return n.runCommand(ctx, input, args, (*exec.Cmd).Run)
+}
+
+// Measure is like Run, but returns the command's usage. It samples the peak memory, because the kernel's
+// final figure is at least that of the parent process.
+func (n *Node) Measure(ctx context.Context, args ...string) (usage Usage, err error) {
+	_, err = n.runCommand(ctx, "", args, func(cmd *exec.Cmd) error {
+		if err := cmd.Start(); err != nil {
+			return err
+		}
+		pid := cmd.Process.Pid
+		stop := poll.Start(ctx, func(ctx context.Context) {
+			for lifecycle.Sleep(ctx, 5*time.Millisecond) {
+				now, _ := UsageOf(pid) // fails once the command has ended
+				usage.PeakRSS = max(usage.PeakRSS, now.PeakRSS)
+			}
+		})
+		defer stop()
+		if err := cmd.Wait(); err != nil {
+			return err
+		}
+		usage.CPU = usageAfter(cmd.ProcessState).CPU
+		return nil
+	})
+	return usage, err
+}
+
+func (n *Node) runCommand(ctx context.Context, input string, args []string, run func(*exec.Cmd) error) (string, error) {
 	n.mu.Lock()
 	cmd := exec.CommandContext(ctx, n.program, append(args, "--home", n.Home)...) //nolint:gosec // this very program
 	n.mu.Unlock()
-	var problem bytes.Buffer
+	var out, problem bytes.Buffer
 	cmd.Args[0], cmd.Env, cmd.Stdin, cmd.Stderr = "testudo", environment(), strings.NewReader(input), &problem
-	out, err := cmd.Output()
+	cmd.Stdout = &out
+	err := run(cmd)
 	if err != nil {
 		err = fmt.Errorf("%s on %s: %w: %s", strings.Join(args, " "), n.Name, err, bytes.TrimSpace(problem.Bytes()))
 	}
-	return string(out), err
+	return out.String(), err
 }
 
 // joinAll runs the master for as long as it takes to invite the other nodes and to let

@@ -1,0 +1,206 @@
+package bench
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
+	"testudo/internal/platform/lifecycle"
+)
+
+// scanStatus is the part of /status about feeds and scans.
+type scanStatus struct {
+	Supply struct {
+		Feeds []struct{ Digest string }
+	} `json:"vulnerability_feeds"`
+	Scans struct {
+		Scanned, Waiting int
+		Applying         bool
+	} `json:"vulnerability_scans"`
+}
+
+func readScanStatus(ctx context.Context, n *fleet.Node) (s scanStatus, err error) {
+	text, err := n.Get(ctx, "/status")
+	if err != nil {
+		return s, err
+	}
+	err = json.Unmarshal(text, &s)
+	return s, err
+}
+
+// awaitScans waits until the nodes have applied the master's feeds.
+func (b *scanBench) awaitScans(ctx context.Context, nodes ...*fleet.Node) error {
+	master, err := readScanStatus(ctx, b.cluster.Master())
+	if err != nil {
+		return err
+	}
+	for _, n := range nodes {
+		err := poll.Until(ctx, 100*time.Millisecond, func() (bool, error) {
+			s, err := readScanStatus(ctx, n)
+			isDone := !s.Scans.Applying && s.Scans.Waiting == 0 && s.Scans.Scanned >= b.o.Agents/2
+			return isDone && slices.Equal(s.Supply.Feeds, master.Supply.Feeds), err
+		})
+		if err != nil {
+			return fmt.Errorf("wait for the scans of %s: %w", n.Name, err)
+		}
+	}
+	return nil
+}
+
+func importFeed(ctx context.Context, n *fleet.Node, path string) (FeedImport, error) {
+	size, err := unpackedSize(path)
+	if err != nil {
+		return FeedImport{}, err
+	}
+	began := time.Now()
+	usage, err := n.Measure(ctx, "vulnerabilities", "import", path)
+	return FeedImport{size, time.Since(began).Seconds(), micros(usage.CPU), usage.PeakRSS}, err
+}
+
+// writeEdition writes a feed with one more CVE, and returns its path.
+func (b *scanBench) writeEdition(ctx context.Context) (string, error) {
+	b.feed.advisories = append(b.feed.advisories, newsAt(len(b.feed.advisories)))
+	b.feed.modified = b.feed.modified.Add(time.Second)
+	path := b.scratch("edition.zip")
+	return path, b.feed.write(ctx, path)
+}
+
+func (b *scanBench) apply(ctx context.Context, path string) (err error) {
+	if b.report.Import, err = importFeed(ctx, b.cluster.Master(), path); err != nil {
+		return err
+	}
+	return b.awaitScans(ctx, b.cluster.Nodes()...)
+}
+
+func (b *scanBench) measureFirstFeed(ctx context.Context) (err error) {
+	b.report.FirstFeed, err = b.measure(func() error { return b.apply(ctx, b.feed.base) })
+	b.firstScan = time.Now()
+	return err
+}
+
+func (b *scanBench) measureLargeImport(ctx context.Context) error {
+	path := b.scratch("large.zip")
+	large := scanFeed{advisories: madeUpAdvisories(10 * b.o.Records), modified: b.feed.modified}
+	if err := large.write(ctx, path); err != nil {
+		return err
+	}
+	return withFleet(ctx, fleet.Options{}, func(ctx context.Context, other *fleet.Fleet) (err error) {
+		if err := other.Start(ctx, nil); err != nil {
+			return err
+		}
+		b.report.LargeImport, err = importFeed(ctx, other.Master(), path)
+		return err
+	})
+}
+
+func (b *scanBench) measureNewFeed(ctx context.Context) error {
+	path, err := b.writeEdition(ctx)
+	if err != nil {
+		return err
+	}
+	if !b.o.SkipsAlerts {
+		lifecycle.Sleep(ctx, alertsAfter-time.Since(b.firstScan))
+	}
+	b.report.NewFeed, err = b.measure(func() error {
+		if err := b.apply(ctx, path); err != nil || b.o.SkipsAlerts {
+			return err
+		}
+		return b.awaitAlerts(ctx, newsAt(0).cve())
+	})
+	return err
+}
+
+// awaitAlerts waits until each node has written an alert about a CVE.
+func (b *scanBench) awaitAlerts(ctx context.Context, cve string) error {
+	ctx, cancel := context.WithTimeout(ctx, eventSettle)
+	defer cancel()
+	for _, n := range b.cluster.Nodes() {
+		err := poll.UntilTrue(ctx, 20*time.Millisecond, func() bool {
+			alerts, _ := os.ReadFile(filepath.Join(n.Home, layout.AlertsJSON)) // it may not exist yet
+			return bytes.Contains(alerts, []byte(cve))
+		})
+		if err != nil {
+			return fmt.Errorf("%s has no alert about %s: %w", n.Name, cve, err)
+		}
+	}
+	return nil
+}
+
+// disturb measures the master's analysis at full load, in turns alone and while it applies a feed. It
+// stops the worker, which would otherwise scan at full speed on the same processors.
+func (b *scanBench) disturb(ctx context.Context) error {
+	master := b.cluster.Master()
+	messages, err := eventMessages(indexerMix, min(b.o.Agents, searchAgents))
+	if err := errors.Join(err, b.cluster.Workers()[0].Stop(ctx)); err != nil {
+		return err
+	}
+	target, err := newEventTarget(ctx, master.Home)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = target.close() }() // a datagram socket has nothing to flush
+	load := &eventBench{target: target, messages: messages, time: b.o.Time}
+	var rates [2]Samples
+	for turn := range 2 * b.o.Turns {
+		if err := waitUntilIdle(ctx, master); err != nil {
+			return err
+		}
+		var run EventRun
+		if turn%2 == 0 {
+			run, err = load.run(ctx, 0, nil)
+		} else {
+			run, err = b.loadDuringFeed(ctx, load)
+		}
+		if err != nil {
+			return err
+		}
+		rates[turn%2] = append(rates[turn%2], run.PerSecond)
+	}
+	b.report.Alone, b.report.WithFeed = figure(rates[0]), figure(rates[1])
+	return nil
+}
+
+// loadDuringFeed imports a new edition, and begins a load as soon as the master has installed it.
+func (b *scanBench) loadDuringFeed(ctx context.Context, load *eventBench) (run EventRun, err error) {
+	master := b.cluster.Master()
+	path, writeErr := b.writeEdition(ctx)
+	before, err := readScanStatus(ctx, master)
+	if err := errors.Join(writeErr, err); err != nil {
+		return run, err
+	}
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error {
+		_, err := master.Run(ctx, "", "vulnerabilities", "import", path)
+		return err
+	})
+	g.Go(func() error {
+		err := poll.Until(ctx, 10*time.Millisecond, func() (bool, error) {
+			s, err := readScanStatus(ctx, master)
+			return !slices.Equal(s.Supply.Feeds, before.Supply.Feeds), err
+		})
+		if err != nil {
+			return err
+		}
+		if run, err = load.run(ctx, 0, nil); err != nil {
+			return err
+		}
+		if after, err := readScanStatus(ctx, master); err != nil || !after.Scans.Applying {
+			return err
+		}
+		b.report.Outlasted++
+		return b.awaitScans(ctx, master)
+	})
+	err = g.Wait()
+	return run, err
+}
