@@ -151,7 +151,7 @@ func agentTable(rows [][]string, width int) string {
 	return command.SparseTable([]screen.Column{
 		{Title: "id"}, {Title: "name"}, {Title: "address"}, {Title: "state"}, {Title: "node"}, {Title: "version", Optional: true},
 		{Title: "groups", Optional: true}, {Title: "last keep-alive", Optional: true}, {Title: "system", Optional: true},
-		{Title: "fixable CVEs", Right: true, Optional: true}, {Title: "exploited", Right: true, Optional: true},
+		{Title: "fixable CVEs", Right: true}, {Title: "exploited", Right: true, Optional: true},
 	}, rows, width)
 }
 

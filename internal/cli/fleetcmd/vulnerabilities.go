@@ -46,7 +46,7 @@ func (c *summaryCmd) Run(e *command.Env) error {
 // showCmd implements "testudo vulnerabilities show".
 type showCmd struct {
 	findingFlags
-	Name string `arg:"" name:"update-or-cve" help:"An update such as openssl, or a CVE such as CVE-2024-6387."`
+	Name string `arg:"" name:"update-or-cve" help:"An update such as openssl, one of its packages, or a CVE such as CVE-2024-6387."`
 }
 
 // Help returns the extra paragraph shown by --help and in the man page.
@@ -66,13 +66,34 @@ func (c *showCmd) Run(e *command.Env) error {
 	default:
 		query.Update = c.Name
 	}
-	switch {
-	case c.CSV:
-		return c.ask(e, query, findings.print)
-	case c.JSON:
-		return c.ask(e, query, showMembers)
+	return c.ask(e, query, func(r *report) error {
+		switch err := tryAsPackage(r); {
+		case err != nil:
+			return err
+		case c.CSV:
+			return findings.print(r)
+		case c.JSON:
+			return showMembers(r)
+		}
+		return showTables(r)
+	})
+}
+
+// tryAsPackage asks for a package if no update of that name has findings. Otherwise libssl3 would look
+// clean, because its update is openssl.
+func tryAsPackage(r *report) error {
+	if r.query.Update == "" || r.query.Package != "" {
+		return nil
 	}
-	return c.ask(e, query, showTables)
+	probe := r.query
+	probe.Status = fleetapi.AnyStatus
+	probe.Limit = 1
+	answer, err := fleetapi.Updates.Ask(r.env.Ctx, r.call, probe)
+	if err == nil && answer.Total == 0 {
+		r.query.Package = r.query.Update
+		r.query.Update = ""
+	}
+	return err
 }
 
 func showMembers(r *report) error {

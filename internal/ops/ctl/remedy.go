@@ -25,6 +25,8 @@ func WithRemedy(err error, dir string) error {
 		return fmt.Errorf("%w; 'testudo doctor' shows the reason", err)
 	case fault.Has(err, fault.NodeAbsent):
 		return fmt.Errorf("%w; 'testudo ctl nodes' lists the connected nodes", err)
+	case errors.As(err, &f) && f.Code == fault.NoScanner && f.Extra != nil: // the reason has its own remedy
+		return err
 	case errors.As(err, &f) && f.Code.Advice() != "":
 		return fmt.Errorf("%w. %s", err, f.Code.Advice())
 	}
