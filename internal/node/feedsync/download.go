@@ -35,6 +35,7 @@ type origin struct {
 	kind        feed.Kind
 	url         config.Secret
 	isPublisher bool
+	isMonth     bool // one of the documents in Microsoft's index
 }
 
 // origins returns all feeds in the order of their downloads. The list of known exploited CVEs is the
@@ -43,9 +44,9 @@ func origins(mirrors *config.FeedURLs) []origin {
 	const osv = "https://osv-vulnerabilities.storage.googleapis.com/"
 	choose := func(kind feed.Kind, mirror config.SecretURL, publisher config.Secret) origin {
 		if mirror.Secret != "" {
-			return origin{kind, mirror.Secret, false}
+			return origin{kind: kind, url: mirror.Secret}
 		}
-		return origin{kind, publisher, true}
+		return origin{kind: kind, url: publisher, isPublisher: true}
 	}
 	return []origin{
 		choose(feed.Exploited, mirrors.Exploited, "https://www.cisa.gov/sites/default/files/feeds/known_exploited_vulnerabilities.json"),
@@ -171,7 +172,10 @@ func (s *Supplier) fetch(ctx context.Context, o origin, name string, known downl
 	}
 	client := download.Client{Transport: s.Transport, MaxBytes: feed.MaxInputSize, Timeout: downloadTime}
 	if o.kind == feed.Windows {
-		client.MaxBytes, client.Accept = maxDocument, "application/xml"
+		client.MaxBytes, client.Accept = maxDocument, "application/json" // the index's XML form is undocumented
+	}
+	if o.isMonth {
+		client.Accept = "application/xml"
 	}
 	result, err := client.Get(ctx, o.url.Reveal(), known, sparing{file, s.Store})
 	if err = errors.Join(err, file.Close()); err != nil {
@@ -250,5 +254,6 @@ func (o origin) month(m feed.Month) origin {
 		document.RawQuery = index.RawQuery
 	}
 	o.url = config.Secret(document.String())
+	o.isMonth = true
 	return o
 }

@@ -53,7 +53,8 @@ func (m *mirror) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case !exists || r.URL.RawQuery != "hush":
 		code = http.StatusNotFound
-	case strings.HasPrefix(r.URL.Path, "/v3") && r.Header.Get("Accept") != "application/xml":
+	case strings.HasPrefix(r.URL.Path, "/v3/cvrf") && r.Header.Get("Accept") != "application/xml",
+		r.URL.Path == "/v3/updates" && r.Header.Get("Accept") != "application/json":
 		code = http.StatusNotAcceptable
 	case content == busy:
 		code = http.StatusTooManyRequests
