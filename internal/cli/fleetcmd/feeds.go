@@ -12,6 +12,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/node/feedsync"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/garbage"
 	"testudo/internal/platform/owned"
 	"testudo/internal/platform/screen"
 )
@@ -25,6 +26,7 @@ type Import struct {
 
 // Run compiles the files, and waits until the nodes use them.
 func (c *Import) Run(e *command.Env) error {
+	garbage.Tune() // by default, the dictionary of xz -9 would allow as much garbage again
 	target, err := c.Target(e, c.HomeFlag)
 	if err != nil {
 		return err
