@@ -53,6 +53,8 @@ type truthHost struct {
 	lastHeard   time.Time           // its latest keep-alive that a master could hear of
 	absences    int                 // how often no master could hear of it for about silenceTime, although it lived
 
+	installs map[findingChange]*hostStay // where it has reported each change of its packages
+
 	lines   []*logLine
 	unsent  []*logLine // the agent's queue; nil stands for a message that raises no alert
 	dropped int
@@ -97,12 +99,10 @@ func newTruthHost(w *truth, nth int) *truthHost {
 		c.Servers = append(c.Servers, fakeagent.Server{Address: m.AgentAddress()})
 	}
 	h.id, h.name = c.Key.Text, c.Key.Name
-	for _, table := range agentmodel.Inventory(uint32(nth), 10) {
-		if table.Component() == "syscollector_packages" {
-			h.packages = table
-		}
-	}
-	h.agent, err = agentmodel.NewAgent(c, []*agentmodel.Table{h.packages})
+	tables := agentmodel.Inventory(uint32(nth), 10)
+	h.packages = tableOf(tables, "packages")
+	h.installs = map[findingChange]*hostStay{}
+	h.agent, err = agentmodel.NewAgent(c, []*agentmodel.Table{tableOf(tables, "osinfo"), h.packages})
 	check.Must(w.t, err)
 	h.agent.Offer = h.offer
 	h.agent.Synchronise() // the next one would be due in an hour
@@ -168,11 +168,13 @@ func (h *truthHost) offer(message []byte) bool {
 
 var packageName = regexp.MustCompile(`"name":"(\w+)"`)
 
+func packageIn(message []byte) string { return string(packageName.FindSubmatch(message)[1]) }
+
 // noteInventory adds the present packages to h.inventories.
 func (h *truthHost) noteInventory() {
 	names := make([]string, h.packages.Len())
 	for i := range names {
-		names[i] = string(packageName.FindSubmatch(h.packages.State(i).Text)[1])
+		names[i] = packageIn(h.packages.State(i).Text)
 	}
 	slices.Sort(names)
 	h.inventories = append(h.inventories, fmt.Sprint(names))
@@ -181,11 +183,16 @@ func (h *truthHost) noteInventory() {
 // install replaces one package by another.
 func (h *truthHost) install() {
 	h.agent.Change(func() {
-		h.offer(h.packages.Delete(0).Append(nil))
-		h.noteInventory()
-		h.offer(h.packages.Add().Append(nil))
-		h.noteInventory()
+		h.reportPackage(h.packages.Delete(0).Append(nil), "Solved")
+		h.reportPackage(h.packages.Add().Append(nil), "Active")
 	})
+}
+
+// reportPackage sends a change that gives a package's finding the status.
+func (h *truthHost) reportPackage(message []byte, status string) {
+	h.w.record(func() { h.installs[findingChange{packageIn(message), status}] = h.stay })
+	h.offer(message)
+	h.noteInventory()
 }
 
 // flipCheck changes the result of a policy's check.

@@ -87,6 +87,7 @@ func newTruth(t *testing.T, shape string) *truth {
 		w.trust(m)
 	}
 	w.addShop()
+	w.importFeed()
 	for i := range w.machines {
 		w.hosts = append(w.hosts, newTruthHost(w, i))
 	}
@@ -108,7 +109,10 @@ func (w *truth) addMachine(n *fleet.Node) (address string) {
 
 // prepare gives the first master the cluster's rules and settings.
 func (w *truth) prepare(n *fleet.Node) error {
-	for _, name := range []string{"decoders/0020-testudo-agent", "rules/0020-testudo-agent", "rules/0027-testudo-sca"} {
+	for _, name := range []string{
+		"decoders/0020-testudo-agent", "rules/0020-testudo-agent", "rules/0027-testudo-sca",
+		"rules/0455-testudo-unclaimed", "rules/0496-testudo-vulnerabilities",
+	} {
 		path := filepath.Join(n.Home, "ruleset", name)
 		check.Must(w.t, os.Rename(path+".xml", path+"-base.xml")) // so that the sample has it
 	}

@@ -25,7 +25,9 @@ var truthQuestions = []func(*truth, *machine) string{
 	(*truth).askQuotes,
 	(*truth).askVisits,
 	(*truth).askSilences,
+	(*truth).askFleet,
 	(*truth).askPackages,
+	(*truth).askFindingAlerts,
 	(*truth).askAsScript,
 }
 
@@ -391,8 +393,13 @@ func (w *truth) mayLackData(h *truthHost) bool {
 
 func (w *truth) judgePackages(h *truthHost, answer *client.PackagesAnswer) string {
 	names, isNamed := packagesOf(h, answer)
+	return w.judgeInventory(h, names, isNamed, fmt.Sprint("the failed items ", answer.Data.FailedItems))
+}
+
+// judgeInventory judges the sorted packages in an answer. isNamed means that its remarks name the agent.
+func (w *truth) judgeInventory(h *truthHost, names []string, isNamed bool, remarks string) string {
 	latest := len(h.inventories) - 1
-	wrong := fmt.Sprintf("has the packages %s, but the answer has %s, and the failed items %v", h.inventories[latest], names, answer.Data.FailedItems)
+	wrong := fmt.Sprintf("has the packages %s, but the answer has %s, and %s", h.inventories[latest], names, remarks)
 	switch version := slices.Index(h.inventories, fmt.Sprint(names)); {
 	case isNamed && w.mayLackData(h):
 		return ""
