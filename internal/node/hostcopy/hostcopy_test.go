@@ -107,6 +107,11 @@ func TestMaster_FollowsTheWorker(t *testing.T) {
 		}
 		c.entry.Store(&hostfacts.Entry{Host: after})
 		c.expect("w", after, hostfacts.NoGap)
+		pairtest.Connect(t, "wazuh", true, pairtest.Of(c.Offer), pairtest.Of())
+		synctest.Wait()
+		c.expect("wazuh", after, hostfacts.NodeAbsent)
+		pairtest.Quiet(introductionTime)
+		c.expect("wazuh", nil, hostfacts.NodeUnable)
 		c.expect("older", nil, hostfacts.NodeUnable)
 	})
 }

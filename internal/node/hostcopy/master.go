@@ -22,6 +22,8 @@ const (
 	replyTimeout = 5 * time.Second
 	// probeTimeout is the wait for a worker whose last request has failed.
 	probeTimeout = 500 * time.Millisecond
+	// introductionTime is how long after connecting a worker without features counts as a Wazuh node.
+	introductionTime = 3 * time.Second
 	// copyTime is the time after which a question asks for no further page.
 	copyTime = 4 * time.Second
 
@@ -114,7 +116,7 @@ func (m *Master) askNode(ctx context.Context, node string, topic hostfacts.Topic
 		return m.c.Own.entries(ctx, topic, ids, deadline)
 	case node == "":
 		return padded(nil, len(ids), hostfacts.NeverConnected)
-	case l == nil || l.isHanging(ctx):
+	case l == nil, l.isIntroducing(), l.isHanging(ctx):
 		return padded(nil, len(ids), hostfacts.NodeAbsent)
 	case !l.PeerHas(feature):
 		return padded(nil, len(ids), hostfacts.NodeUnable)
@@ -181,6 +183,11 @@ func (l *link) ask(ctx context.Context, q request, timeout time.Duration) ([]byt
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+}
+
+// isIntroducing reports whether a worker has just connected, and may still name its features.
+func (l *link) isIntroducing() bool {
+	return !l.PeerIsTestudo() && time.Since(l.Opened()) < introductionTime
 }
 
 // isHanging sends an empty request to a worker that has failed, so that only one question waits long for it.
