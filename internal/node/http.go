@@ -85,7 +85,7 @@ func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Serv
 		Analysis: rules, Settings: b.current,
 		Node: name, Cluster: cfg.Cluster.Name, Version: buildinfo.Version(), Secret: cfg.Cluster.Key.Reveal(),
 		MastersSecret: tokens.PageSecret, Survey: roles, Auth: tokens, API: operations, Audit: audit.trail, Log: b.taskLog("API"),
-		Alerts: alerts,
+		Alerts: alerts, Calls: calls,
 	})
 	server, err := httpapi.New(ctx, httpapi.Config{
 		Dir: cfg.Home, Home: b.home, Node: name, Settings: cfg.API, Limits: httpapi.DefaultLimits(),

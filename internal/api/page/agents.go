@@ -13,6 +13,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/spelling"
 )
@@ -99,8 +100,9 @@ var (
 // agentsPage is the data of agents.html.
 type agentsPage struct {
 	pager
-	Agents []agentItem
-	MayAdd bool
+	Agents   []agentItem
+	Exposure *fleetapi.Answer[fleetapi.Exposure] // nil hides the counts of CVEs
+	MayAdd   bool
 
 	States, Configs, Groups, Nodes, Versions []option
 	Similar                                  []agentItem // agents with similar names, if the search found none
@@ -123,6 +125,7 @@ func (h *Handler) agents(r *request) (content, error) {
 	if p.Total == 0 {
 		p.Similar = h.similarAgents(r, p.Text())
 	}
+	h.addExposure(r, p)
 	nodes, versions := h.nodesAndVersions(r)
 	p.States, p.Configs = choose(p.Query.Get("state"), stateOptions...), choose(p.Query.Get("config"), configOptions...)
 	p.Groups = anyOf(p.Query.Get("group"), h.groupNames(r))
@@ -142,7 +145,7 @@ func (h *Handler) findAgents(r *request, p *agentsPage) error {
 		}
 		skipped = 0
 	}
-	query.Set("select", "name,status,lastKeepAlive,group_config_status,group,node_name,ip,version")
+	query.Set("select", "name,status,lastKeepAlive,group_config_status,group,node_name,ip,version,os.name,os.version")
 	query.Set("limit", strconv.Itoa(perPage))
 	query.Set("offset", strconv.Itoa(p.offset()+skipped))
 	var found affected[agentItem]

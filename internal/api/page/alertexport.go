@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertapi"
@@ -20,7 +19,6 @@ const (
 	exportPath = alertsPath + "/export"
 
 	exportRows = 5000 // an export holds this many alerts in memory at a time
-	maxExports = 4    // that a node runs at once
 	maxGaps    = 100  // that an export lists
 )
 
@@ -34,7 +32,7 @@ type exportFormat struct {
 var exportFormats = map[string]exportFormat{
 	"csv": {
 		// Excel reads a file as UTF-8 only if it begins with a byte order mark.
-		"text/csv; charset=utf-8", "\ufefftime,level,rule,agent_id,node," + strings.Join(csvFields, ",") + ",json\n",
+		csvType, "\ufefftime,level,rule,agent_id,node," + strings.Join(csvFields, ",") + ",json\n",
 		func(w *bufio.Writer, a *alertapi.Row) { sheet.WriteRow(w, csvCells(a)) },
 		func(w *bufio.Writer, text string) { sheet.WriteRow(w, []string{text}) },
 	},
@@ -72,17 +70,11 @@ func (h *Handler) exportAlerts(r *request) (content, error) {
 	e.search = func(q alertapi.Query) (*alertapi.Result, error) {
 		return h.cfg.Alerts.Finish(r.Context(), r.searcher(), q, nil)
 	}
-	name := e.noun + "s-" + time.Now().UTC().Format("20060102-150405")
+	name := exportName(e.noun + "s")
 	if e.acceptsGaps {
 		name += "-incomplete"
 	}
-	return content{download: func(w http.ResponseWriter) error {
-		defer h.exports.Add(-1)
-		if h.exports.Add(1) > maxExports {
-			return &problem{http.StatusTooManyRequests, "Too many exports are running on this node.", "Try again when one has ended, or use another node."}
-		}
-		return e.send(w, name+"."+suffix)
-	}}, nil
+	return h.boundedExport(func(w http.ResponseWriter) error { return e.send(w, name+"."+suffix) }), nil
 }
 
 // export is one download of alerts.
@@ -102,8 +94,7 @@ func (e *export) send(w http.ResponseWriter, name string) error {
 	if err != nil {
 		return err
 	}
-	w.Header().Set("Content-Type", e.format.contentType)
-	w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
+	setAttachment(w, e.format.contentType, name)
 	out := bufio.NewWriterSize(w, 64<<10)
 	// Flushing also tells the server not to count the time of the next search against the client.
 	flush := func() {

@@ -18,7 +18,7 @@ const (
 	pollInterval = 250 * time.Millisecond
 )
 
-// pace tells the browser how a view of alerts goes on: {{template "search-progress" .}} and
+// pace tells the browser how a costly view goes on: {{template "search-progress" .}} and
 // {{template "live-controls" .}}.
 type pace struct {
 	Next  string        // the URL to load next; empty if the view stays as it is

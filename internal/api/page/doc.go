@@ -15,7 +15,7 @@
 //
 // The script loads an open page again every five seconds and replaces the elements that
 // have an id and the attribute data-live. A view must therefore be cheap: it takes
-// costly data from a [shared] cache. The views of alerts set their own [pace].
+// costly data from a [shared] cache. The views of alerts and of the fleet set their own [pace].
 //
 // Text from logs, agents and other nodes is escaped by html/template. Never convert it
 // to template.HTML.

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/access/audit"
 	"testudo/internal/api/access/auth"
+	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/config"
@@ -67,6 +68,7 @@ type Config struct {
 	Survey Survey
 	Auth   Auth
 	API    Operations
+	Calls  dapi.Caller // for the questions about the fleet
 	Alerts *alertapi.Cluster
 	Audit  *audit.Log // may be nil
 	Log    *slog.Logger
@@ -140,6 +142,7 @@ type view struct {
 	// sharesUpdates lets users with the same permissions share the view's rendered updates.
 	// Such a view must not redirect, and its data-live parts must not contain a POST form.
 	sharesUpdates bool
+	isCostly      bool  // an open page doesn't repeat the view after a failure, unless the master was absent
 	maxForm       int64 // replaces the default limit of a POST's body
 	// serve returns the content. An error is shown as a page of its own; see explain.
 	serve func(*request) (content, error)

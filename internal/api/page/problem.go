@@ -67,7 +67,8 @@ func (h *Handler) showProblem(w http.ResponseWriter, r *request, v view, err err
 	if _, own := errors.AsType[*problem](err); own && refused { // audit only the page's own refusals; API operations audit theirs
 		h.cfg.Audit.Record(audit.Entry{User: r.who.User, Address: clientAddress(r.Request), Action: r.Method + " " + r.URL.Path, Status: p.Status})
 	}
-	h.render(w, r, v, p.Status, content{template: "problem", title: p.Title, data: p, still: refused || r.Method == http.MethodPost || r.URL.Path == exportPath})
+	isFinal := refused || r.Method == http.MethodPost || r.isExport() || v.isCostly && !fault.Has(err, fault.NotConnected)
+	h.render(w, r, v, p.Status, content{template: "problem", title: p.Title, data: p, still: isFinal})
 }
 
 // logFailure logs an unexpected error, unless the browser has merely gone away.

@@ -25,6 +25,19 @@ func (h *Handler) views() []view {
 		{pattern: "GET /page/agents/{id}/system", section: "Agents", serve: h.agentSystem},
 		{pattern: "GET /page/agents/{id}/{report}", section: "Agents", serve: h.agentReport},
 		{pattern: "GET /page/agents/{id}/policies/{policy}", section: "Agents", serve: h.agentChecks},
+		{pattern: "GET /page/agents/{id}/vulnerabilities", section: "Agents", isCostly: true, serve: h.vulnerabilities},
+		{pattern: "GET /page/agents/{id}/vulnerabilities/{list}", section: "Agents", isCostly: true, serve: h.vulnerabilities},
+
+		{pattern: "GET /page/vulnerabilities", section: "Vulnerabilities", isCostly: true, serve: h.vulnerabilities},
+		{pattern: "GET /page/vulnerabilities/{list}", section: "Vulnerabilities", isCostly: true, serve: h.vulnerabilities},
+		{pattern: "GET /page/vulnerabilities/acceptances", section: "Vulnerabilities", serve: h.acceptances},
+		{pattern: "GET /page/vulnerabilities/accept", section: "Vulnerabilities", serve: h.accept},
+		{pattern: "POST /page/vulnerabilities/accept", section: "Vulnerabilities", maxForm: maxForm, serve: h.accept},
+		{pattern: "POST /page/vulnerabilities/revoke", section: "Vulnerabilities", serve: h.revoke},
+
+		{pattern: "GET /page/fleet", section: "Fleet", isCostly: true, serve: h.fleet},
+		{pattern: "GET /page/fleet/{topic}", section: "Fleet", isCostly: true, serve: h.fleet},
+		{pattern: "GET /page/fleet/{topic}/agents", section: "Fleet", isCostly: true, serve: h.fleet},
 
 		{pattern: "GET /page/sources", section: "Sources", serve: h.sources},
 		{pattern: "POST /page/sources/{id}/accept", section: "Sources", serve: h.acceptSource},
@@ -42,7 +55,9 @@ type link struct{ Name, Path string }
 var navigation = []link{
 	{"Overview", "/"},
 	{"Alerts", "/page/alerts"},
+	{"Vulnerabilities", "/page/vulnerabilities"},
 	{"Agents", "/page/agents"},
+	{"Fleet", "/page/fleet"},
 	{"Groups", "/page/groups"},
 	{"Sources", "/page/sources"},
 	{"Rules", "/page/rules"},

@@ -51,7 +51,7 @@ let paused = false;
 let waiting = null; // a newer page whose rows the reader has not asked for yet
 
 // pace returns what a page says about its next update: the address, the delay, and whether
-// that continues a search. Only views of alerts have their own pace; without an address they stay.
+// that continues a search. A view that has its own pace stays if it gives no address.
 function pace(page) {
   const own = page.querySelector('#live-state')?.dataset;
   return own ? { next: own.next, wait: Number(own.wait), searching: 'searching' in own } : { next: location.href, wait: interval };

@@ -1,0 +1,139 @@
+package page
+
+import (
+	"bufio"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/agents/vulnerability/accepted"
+	"testudo/internal/api/functions/fleetapi"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/sheet"
+)
+
+const (
+	acceptPath      = vulnerabilitiesPath + "/accept"
+	acceptancesPath = vulnerabilitiesPath + "/acceptances"
+	acceptancesAPI  = "/vulnerabilities/acceptances"
+
+	// suggestedDays is the lifetime that the form suggests for an acceptance.
+	suggestedDays = 90
+)
+
+// acceptFields select the findings of an acceptance.
+var acceptFields = []string{"cve", "package", "agent", "group"}
+
+// acceptancesPage is the data of acceptances.html.
+type acceptancesPage struct {
+	pager
+	Rows      []acceptanceRow
+	MayAccept bool
+	Done      string // the action that redirected here: "accepted" or "revoked"
+}
+
+type acceptanceRow struct {
+	accepted.Acceptance
+	HasExpired, MayRevoke bool
+}
+
+func (h *Handler) acceptances(r *request) (content, error) {
+	var answer struct{ Data []accepted.Acceptance }
+	if err := h.get(r, acceptancesAPI, &answer); err != nil {
+		return content{}, err
+	}
+	all := answer.Data
+	slices.SortStableFunc(all, func(a, b accepted.Acceptance) int { return b.Created.Compare(a.Created) })
+	if r.isExport() {
+		return h.exportCSV(r, "acceptances", func(w io.Writer) error { return writeAcceptances(w, all) })
+	}
+	p := &acceptancesPage{pager: newPager(r), MayAccept: fleetapi.MayAccept(r.who.Permissions), Done: r.URL.Query().Get("done")}
+	p.Total = len(all)
+	for _, a := range all[min(p.offset(), len(all)):min(p.offset()+perPage, len(all))] {
+		p.Rows = append(p.Rows, acceptanceRow{a, !a.Expires.After(time.Now()), p.MayAccept && h.mayRevoke(r, a)})
+	}
+	return content{template: "acceptances", title: "Acceptances", data: p, still: true, redirect: p.overrun()}, nil
+}
+
+// mayRevoke only decides whether the action is offered; the API checks again.
+func (h *Handler) mayRevoke(r *request, a accepted.Acceptance) bool {
+	permissions := r.who.Permissions
+	switch {
+	case permissions.AllowsAll(fleetapi.AcceptAction, "agent:id"):
+		return true
+	case a.Agent != "":
+		var found affected[agentItem]
+		err := h.get(r, "/agents?select=group&agents_list="+url.QueryEscape(a.Agent), &found)
+		return err == nil && len(found.Data.Items) == 1 && found.Data.Items[0].allows(permissions, fleetapi.AcceptAction)
+	}
+	anyMember := agentItem{ID: "any", Groups: []string{a.Group}}
+	return a.Group != "" && anyMember.allows(permissions, fleetapi.AcceptAction)
+}
+
+func writeAcceptances(w io.Writer, all []accepted.Acceptance) error {
+	out := bufio.NewWriter(w)
+	_, _ = out.WriteString("\ufeffid,cve,package,agent,group,author,reason,created,expires\n") // Flush reports any error
+	for _, a := range all {
+		sheet.WriteRow(out, []string{
+			sheet.Text(a.ID), a.CVE, sheet.Text(a.Package), a.Agent, sheet.Text(a.Group), sheet.Text(a.Author), sheet.Text(a.Reason),
+			a.Created.UTC().Format(time.RFC3339), a.Expires.UTC().Format(time.RFC3339),
+		})
+	}
+	return out.Flush()
+}
+
+// acceptPage is the data of accept.html.
+type acceptPage struct {
+	Form    url.Values
+	Groups  []string // suggestions: a user may accept for a group without the permission to list it
+	Problem string
+}
+
+// accept shows the form for an acceptance, and saves it. After a refusal, the form keeps its values.
+func (h *Handler) accept(r *request) (content, error) {
+	if !fleetapi.MayAccept(r.who.Permissions) {
+		return content{}, &problem{http.StatusForbidden, "You may not accept findings.", denied("", fleetapi.AcceptAction).Text}
+	}
+	p := &acceptPage{Form: r.PostForm, Groups: h.groupNames(r)}
+	form := content{template: "accept", title: "Accept findings", data: p, still: true}
+	if r.Method != http.MethodPost {
+		p.Form = filled(r.URL.Query(), acceptFields...)
+		p.Form.Set("expires", time.Now().UTC().AddDate(0, 0, suggestedDays).Format(time.DateOnly))
+		return form, nil
+	}
+	err := h.saveAcceptance(r)
+	switch f, _ := fault.As(err); {
+	case f == nil:
+		return content{redirect: acceptancesPath + "?done=accepted"}, err
+	case f.Code == fault.PermissionDenied:
+		p.Problem = "You may not accept the findings of all these agents. Name one of your agents or groups."
+	case slices.Contains([]fault.Code{0, fault.InvalidAcceptance, fault.UnknownAgent, fault.GroupAbsent}, f.Code): // 0 violates the contract
+		p.Problem = sentence(f.Message())
+	default: // it may have been saved, as before a timeout
+		return content{}, err
+	}
+	return form, nil
+}
+
+func (h *Handler) saveAcceptance(r *request) error {
+	expires, err := time.Parse(time.DateOnly, r.PostForm.Get("expires"))
+	if err != nil {
+		return fault.New(fault.InvalidAcceptance, "give the expiry as a date in the form YYYY-MM-DD")
+	}
+	body := map[string]string{"reason": strings.TrimSpace(r.PostForm.Get("reason")), "expires": expires.Format(time.RFC3339)}
+	for _, field := range acceptFields {
+		if value := strings.TrimSpace(r.PostForm.Get(field)); value != "" {
+			body[field] = value
+		}
+	}
+	return h.cfg.API.Do(r.Context(), r.who, http.MethodPost, acceptancesAPI, must(json.Marshal(body)), nil)
+}
+
+func (h *Handler) revoke(r *request) (content, error) {
+	err := h.cfg.API.Do(r.Context(), r.who, http.MethodDelete, acceptancesAPI+"/"+url.PathEscape(r.PostForm.Get("id")), nil, nil)
+	return content{redirect: acceptancesPath + "?done=revoked"}, err
+}
