@@ -19,7 +19,8 @@ func TestBrowser_Office(t *testing.T) {
 	o := startOffice(t)
 	b.url = o.Nodes[1].URL
 	o.raised(sshFailure("bob", "203.0.113.7"))
-	silence := o.silencePath(visit(t, o.Nodes[1], apitest.Admin, apitest.AdminPassword), "5710")
+	admin := visit(t, o.Nodes[1], apitest.Admin, apitest.AdminPassword)
+	silence := o.silencePath(admin, "5710")
 	b.step("log in", func() {
 		b.open("/page/rules/try")
 		b.until("document.activeElement.name === 'name'")
@@ -58,6 +59,9 @@ func TestBrowser_Office(t *testing.T) {
 		b.sees("#results", "5712 didn’t fire")
 		checkBothLayouts(b, "rules-try")
 	})
+	o.addVulnerabilities(t, admin)
+	b.step("vulnerabilities and the fleet", func() { lookAtFleet(b) })
+	b.step("accept by keyboard, without the script", func() { acceptByKeyboard(b) })
 	b.step("silence by keyboard, without the script", func() {
 		sendCommand(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
 		b.open(silence)

@@ -117,6 +117,10 @@ func TestPage_Office(t *testing.T) {
 	t.Run("add an agent", func(t *testing.T) { testAddAgent(t, admin, as("installer"), as("reader")) })
 	t.Run("rules", func(t *testing.T) { testRules(t, admin, as("author"), as("reader")) })
 	t.Run("try", func(t *testing.T) { testTry(t, admin, as("installer"), as("author")) })
+	t.Run("vulnerabilities", func(t *testing.T) {
+		testVulnerabilityViews(t, o, admin, as("reader"))
+		testAcceptanceForms(t, o, admin)
+	})
 }
 
 // withCommas formats a number below a million as the page does.
