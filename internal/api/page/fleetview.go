@@ -60,8 +60,9 @@ func (h *Handler) showFleet(r *request, p *fleetPage) (content, error) {
 	}
 	start := time.Now()
 	err := p.source.fill(r.Context(), call, p)
-	switch f, _ := fault.As(err); {
+	switch {
 	case fault.Has(err, fault.NoScanner):
+		f, _ := fault.As(err)
 		why, _ := f.Extra.(string)
 		p.Absent = &problem{Title: "Scanning is off, so the vulnerabilities are unknown.", Text: sentence(cmp.Or(why, f.Code.Advice()))}
 	case fault.Has(err, fault.PermissionDenied):
