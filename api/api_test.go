@@ -38,10 +38,7 @@ func TestOpenAPI(t *testing.T) {
 }
 
 func requiredStatuses(op *openapi3.Operation) []string {
-	statuses := []string{"400", "401", "403", "429", "500", "default"}
-	if op.Extensions["x-unsupported"] == nil {
-		statuses = append(statuses, "200")
-	}
+	statuses := []string{"200", "400", "401", "403", "429", "500", "default"}
 	if op.Extensions["x-experimental"] != nil {
 		statuses = append(statuses, "404")
 	}

@@ -106,7 +106,7 @@ tags:
   - name: Tasks
     description: The progress of agent upgrades.
   - name: Vulnerability
-    description: Operations of Wazuh that Testudo doesn't support.
+    description: The findings of one agent, in the form of Wazuh 4.7.
   - name: Events
     description: Events from sources other than agents.
 
@@ -7608,13 +7608,13 @@ paths:
       tags: [Vulnerability]
       summary: Start a vulnerability scan
       description: >-
-        Testudo has no vulnerability scanner, so this operation fails with error 8090. Give the
-        inventory from `/syscollector` to a scanner instead.
+        Makes every node scan its agents again. Nodes also do that whenever packages or feeds change.
       deprecated: true
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
+        "200": {$ref: "#/components/responses/NamesAnswer"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -7622,9 +7622,9 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
-      x-unsupported: true
       x-actions: ["vulnerability:run"]
       x-errors: [4000, 8090]
+      x-item-errors: [3094, 8090]
       x-calls:
         - function: wazuh.vulnerability.run_vulnerability_scan
           type: distributed_master
@@ -7639,8 +7639,7 @@ paths:
       tags: [Vulnerability]
       summary: List an agent's vulnerabilities
       description: >-
-        Testudo has no vulnerability scanner, so this operation fails with error 8090. Give the
-        inventory from `/syscollector` to a scanner instead.
+        Leaves out accepted and unimportant findings. An agent that isn't scanned is a failed item.
       deprecated: true
       parameters:
         - $ref: "#/components/parameters/agent_id"
@@ -7679,6 +7678,7 @@ paths:
           description: Only vulnerabilities of this severity.
           schema: {type: string, format: names}
       responses:
+        "200": {$ref: "#/components/responses/VulnerabilitiesAnswer"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -7686,9 +7686,9 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
-      x-unsupported: true
       x-actions: ["vulnerability:read"]
-      x-errors: [4000, 8090]
+      x-errors: [1701, 4000, 8090]
+      x-item-errors: [2090, 2091, 2094]
       x-calls:
         - function: wazuh.vulnerability.get_agent_cve
           type: distributed_master
@@ -7710,14 +7710,14 @@ paths:
       tags: [Vulnerability]
       summary: Get the time of an agent's last vulnerability scan
       description: >-
-        Testudo has no vulnerability scanner, so this operation fails with error 8090. Give the
-        inventory from `/syscollector` to a scanner instead.
+        Every scan is a full one, so `last_partial_scan` equals `last_full_scan`.
       deprecated: true
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
+        "200": {$ref: "#/components/responses/VulnerabilitiesAnswer"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -7725,9 +7725,9 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
-      x-unsupported: true
       x-actions: ["vulnerability:read"]
-      x-errors: [4000, 8090]
+      x-errors: [1701, 4000, 8090]
+      x-item-errors: [2090, 2091, 2094]
       x-calls:
         - function: wazuh.vulnerability.last_scan
           type: distributed_master
@@ -7740,8 +7740,7 @@ paths:
       tags: [Vulnerability]
       summary: Count an agent's vulnerabilities by field
       description: >-
-        Testudo has no vulnerability scanner, so this operation fails with error 8090. Give the
-        inventory from `/syscollector` to a scanner instead.
+        Counts the most frequent values. An agent that isn't scanned or is in doubt is a failed item.
       deprecated: true
       parameters:
         - $ref: "#/components/parameters/agent_id"
@@ -7754,6 +7753,7 @@ paths:
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/limit"
       responses:
+        "200": {$ref: "#/components/responses/VulnerabilitiesAnswer"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -7761,9 +7761,9 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
-      x-unsupported: true
       x-actions: ["vulnerability:read"]
-      x-errors: [4000, 8090]
+      x-errors: [1701, 4000, 8090]
+      x-item-errors: [2090, 2091, 2094]
       x-calls:
         - function: wazuh.vulnerability.get_inventory_summary
           type: distributed_master
@@ -9483,6 +9483,17 @@ components:
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/ScanTimes"}}
+
+    VulnerabilitiesAnswer:
+      description: The answer of Wazuh 4.7, with `feed`, `as_of` and `notes`. A list has these in `data`, and a summary beside it.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [data]
+            additionalProperties: true
+            properties:
+              data: {type: object, additionalProperties: true}
 
     MonitoredFilesAnswer:
       description: The entries.

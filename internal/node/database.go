@@ -73,7 +73,7 @@ type database struct {
 	inventory  *inventory.Store
 	hosts      *hostfacts.Catalogue
 	scanner    *scanner.Scanner                      // set by newScanner, before any task runs
-	mirror     atomic.Pointer[inventoryindex.Mirror] // nil unless indexer.inventory is on
+	mirror     atomic.Pointer[inventoryindex.Mirror] // nil unless the inventory or findings may go to the indexer
 	stays      *stays                                // also nil if the listener or the analysis is external
 	tasks      wdb.EmbeddedTasks
 	reconciler *reconcile.Reconciler
@@ -266,17 +266,19 @@ var inventoryIndexOff = status.Declaration{
 	Shared:   true,
 }
 
-// newInventoryIndex builds the service that keeps the agents' inventory in the indexer, if that is on.
+// newInventoryIndex builds the service that keeps the agents' inventory and findings in the indexer, if that is on.
 func newInventoryIndex(b *base, db *database, roles *roleSwitch) *service {
 	s := rebuildable{
-		name:  "inventory in the indexer",
-		reads: func(c *config.Config) []any { return []any{&c.Indexer.Inventory, &c.Indexer.Client} },
+		name: "inventory in the indexer",
+		reads: func(c *config.Config) []any {
+			return []any{&c.Indexer.Inventory, &c.Indexer.Client, &c.Vulnerabilities.Index}
+		},
 		build: func(s *service, cfg *config.Config, health *status.Board) {
 			var mirror *inventoryindex.Mirror
 			if cfg.Indexer.Inventory && db.store == nil {
 				health.Raise(inventoryIndexOff, "indexer.inventory has no effect, because wazuh-db has the agents' databases.",
 					"Let the node provide "+config.AgentDBService.Setting()+", or set indexer.inventory to false.")
-			} else if cfg.Indexer.Inventory {
+			} else if db.store != nil && (cfg.Indexer.Inventory || cfg.IndexesFindings()) {
 				mirror = db.newMirror(b, cfg, health, roles)
 				s.run("inventory in the indexer", mirror.Run)
 			}
@@ -302,6 +304,7 @@ func (db *database) newMirror(b *base, cfg *config.Config, health *status.Board,
 	return inventoryindex.New(inventoryindex.Config{
 		Cluster: cfg.Cluster.Name, Node: cfg.Cluster.NodeName, Client: opensearch.New(opensearch.Options(cfg.Indexer.Client)),
 		Databases: db.inventory, Agents: db.store.Each, Log: b.taskLog("Indexer"), Health: health,
+		SkipsTables: !cfg.Indexer.Inventory, Scanner: db.indexedFindings(b, cfg), FindingsCluster: b.dashboardCluster(), Pacer: &b.pacer,
 		IsMaster: func() bool { return roles.master() != nil && db.ready() },
 		AskMaster: func(ctx context.Context, request string) ([]byte, error) {
 			return roles.askMaster(ctx, "inventory", fmt.Appendf(nil, `{"daemon_name":"wazuh-db","message":%q}`, request))

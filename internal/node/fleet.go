@@ -10,8 +10,10 @@ import (
 func (s *roleRunner) fleet(r *role) *fleetapi.API {
 	return fleetapi.New(fleetapi.Config{
 		Agents: s.functions.agents, Hosts: r.hosts, Scanning: &s.scanning, Accepted: s.accepted, Audit: s.audit.trail,
-		IsOld: func(info *feed.Info) bool {
-			return feedsync.IsOld(info.Kind, info.Published, s.current().Vulnerabilities.MaxAge)
-		},
+		IsOld: s.isOldFeed,
 	})
+}
+
+func (b *base) isOldFeed(info *feed.Info) bool {
+	return feedsync.IsOld(info.Kind, info.Published, b.current().Vulnerabilities.MaxAge)
 }

@@ -61,7 +61,7 @@ func newFunctions(b *base, files *files, db *database, tokens *auth.Service, sta
 	agents, changes := agentFunctions(b, db, state)
 	s.agents, s.analyser = agents, state.analyser
 	ruleset := rulesetapi.New(rulesetapi.Config{Home: b.home, ExternalAnalysis: !analyses, Loads: uploadCheck(cfg)})
-	modules := moduleapi.Config{Home: b.home, Database: db.queries, Agents: changes, Release: b.releases.presented}
+	modules := moduleapi.Config{Home: b.home, Database: db.queries, Agents: changes, Scans: db.scans(b), Release: b.releases.presented}
 	if db.stays != nil {
 		modules.Stays = db.stays.keeper
 	}
@@ -69,8 +69,6 @@ func newFunctions(b *base, files *files, db *database, tokens *auth.Service, sta
 		agents, changes, s.manager, ruleset, tokens,
 		moduleapi.New(modules),
 		mitreapi.New(mitreapi.Config{Home: cfg.Home, Release: b.releases.presented}),
-		// Requests about vulnerabilities are refused, unless an executor may be able to answer them.
-		moduleapi.NoScanner{Agents: changes, Off: cfg.Testudo.Executor.Program != ""},
 	}
 	commands := remotectl.New(b.current, handlers, b.options.Doctor)
 	s.parts = append(s.parts, commands)

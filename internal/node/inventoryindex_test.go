@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,10 +10,12 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/feedtest"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/indexertest"
 )
@@ -75,4 +78,59 @@ func TestOpenSearch_InventoryFollowsTheAgent(t *testing.T) {
 		t.Fatal(answer)
 	}
 	await("")
+	s.checkFindingsIndex(server, m)
+}
+
+// checkFindingsIndex follows an agent with more findings than one search can return, and counts them as
+// Wazuh's dashboard does.
+func (s site) checkFindingsIndex(server *indexertest.Server, m *Node) {
+	const index = "wazuh-states-vulnerabilities-*"
+	await := func(want string) {
+		s.Helper()
+		check.Within(s.T, 3*time.Minute, func() string {
+			var answer struct {
+				Aggregations map[string]struct {
+					Buckets []struct {
+						Key   json.RawMessage
+						Count json.Number `json:"doc_count"`
+					}
+				}
+			}
+			server.Do(s.T, "POST", "/"+index+"/_search", `{"size":0,"query":{"match_phrase":{"wazuh.cluster.name":"`+m.cfg.Cluster.Name+`"}},"aggs":{
+				"os":{"terms":{"field":"host.os.full"}},"pending":{"terms":{"field":"vulnerability.under_evaluation"}},
+				"score":{"terms":{"field":"vulnerability.score.base"}},"severity":{"terms":{"field":"vulnerability.severity"}},
+				"year":{"date_histogram":{"field":"vulnerability.published_at","calendar_interval":"1y"}}}}`, &answer)
+			if got := fmt.Sprintf("%s", answer.Aggregations); !strings.Contains(got, want) {
+				return fmt.Sprintf("the dashboard gets %s, want %s", got, want)
+			}
+			return ""
+		})
+	}
+	advisories := make([]feedtest.Advisory, 1001)
+	for i := range advisories {
+		advisories[i] = feedtest.Advisory{Package: "ink", CVE: fmt.Sprint("CVE-2020-", 1000+i), Title: `<é> "x"`, Severity: feed.High, Modified: time.Unix(1_600_000_000, 0)}
+	}
+	advisories[1000].Severity = feed.Unrated
+	m.scanning.Use(feedtest.Set(s.T, advisories...))
+	const insert = `d:syscollector:{"type":"dbsync_%s","operation":"INSERTED","data":{"checksum":"c",%s}}`
+	messages := []string{fmt.Sprintf(insert, "osinfo", `"os_platform":"debian","os_name":"Debian","os_version":"12","os_major":"12"`)}
+	for i := range 10 {
+		messages = append(messages, fmt.Sprintf(insert, "packages", fmt.Sprintf(`"name":"ink%d","item_id":"%[1]d","source":"ink","version":"1","format":"deb"`, i)))
+	}
+	key, err := enrol(s.T, m, enrolment.Request{Name: "old"})
+	s.must(err)
+	s.sendInventory(key, m, messages...)
+	check.Within(s.T, 3*time.Minute, func() string { // a new index can't be searched at once
+		if status := m.db.mirror.Load().Status(); status.Written < 10_010 || status.AgentsWaiting > 0 {
+			return fmt.Sprintf("%+v", status)
+		}
+		return ""
+	})
+	await(`os:{[{"Debian 12" 10010}]} pending:{[{0 10000} {1 10}]} score:{[{7.5 10000} {-1.0 10}]} severity:{[{"High" 10000} {"-" 10}]} year:{[{1577836800000 10010}]}`)
+	before := m.db.mirror.Load().Status().Written
+	m.scanning.Use(feedtest.Set(s.T, advisories[:1000]...))
+	await(`severity:{[{"High" 10000}]}`)
+	if after := m.db.mirror.Load().Status(); after.Written != before || len(after.LeftOut) > 0 {
+		s.Errorf("%d documents were written before the new feed; now %+v", before, after)
+	}
 }

@@ -46,7 +46,7 @@ func activeSection(b *base, manager *managerapi.API, component, name string) (se
 	case component == "com" && manager.ReplacesExecutor():
 		return execdSection(b, manager, name), true
 	case component == "wmodules" && b.plan.Embeds(config.UpgradeService):
-		return modulesSection(&b.cfg.Upgrades, name), true
+		return modulesSection(b, name), true
 	}
 	return nil, false
 }
@@ -78,15 +78,17 @@ func execdSection(b *base, manager *managerapi.API, name string) any {
 	return nil
 }
 
-func modulesSection(set *config.Upgrades, name string) any {
+func modulesSection(b *base, name string) any {
 	if name != "wmodules" {
 		return nil
 	}
+	set := &b.cfg.Upgrades
 	upgrades := members{"enabled": yesNo(set.Enabled), "max_threads": set.Parallel, "chunk_size": set.ChunkSize}
 	if set.Repository != "" {
 		upgrades["wpk_repository"] = set.Repository
 	}
-	return members{name: []members{{"agent-upgrade": upgrades}, {"task-manager": members{"enabled": "yes"}}}}
+	modules := []members{{"agent-upgrade": upgrades}, {"task-manager": members{"enabled": "yes"}}}
+	return members{name: append(modules, scannerModules(b)...)}
 }
 
 func yesNo(yes bool) string {

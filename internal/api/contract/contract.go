@@ -33,7 +33,6 @@ type Operation struct {
 
 	Experimental bool // served only if api.yaml enables experimental_features
 	Deprecated   bool // the answer has a Deprecated header
-	Unsupported  bool // always fails, because Testudo lacks the feature
 }
 
 // Param returns the parameter with the given name, or nil.

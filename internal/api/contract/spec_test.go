@@ -130,7 +130,7 @@ func withLaterChanges(op *Operation) *Operation {
 func (s specOperation) operation() *Operation {
 	op := &Operation{
 		Method: s.Method, Path: s.Path, Tag: s.Tag, RawType: s.Answer.Type + s.Answer.Raw.Type, Actions: s.Actions,
-		Experimental: s.Experimental, Deprecated: s.Deprecated, Unsupported: s.Tag == "Vulnerability",
+		Experimental: s.Experimental, Deprecated: s.Deprecated,
 	}
 	if s.Credentials == "basic" {
 		op.Credentials = Basic

@@ -67,7 +67,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 	registry, err := dapi.NewRegistry(Table(Deps{Parts: []Part{
 		agents, agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}), managerapi.New(managerapi.Config{}), rulesetapi.New(rulesetapi.Config{}),
 		auth.New(auth.Config{}), survey.New(survey.Config{}), alertapi.Functions{}, remotectl.New(nil, nil, nil), new(sourcewatch.Master), fleetapi.New(fleetapi.Config{}),
-		moduleapi.New(moduleapi.Config{}), moduleapi.NoScanner{}, mitreapi.New(mitreapi.Config{}), securityapi.New(nil, nil),
+		moduleapi.New(moduleapi.Config{}), mitreapi.New(mitreapi.Config{}), securityapi.New(nil, nil),
 	}})...)
 	if err != nil {
 		t.Fatal(err)

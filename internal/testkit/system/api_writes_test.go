@@ -102,17 +102,3 @@ func TestWrite_KeepsTheOldFileIfTheNewOneDoesNotLoad(t *testing.T) {
 		t.Errorf("the file holds %q", text)
 	}
 }
-
-func TestVulnerability_IsRefusedByNumber(t *testing.T) {
-	t.Parallel()
-	client := apitest.Start(t, apitest.Options{FewRules: true}).Nodes[1].Admin()
-	for _, request := range []string{"GET /vulnerability/000", "GET /vulnerability/000/last_scan", "GET /vulnerability/000/summary/cve", "PUT /vulnerability"} {
-		method, path, _ := strings.Cut(request, " ")
-		var got struct{ Error int }
-		answer := client.Do(method, path, "")
-		answer.Decode(&got)
-		if answer.Status != http.StatusBadRequest || got.Error != 8090 {
-			t.Errorf("%s: %d %s", request, answer.Status, answer.Body)
-		}
-	}
-}

@@ -26,7 +26,7 @@ var excused = map[string]fault.Code{
 func (s *apiSession) checkValid(r apiRequest) {
 	s.t.Helper()
 	code, ok := excused[r.op.ID]
-	if r.op.Unsupported {
+	if r.op.Tag == "Vulnerability" {
 		code, ok = fault.NoScanner, true
 	}
 	if a := s.do(r); len(a.codes()) > 0 && (!ok || !slices.Equal(a.codes(), []int{int(code)})) {

@@ -75,7 +75,7 @@ func TestExpectations_EveryParameter(t *testing.T) {
 		return body
 	}
 	for _, op := range long.Sample(contract.All(), 5) {
-		if op.Method != http.MethodGet || op.Credentials == contract.Basic || op.Unsupported || op.Tag == "MITRE" {
+		if op.Method != http.MethodGet || op.Credentials == contract.Basic || op.Tag == "Vulnerability" || op.Tag == "MITRE" {
 			continue
 		}
 		if op.Tag == "Alerts" || op.Tag == "Fleet" { // their cursors and times have no samples; other tests cover them

@@ -192,6 +192,15 @@ func (s *Store) Each(ctx context.Context, f func(Agent)) error {
 	})
 }
 
+// NameAndGroups answers from memory. Both results are empty for an unknown agent.
+func (s *Store) NameAndGroups(id agent.ID) (name string, groups []string) {
+	r, ok := s.roster.get(id)
+	if !ok {
+		return "", nil
+	}
+	return r.name, r.listed().Groups
+}
+
 // Has reports whether the agent exists. It answers from memory.
 func (s *Store) Has(id agent.ID) bool {
 	s.roster.mu.RLock()

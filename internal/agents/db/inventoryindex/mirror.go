@@ -21,6 +21,7 @@ import (
 	"testudo/internal/platform/opensearch"
 	"testudo/internal/platform/pace"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
 )
 
 const (
@@ -158,10 +159,7 @@ func (m *Mirror) Run(ctx context.Context) error {
 			m.round(ctx, time.Now())
 			continue
 		}
-		select {
-		case <-ctx.Done():
-		case <-switched:
-		}
+		wakeup.Wait(ctx, switched)
 	}
 	return nil
 }

@@ -56,7 +56,7 @@ func generate(document []byte) ([]byte, error) {
 
 func (g *generator) operation(method, template string, n *yaml.Node) string {
 	g.allowKeys(n, "operationId tags summary description deprecated security parameters requestBody responses "+
-		"x-experimental x-unsupported x-actions x-errors x-item-errors x-calls")
+		"x-experimental x-actions x-errors x-item-errors x-calls")
 	var l literal
 	l.text("ID", text(n, "operationId"))
 	l.text("Method", method)
@@ -91,7 +91,6 @@ func (g *generator) operation(method, template string, n *yaml.Node) string {
 	l.texts("Actions", texts(n, "x-actions"))
 	l.flag("Experimental", isTrue(n, "x-experimental"))
 	l.flag("Deprecated", isTrue(n, "deprecated"))
-	l.flag("Unsupported", isTrue(n, "x-unsupported"))
 	return block(l)
 }
 

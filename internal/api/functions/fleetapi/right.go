@@ -29,10 +29,14 @@ type right struct {
 	action      string
 }
 
+// ForFindings returns a user's permissions for vulnerability:read. The default roles lack this action
+// since Wazuh 4.8, so it follows syscollector:read unless a policy names it.
+func ForFindings(p rbac.Permissions) rbac.Permissions { return p.Inherit(readFindings, readInventory) }
+
 // rightTo fails with error 4000 if the action is denied on all agents.
 func rightTo(p rbac.Permissions, action string) (right, error) {
-	if action == readFindings { // the default roles lack this action since Wazuh 4.8
-		p = p.Inherit(readFindings, readInventory)
+	if action == readFindings {
+		p = ForFindings(p)
 	}
 	if p.DeniesAll(action, agentResource) {
 		return right{}, rbac.Denied(agentResource)

@@ -1,5 +1,6 @@
 // Package moduleapi implements the API functions for agents' scan results: file integrity,
-// inventory, security policies, rootcheck and CIS-CAT (docs/internals/module-functions.md).
+// inventory, security policies, rootcheck, CIS-CAT and vulnerabilities
+// (docs/internals/module-functions.md).
 //
 // The data is in the per-agent databases, queue/db/NNN.db. The functions reach them
 // with requests in the protocol of wazuh-db, so they work alike with an embedded and an
@@ -38,6 +39,7 @@ type Config struct {
 	Home     confine.Dir
 	Database wdb.Querier
 	Agents   Agents
+	Scans    Scans
 	Stays    Stays            // nil if the node doesn't track the moves of agents
 	Release  *release.Current // decides the wording of answers; may be nil
 	Now      func() time.Time // defaults to time.Now
@@ -62,7 +64,7 @@ func New(cfg Config) *API {
 
 // Functions returns the functions to register with the distributed API.
 func (a *API) Functions() []dapi.Function {
-	return []dapi.Function{
+	return append(a.vulnerabilityFunctions(),
 		reader(a, "syscheck", "files", agenttable.Baselines, a.files),
 		reader(a, "syscheck", "last_scan", agenttable.Files, a.lastFileScan),
 		function(a, "syscheck", "clear", "clear", a.clearFiles),
@@ -73,7 +75,7 @@ func (a *API) Functions() []dapi.Function {
 		reader(a, "sca", "get_sca_checks", agenttable.Policies, a.checks),
 		reader(a, "syscollector", "get_item_agent", agenttable.Inventory, a.inventory),
 		reader(a, "ciscat", "get_ciscat_results", agenttable.Benchmarks, a.ciscat),
-	}
+	)
 }
 
 // arguments are the arguments of any function.

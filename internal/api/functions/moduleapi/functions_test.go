@@ -115,6 +115,9 @@ func TestClear(t *testing.T) {
 func TestPermissions(t *testing.T) {
 	f := newFixture(t)
 	for _, function := range New(f.cfg).Functions() {
+		if function.Module == "wazuh.vulnerability" { // see TestVulnerabilities_Permissions
+			continue
+		}
 		name := strings.TrimPrefix(function.Key(), "wazuh.")
 		args := func(agents string) string {
 			if function.Name == "get_sca_checks" {

@@ -33,7 +33,7 @@ func TestPages(t *testing.T) {
 		{"/openapi.yaml", 200, "application/yaml", []string{api.OpenAPI}, ""},
 		{"/ui/ui.css", 200, "text/css", []string{"prefers-color-scheme"}, ""},
 		{"/ui/ui.js", 200, "text/javascript", []string{"use strict"}, ""},
-		{"/ui/", 200, "text/html", []string{"Logging in", `href="/ui/listAgents"`, "not supported"}, ""},
+		{"/ui/", 200, "text/html", []string{"Logging in", `href="/ui/listAgents"`, "deprecated"}, ""},
 		{"/ui?q=RESTART+group", 200, "text/html", []string{"/ui/restartGroupAgents"}, "/ui/restartAgents"},
 		{"/ui?q=agent:delete", 200, "text/html", []string{"/ui/deleteAgents"}, "/ui/listAgents"},
 		{"/ui?q=%22><script>", 200, "text/html", []string{"No operation matches"}, "<script>"},

@@ -31,7 +31,7 @@ func allFunctions() map[string]dapi.Function {
 	byKey := map[string]dapi.Function{}
 	for _, f := range functions.Table(functions.Deps{Parts: []functions.Part{
 		agents, agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}), managerapi.New(managerapi.Config{}), rulesetapi.New(rulesetapi.Config{}),
-		moduleapi.New(moduleapi.Config{}), moduleapi.NoScanner{}, mitreapi.New(mitreapi.Config{}), securityapi.New(nil, nil), auth.New(auth.Config{}),
+		moduleapi.New(moduleapi.Config{}), mitreapi.New(mitreapi.Config{}), securityapi.New(nil, nil), auth.New(auth.Config{}),
 		remotectl.New(nil, nil, nil), new(sourcewatch.Master), fleetapi.New(fleetapi.Config{}),
 	}}) {
 		byKey[f.Key()] = f
