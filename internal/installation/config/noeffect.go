@@ -247,7 +247,8 @@ func (d *daemonReader) unusedOnlineServices(global *ossecxml.Element, sections m
 	if !d.config.Runs(ListenerService) {
 		return
 	}
-	if all := sections["indexer"]; d.config.Indexer.Enabled && !d.config.Indexer.IsUsed() {
+	if d.config.Indexer.Enabled && !d.config.Indexer.IsUsed() {
+		all := sections["indexer"]
 		d.warnf(all[len(all)-1].Line, "indexer", "<indexer> has no effect on the agents of this node, because only wazuh-remoted passes their inventory to wazuh-modulesd; "+
 			"set <enabled> to no, or %s to external", ListenerService.Setting())
 		d.config.demands = slices.DeleteFunc(d.config.demands, func(m demand) bool { return m.path == "indexer" }) // keep Unattended from warning about the section again

@@ -52,7 +52,7 @@ func vulnerabilityFields() []field {
 			doc: "Scan the agents for vulnerabilities: true, false or auto. Auto means true if ossec.conf\n" +
 				"enables Wazuh's scanner; otherwise it scans once a feed has been imported, and downloads\nnothing. The master's choice holds for its workers."},
 		{path: "vulnerabilities.download", at: func(c *Config) any { return &c.Vulnerabilities.Download },
-			doc: "Download the feeds that the agents need. Without a network, set it to false, and use\n'testudo vulnerabilities import'."},
+			doc: "Download the feeds that the agents need. Without a network, set it to false, and use\n'testudo vulnerabilities import FILE'."},
 		{path: "vulnerabilities.interval", min: 1, max: year, at: func(c *Config) any { return &c.Vulnerabilities.Interval },
 			doc: "How often the master asks for newer feeds."},
 		{path: "vulnerabilities.max_age", min: 1, max: 100 * year, at: func(c *Config) any { return &c.Vulnerabilities.MaxAge },
@@ -135,7 +135,7 @@ func (d *daemonReader) scannerOptions(section *ossecxml.Element) {
 		case namesOwnFeed(option) && v.URLs == FeedURLs{} && takes("vulnerabilities.download", option):
 			v.Download = false // the operator has chosen not to contact the publishers
 			d.warnf(option.Line, section.Name+"."+option.Name, "<%s> names a feed in a format that the node can't read, so it downloads none; "+
-				"use 'testudo vulnerabilities import', and set vulnerabilities.download in testudo.yaml", option.Name)
+				"use 'testudo vulnerabilities import FILE', and set vulnerabilities.download in testudo.yaml", option.Name)
 		case !slices.Contains(known, option.Name):
 			d.idle(option, section.Name, "the node's scanner doesn't have this option")
 		}

@@ -149,7 +149,7 @@ var apiCodes = map[Code]definition{
 	InvalidQuestion:   {ClassBadRequest, "The question about the fleet is invalid", "Correct or remove the argument that the message names."},
 	NoScanner: {
 		ClassBadRequest, "Scanning for vulnerabilities is off",
-		"Set vulnerabilities.enabled to true in the master's etc/testudo.yaml and run 'testudo reload', or import a feed with 'testudo vulnerabilities import'.",
+		"Set vulnerabilities.enabled to true in the master's etc/testudo.yaml and run 'testudo reload', or import a feed with 'testudo vulnerabilities import FILE'.",
 	},
 }
 
