@@ -194,7 +194,7 @@ func describeSupply(e *command.Env, r *feedsync.Report) string {
 func describeDownload(d feedsync.Download) string {
 	switch {
 	case d.Next.IsZero():
-		return fmt.Sprintf("Downloading %s from %s.", d.Kind, d.Server)
+		return fmt.Sprintf("The download of %s from %s runs, or waits for its turn.", d.Kind, d.Server)
 	case d.Error != "":
 		return fmt.Sprintf("Can't update %s: %s. Next attempt: %s.", d.Kind, d.Error, screen.FormatTime(&d.Next))
 	}

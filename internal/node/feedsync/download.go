@@ -1,6 +1,7 @@
 package feedsync
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -25,9 +26,10 @@ import (
 const OfflineVariable = "TESTUDO_NO_PUBLISHERS"
 
 const (
-	downloadTime = time.Hour
-	maxDocument  = 256 << 20   // one of Microsoft's months, or their index
-	monthPause   = time.Second // between two requests to Microsoft
+	downloadTime   = time.Hour
+	defaultSilence = time.Minute // the other feeds wait meanwhile
+	maxDocument    = 256 << 20   // one of Microsoft's months, or their index
+	monthPause     = time.Second // between two requests to Microsoft
 )
 
 // origin is the place from which a feed is downloaded.
@@ -177,25 +179,37 @@ func (s *Supplier) fetch(ctx context.Context, o origin, name string, known downl
 	if o.isMonth {
 		client.Accept = "application/xml"
 	}
-	result, err := client.Get(ctx, o.url.Reveal(), known, sparing{file, s.Store})
+	result, err := s.get(ctx, client, o, known, file)
 	if err = errors.Join(err, file.Close()); err != nil {
 		s.Store.discard(name)
 	}
 	return result, err
 }
 
-// sparing is a writer that stops while the disk still has room for alerts.
-type sparing struct {
-	to    io.Writer
-	store *Store
+// get is client.Get, but gives up if the server falls silent, and before the disk's reserve.
+func (s *Supplier) get(ctx context.Context, client download.Client, o origin, known download.Version, file io.Writer) (download.Result, error) {
+	const diskMargin = 16 << 20
+	maxSilence := cmp.Or(s.maxSilence, defaultSilence)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	silence := time.AfterFunc(maxSilence, cancel)
+	result, err := client.Get(ctx, o.url.Reveal(), known, writerFunc(func(p []byte) (int, error) {
+		silence.Reset(maxSilence)
+		if err := s.Store.checkRoom(int64(len(p)) + diskMargin); err != nil {
+			return 0, err
+		}
+		return file.Write(p)
+	}))
+	isSilent := !silence.Stop()
+	if err != nil && isSilent {
+		err = fmt.Errorf("download from %s: the server has sent nothing for %.0f seconds", o.server(), maxSilence.Seconds())
+	}
+	return result, err
 }
 
-func (w sparing) Write(p []byte) (int, error) {
-	if err := w.store.checkRoom(int64(len(p)) + 16<<20); err != nil {
-		return 0, err
-	}
-	return w.to.Write(p)
-}
+type writerFunc func([]byte) (int, error)
+
+func (write writerFunc) Write(p []byte) (int, error) { return write(p) }
 
 // fetchMonths downloads the changed documents of Microsoft's index into its directory. isWhole is false
 // if the server lacks one; the compiled feed then names that month as missing.

@@ -176,6 +176,23 @@ func TestDownload_TakesChangedMonthsFromTheConfiguredServer(t *testing.T) {
 	m.wantScans("kev=1 windows=4")
 }
 
+func TestDownload_GivesUpOnASilentServer(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/midway" {
+			w.Write(make([]byte, 64<<10))
+		}
+		<-r.Context().Done()
+	}))
+	defer server.Close()
+	s := &Supplier{Store: newNode(t, config.Master).Store, maxSilence: 50 * time.Millisecond}
+	for _, name := range []string{"/at-once", "/midway"} {
+		err := s.download(t.Context(), origin{kind: "kev", url: config.Secret(server.URL + name)}, false)
+		if err == nil || !strings.Contains(err.Error(), "has sent nothing") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 func TestJob_BacksOff(t *testing.T) {
 	var j job
 	for _, minutes := range []time.Duration{1, 2, 4, 8, 16, 32, 64, 128, 256, 360, 360} {

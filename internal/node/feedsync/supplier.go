@@ -28,6 +28,8 @@ type Supplier struct {
 	Rest      func(ctx context.Context, since *time.Time) // paces the compiler
 	Health    *status.Board                               // a scope of its own
 
+	maxSilence time.Duration // of a server; zero means defaultSilence
+
 	mu        sync.Mutex
 	isStopped bool
 	needs     needs
