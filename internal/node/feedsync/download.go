@@ -109,14 +109,16 @@ func (s *Supplier) download(ctx context.Context, o origin, force bool) error {
 	if force {
 		previous = &feed.Set{}
 	}
+	var absence error // the server lacks a month, but has others
 	if o.kind == feed.Windows && !result.IsUnchanged {
-		months, isWhole, err := s.fetchMonths(ctx, o, file, previous)
-		if err != nil {
+		months, err := s.fetchMonths(ctx, o, file, previous)
+		if err != nil && len(months) == 0 {
 			return err // the months so far stay for the next attempt
 		}
+		absence = err
 		inputs = append(inputs, months...)
 		result.IsUnchanged = len(months) == 0 && len(v.present.ofKind(o.kind)) > 0
-		if !isWhole {
+		if absence != nil {
 			result.Version = download.Version{}
 		}
 	}
@@ -126,7 +128,10 @@ func (s *Supplier) download(ctx context.Context, o origin, force bool) error {
 			return err
 		}
 	}
-	return s.Store.saveReceipt(o, result.Version)
+	if err := s.Store.saveReceipt(o, result.Version); err != nil {
+		return err
+	}
+	return absence
 }
 
 func (s *Store) saveReceipt(o origin, version download.Version) error {
@@ -211,17 +216,17 @@ type writerFunc func([]byte) (int, error)
 
 func (write writerFunc) Write(p []byte) (int, error) { return write(p) }
 
-// fetchMonths downloads the changed documents of Microsoft's index into its directory. isWhole is false
-// if the server lacks one; the compiled feed then names that month as missing.
-func (s *Supplier) fetchMonths(ctx context.Context, o origin, indexFile string, previous *feed.Set) (inputs []feed.Input, isWhole bool, err error) {
+// fetchMonths downloads the changed documents of Microsoft's index into its directory. If the server
+// lacks a document, fetchMonths returns the others together with an error.
+func (s *Supplier) fetchMonths(ctx context.Context, o origin, indexFile string, previous *feed.Set) (inputs []feed.Input, err error) {
 	file, err := s.Store.home.Open(indexFile)
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	defer file.Close()
 	index, err := feed.ParseIndex(file)
 	if err != nil {
-		return nil, false, fmt.Errorf("read the answer of %s: %w", o.server(), err)
+		return nil, fmt.Errorf("read the answer of %s: %w", o.server(), err)
 	}
 	installed, _ := previous.Info(feed.Name(feed.Windows))
 	var absence error
@@ -234,13 +239,10 @@ func (s *Supplier) fetchMonths(ctx context.Context, o origin, indexFile string, 
 		case refusal != nil && refusal.Code == http.StatusNotFound:
 			absence = fmt.Errorf("%s: %w", month.ID, err)
 		default:
-			return nil, false, fmt.Errorf("%s: %w", month.ID, err)
+			return nil, fmt.Errorf("%s: %w", month.ID, err)
 		}
 	}
-	if len(inputs) == 0 {
-		return nil, absence == nil, absence
-	}
-	return inputs, absence == nil, nil
+	return inputs, absence
 }
 
 // fetchMonth downloads a document, unless an earlier attempt has left it.

@@ -167,6 +167,9 @@ func TestDownload_TakesChangedMonthsFromTheConfiguredServer(t *testing.T) {
 	m.put("/v3/cvrf/2024-Feb", document(time.February))
 	m.wantUpdate(false, "kev:304 updates:200 2024-Feb:200 2024-Mar:404")
 	m.wantScans("kev=1 windows=2")
+	if failure := m.list().Downloads[1].Error; !strings.Contains(failure, "2024-Mar") {
+		t.Errorf("the missing month gives the error %q", failure)
+	}
 	m.put("/v3/cvrf/2024-Mar", document(time.March))
 	m.wantUpdate(false, "kev:304 updates:200 2024-Mar:200")
 	m.wantUpdate(false, "kev:304 updates:304")
