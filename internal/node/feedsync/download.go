@@ -153,11 +153,22 @@ func (s *Supplier) compile(ctx context.Context, o origin, inputs []feed.Input, p
 	if err != nil {
 		return err
 	}
-	names := editionsOf(infos).ofKind(o.kind).names()
-	if len(names) == 0 {
+	files := editionsOf(infos).ofKind(o.kind)
+	if len(files) == 0 {
 		return fmt.Errorf("the answer of %s is another kind of feed", o.server())
 	}
-	return s.Store.accept(dir, names, o.server(), force)
+	return s.Store.accept(dir, files.names(), s.unused(o.kind, files), o.server(), force)
+}
+
+// unused returns a feed's releases that no agent runs. It returns nil if that holds for all of them.
+func (s *Supplier) unused(kind feed.Kind, files Editions) []feed.Name {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	used := s.needs.used(kind, files)
+	if len(used) == 0 {
+		return nil
+	}
+	return files.without(used).names()
 }
 
 // roomToCompile estimates the size of the compiler's temporary and final files.

@@ -141,6 +141,25 @@ func TestDownload_TakesNeededAndChangedFeeds(t *testing.T) {
 	}
 }
 
+func TestDownload_IsNotHeldUpByAnUnusedRelease(t *testing.T) {
+	m := newMirror(t)
+	publish := func(counts map[string]int) {
+		var all []feedtest.Advisory
+		for system, count := range counts {
+			for i := range count {
+				all = append(all, feedtest.Advisory{Ecosystem: system, Package: "curl", CVE: fmt.Sprint("CVE-2024-", system[len("Debian:"):], 100+i)})
+			}
+		}
+		m.putFile("/debian", feedtest.OSV(t, all...))
+	}
+	publish(map[string]int{"Debian:11": 8, "Debian:12": 8})
+	m.hasAgents(System{"debian", "12"})
+	m.wantRequests("kev:200 debian:200")
+	publish(map[string]int{"Debian:11": 1, "Debian:12": 9})
+	m.wantUpdate(false, "kev:304 debian:200")
+	m.wantScans("debian-11=8 debian-12=9 kev=1")
+}
+
 // document returns a monthly document of 2024 with one fix.
 func document(month time.Month) string {
 	return fmt.Sprintf(`<cvrfdoc><DocumentTracking><Identification><ID>2024-%.3s</ID></Identification>

@@ -76,7 +76,8 @@ func (s *Store) Handle(ctx context.Context, r Request) (Answer, error) {
 		if err != nil {
 			return Answer{}, err
 		}
-		return Answer{}, s.accept(dir, slices.Compact(slices.Sorted(slices.Values(r.Names))), imported, r.Force)
+		slices.Sort(r.Names)
+		return Answer{}, s.accept(dir, slices.Compact(r.Names), nil, imported, r.Force)
 	}
 	return s.transfer(ctx, r)
 }

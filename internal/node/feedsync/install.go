@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"time"
 
 	"testudo/internal/agents/vulnerability/feed"
@@ -43,9 +44,9 @@ func (s *Store) sync(name string) error {
 }
 
 // accept installs newly compiled files as new editions, and deletes their directory. If one is older or
-// has shrunk, it installs none, and fails with fault.FeedRefused. But an ended release that has shrunk
-// only keeps its file, because publishers empty a release after its end.
-func (s *Store) accept(dir string, names []feed.Name, source string, force bool) error {
+// has shrunk, it installs none, and fails with fault.FeedRefused. But an ended or unused release that has
+// shrunk only keeps its file, because publishers empty a release after its end.
+func (s *Store) accept(dir string, names, unused []feed.Name, source string, force bool) error {
 	defer s.discard(dir)
 	infos, err := s.verify(dir, names)
 	if err != nil {
@@ -57,9 +58,10 @@ func (s *Store) accept(dir string, names []feed.Name, source string, force bool)
 	next := Editions{}
 	for _, info := range infos {
 		installed, isInstalled := s.feeds.Info(info.Name)
+		mayShrink := info.IsEnded || slices.Contains(unused, info.Name)
 		switch err := feed.CheckSuccessor(installed, info); {
 		case force || !isInstalled:
-		case errors.Is(err, feed.ErrShrunk) && info.IsEnded, installed.Digest == info.Digest:
+		case errors.Is(err, feed.ErrShrunk) && mayShrink, installed.Digest == info.Digest:
 			continue
 		case err != nil:
 			return fault.Wrap(fault.FeedRefused, err.Error()+"; --force takes it anyway", err)
