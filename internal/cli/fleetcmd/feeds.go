@@ -93,6 +93,8 @@ func (c *Import) print(e *command.Env, infos []feed.Info, report feedsync.Report
 	var text strings.Builder
 	for _, f := range report.Feeds {
 		switch i := slices.IndexFunc(infos, func(info feed.Info) bool { return info.Name == f.Name }); {
+		case i < 0 && hasKindOf(infos, f.Name):
+			fmt.Fprintf(&text, "Kept %s of %s, because the import lacks this release.\n", f.Name, publicationOf(f))
 		case i < 0:
 		case infos[i].Digest != f.Digest:
 			fmt.Fprintf(&text, "Kept %s of %s, which is later or much larger; --force replaces it.\n", f.Name, publicationOf(f))
@@ -102,6 +104,11 @@ func (c *Import) print(e *command.Env, infos []feed.Info, report feedsync.Report
 		}
 	}
 	return e.Report(c.JSON, result, text.String()+supplyNotes(&report), len(result.Imported) > 0)
+}
+
+func hasKindOf(infos []feed.Info, name feed.Name) bool {
+	kind, _ := name.Kind()
+	return slices.ContainsFunc(infos, func(info feed.Info) bool { return info.Kind == kind })
 }
 
 // Feeds is "testudo vulnerabilities feeds".
