@@ -100,30 +100,45 @@ func (n needs) oldest(v *view, kind feed.Kind) (name feed.Name, found bool) {
 func conditions(v *view, n needs, downloads []Download) (list status.Conditions) {
 	missing := n.missing(v)
 	for _, kind := range slices.Sorted(maps.Keys(n)) {
-		failure, remedy := "", "Import a current one with 'testudo vulnerabilities import FILE', or turn downloads on; see docs/reference/feeds.md."
-		switch i := slices.IndexFunc(downloads, func(d Download) bool { return d.Kind == kind }); {
-		case i < 0:
-		case downloads[i].Error != "":
-			failure = " The last download has failed: " + downloads[i].Error + "."
-			remedy = fmt.Sprintf("Check that this node reaches %s, and run 'testudo vulnerabilities update'. Without a network, set vulnerabilities.download "+
-				"to false in %s, and use 'testudo vulnerabilities import FILE'.", downloads[i].Server, layout.Settings)
-		case downloads[i].Next.IsZero():
-			remedy = "Wait for its download; 'testudo vulnerabilities feeds' shows the state."
-		default:
-			remedy = downloads[i].Server + " had nothing newer. Check that it is kept current, and that the release is still supported."
+		failure, remedy := explainDownload(downloads, kind)
+		raise := func(d status.Declaration, format string, args ...any) {
+			list = append(list, d.For(string(kind)).With(fmt.Sprintf(format, args...)+failure, remedy))
 		}
 		name, found := n.oldest(v, kind)
 		published := v.present[name].Published
+		isOld := IsOld(kind, published, v.settings.MaxAge)
 		switch {
 		case kind == feed.Exploited && !found:
-			list = append(list, feedMissing.For(string(kind)).With("The feed kev is missing, so no finding is marked as known exploited."+failure, remedy))
+			raise(feedMissing, "The feed kev is missing, so no finding is marked as known exploited.")
 		case slices.Contains(missing, kind):
-			list = append(list, feedMissing.For(string(kind)).With(fmt.Sprintf("The feed %s is missing or damaged, so its agents aren't scanned.%s", kind, failure), remedy))
-		case IsOld(kind, published, v.settings.MaxAge):
-			list = append(list, feedOld.For(string(kind)).With(fmt.Sprintf("The feed %s is from %s, so the findings lack everything later.%s", name, day(published), failure), remedy))
+			raise(feedMissing, "The feed %s is missing or damaged, so its agents aren't scanned.", kind)
+		case kind == feed.Exploited && isOld:
+			raise(feedOld, "The feed kev is from %s, so CVEs that were listed later aren't marked as known exploited.", day(published))
+		case isOld:
+			raise(feedOld, "The feed %s is from %s, so the findings lack everything later.", name, day(published))
 		case failure != "":
-			list = append(list, downloadFails.For(string(kind)).With(fmt.Sprintf("The feed %s of %s stays in use.%s", kind, day(published), failure), remedy))
+			raise(downloadFails, "The feed %s of %s stays in use.", kind, day(published))
 		}
 	}
 	return list
+}
+
+// explainDownload says how to get a current feed. If its last download has failed, it also returns a
+// sentence about that, which starts with a space.
+func explainDownload(downloads []Download, kind feed.Kind) (failure, remedy string) {
+	i := slices.IndexFunc(downloads, func(d Download) bool { return d.Kind == kind })
+	if i < 0 {
+		return "", "Import a current one with 'testudo vulnerabilities import FILE', or turn downloads on; see docs/reference/feeds.md."
+	}
+	switch d := downloads[i]; {
+	case d.Error != "":
+		failure = " The last download has failed: " + d.Error + "."
+		remedy = "Check that this node can get the whole feed from " + d.Server + ", and run 'testudo vulnerabilities update'. " +
+			"Without a network, set vulnerabilities.download to false in " + layout.Settings + ", and use 'testudo vulnerabilities import FILE'."
+	case d.Next.IsZero():
+		remedy = "Wait for its download; 'testudo vulnerabilities feeds' shows the state."
+	default:
+		remedy = d.Server + " had nothing newer. Check that it is kept current, and that the release is still supported."
+	}
+	return failure, remedy
 }
