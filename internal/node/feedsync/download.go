@@ -190,7 +190,8 @@ func (s *Supplier) fetch(ctx context.Context, o origin, name string, known downl
 	}
 	client := download.Client{Transport: s.Transport, MaxBytes: feed.MaxInputSize, Timeout: downloadTime}
 	if o.kind == feed.Windows {
-		client.MaxBytes, client.Accept = maxDocument, "application/json" // the index's XML form is undocumented
+		client.MaxBytes = maxDocument
+		client.Accept = "application/json" // the index's XML form is undocumented
 	}
 	if o.isMonth {
 		client.Accept = "application/xml"

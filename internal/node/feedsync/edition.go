@@ -28,7 +28,8 @@ const imported = "import"
 // supersedes reports whether e should replace other, which may be zero. The later publication wins,
 // except that --force overrules all editions that were installed before it.
 func (e Edition) supersedes(other Edition) bool {
-	overrules, isOverruled := e.Forced.After(other.Installed), other.Forced.After(e.Installed)
+	overrules := e.Forced.After(other.Installed)
+	isOverruled := other.Forced.After(e.Installed)
 	if overrules != isOverruled {
 		return overrules
 	}

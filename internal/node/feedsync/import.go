@@ -39,13 +39,15 @@ func Import(ctx context.Context, node Sender, scratch string, inputs []feed.Inpu
 		return nil, err
 	}
 	infos, err := feed.Compile(ctx, compiled, inputs, feed.Options{Previous: previous})
-	if _, isOfDisk := errors.AsType[*fs.PathError](err); err != nil && !isOfDisk && ctx.Err() == nil {
+	_, isFileError := errors.AsType[*fs.PathError](err)
+	if err != nil && !isFileError && ctx.Err() == nil {
 		err = fault.Wrap(fault.FeedRefused, err.Error(), err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	files, upload := editionsOf(infos), rand.Text()
+	files := editionsOf(infos)
+	upload := rand.Text()
 	if err := copyFiles(ctx, directory(compiled).send, node, upload, files); err != nil {
 		return nil, err
 	}

@@ -163,18 +163,22 @@ func (m *Master) round(ctx context.Context, p *peer, v *view) error {
 	if len(answer.Editions) > maxFeeds {
 		return fmt.Errorf("it lists more than %d feeds", maxFeeds)
 	}
-	theirs := answer.Editions.filter(func(name feed.Name, _ Edition) bool { return checkName(name) == nil }) // a later release may know more kinds
-	return cmp.Or(m.give(ctx, p, theirs), m.take(ctx, p, theirs))                                            // they move different files
+	// A later version of Testudo may know more kinds of feeds.
+	theirs := answer.Editions.filter(func(name feed.Name, _ Edition) bool { return checkName(name) == nil })
+	giveErr := m.give(ctx, p, theirs)
+	takeErr := m.take(ctx, p, theirs) // also after an error, because it moves other files
+	return cmp.Or(giveErr, takeErr)
 }
 
 func (c choice) spreadsFeeds() bool { return c == on || c == afterImport }
 
 // give sends the master's later editions to a worker.
 func (m *Master) give(ctx context.Context, p *peer, theirs Editions) error {
-	later, upload := m.store.view().present.laterThan(theirs), rand.Text()
+	later := m.store.view().present.laterThan(theirs)
 	if len(later) == 0 {
 		return nil
 	}
+	upload := rand.Text()
 	if err := copyFiles(ctx, m.store.transfer, p.send, upload, later.without(theirs)); err != nil {
 		return err
 	}
@@ -190,12 +194,13 @@ func (m *Master) take(ctx context.Context, p *peer, theirs Editions) error {
 	}
 	m.taking.Lock()
 	defer m.taking.Unlock()
-	v, upload := m.store.view(), rand.Text()
+	v := m.store.view()
 	later := theirs.laterThan(v.present)
 	wanted := later
 	if p.PeerIsRestricted() {
 		wanted = v.lost.filter(func(name feed.Name, e Edition) bool { return e.Digest == later[name].Digest })
 	}
+	upload := rand.Text()
 	if err := copyFiles(ctx, p.send, m.store.transfer, upload, wanted.without(v.present)); err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// choice is a master's word on scanning: its setting vulnerabilities.enabled, or unsupplied.
+// choice says whether a cluster scans: the master's setting vulnerabilities.enabled, or unsupplied.
 type choice string
 
 const (
@@ -47,7 +47,7 @@ const (
 // record is the state beside the files. Without it, the files still work.
 type record struct {
 	Version   int                   `json:"version"`
-	Master    choice                `json:"master,omitempty"` // empty if no master has spoken yet
+	Master    choice                `json:"master,omitempty"` // empty until a master has sent its choice
 	Editions  Editions              `json:"editions"`         // also those whose files are lost
 	Downloads map[feed.Kind]receipt `json:"downloads"`
 }

@@ -40,9 +40,9 @@ type Supplier struct {
 // job is the state of the downloads from one origin.
 type job struct {
 	cancel context.CancelFunc // nil unless a download runs
-	// asked counts the requests for an attempt at once, and served those that an ended attempt has followed.
-	asked, served int
-	force         bool
+	asked  int                // the number of requests for an immediate attempt
+	served int                // the value of asked when the last finished attempt began
+	force  bool
 
 	err      error // of the last attempt
 	pause    time.Duration
@@ -154,17 +154,20 @@ func (s *Supplier) startNext(ctx context.Context, v *view, running *sync.WaitGro
 		return nil
 	}
 	o := slices.MinFunc(due, func(a, b origin) int { return s.jobs[a].next(v, a).Compare(s.jobs[b].next(v, b)) })
-	j, ended := s.jobs[o], make(chan struct{})
+	j := s.jobs[o]
+	ended := make(chan struct{})
 	asked, force := j.asked, j.force
 	ctx, cancel := context.WithCancel(ctx)
-	j.cancel, j.force = cancel, false
+	j.cancel = cancel
+	j.force = false
 	running.Go(func() {
 		defer close(ended)
 		defer cancel()
 		err := s.download(ctx, o, force)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		j.cancel, j.served = nil, asked
+		j.cancel = nil
+		j.served = asked
 		if ctx.Err() == nil {
 			j.record(err, v.settings.Interval, s.Store.log.With("feed", o.kind))
 		}

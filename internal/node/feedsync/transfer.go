@@ -122,7 +122,8 @@ func (s *Store) admit(dir string) error {
 			others++
 		}
 	}
-	files, size := s.entries(dir), int64(0)
+	files := s.entries(dir)
+	var size int64
 	for _, file := range files {
 		size += file.Size()
 	}
