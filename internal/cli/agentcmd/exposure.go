@@ -50,6 +50,7 @@ type exposureSource struct {
 	isScanning bool  // the master has answered
 	err        error // ends the questions
 	incomplete int   // agents with notes
+	hasFeeds bool
 	oldestFeed int   // in days
 }
 
@@ -90,6 +91,7 @@ func (s *exposureSource) ask(ctx context.Context, agents []agentreader.Agent, by
 		}
 	}
 	for _, f := range answer.Feeds {
+		s.hasFeeds = true
 		s.oldestFeed = max(s.oldestFeed, f.AgeDays)
 	}
 	return nil
@@ -108,7 +110,7 @@ func (s *exposureSource) explain(e *command.Env) {
 	if s.incomplete > 0 {
 		e.Note("The counts of CVEs may be incomplete for %s; %s.", screen.Plural(s.incomplete, "agent"), hint)
 	}
-	if s.oldestFeed > 0 {
-		e.Note("The feeds of vulnerabilities are up to %s old.", screen.Plural(s.oldestFeed, "day"))
+	if s.hasFeeds {
+		e.Note("The feeds of CVEs are up to %s old. For their limits, %s.", screen.Plural(max(1, s.oldestFeed), "day"), hint)
 	}
 }

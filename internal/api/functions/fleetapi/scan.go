@@ -74,6 +74,9 @@ func (s *scan) add(h *host) {
 	}
 	h.whyLacking = report.NotScanned
 	h.notes = append(h.notes, report.Notes...)
+	for _, limit := range report.Limits {
+		s.in.coverage.note(limit)
+	}
 	h.scope = s.accepted.For(h.record.ID, h.Name, h.record.Groups, s.in.now)
 	h.digests = s.spare[:0]
 	for _, p := range report.Affected {

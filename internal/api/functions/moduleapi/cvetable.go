@@ -125,7 +125,7 @@ func (a *API) addStanding(r *result.Affected, id agent.ID, entry hostfacts.Entry
 	return errors.Join(
 		r.Extra.Set("as_of", asOf),
 		r.Extra.Set("feed", fleetapi.Feed{Name: info.Name, Published: info.Published, AgeDays: int(age.Hours() / 24), IsOld: a.cfg.Scans.IsOld(info)}),
-		r.Extra.Set("notes", append([]string{}, slices.Concat(report.Notes, info.Lacks)...)))
+		r.Extra.Set("notes", append([]string{}, slices.Concat(report.Notes, report.Limits, info.Lacks)...)))
 }
 
 // memoryDB is a database that lives for one request.
