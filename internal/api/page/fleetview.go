@@ -133,7 +133,7 @@ func (p *fleetPage) LacksOf(isPartial bool) (lines []lackLine) {
 	for _, l := range p.Lacks {
 		if l.IsPartial == isPartial {
 			named := l.Agents[:min(len(l.Agents), namedInLack)]
-			lines = append(lines, lackLine{l.Reason, named, l.Count - len(named)})
+			lines = append(lines, lackLine{l.Why(), named, l.Count - len(named)})
 		}
 	}
 	return lines

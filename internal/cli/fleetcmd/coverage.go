@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/platform/screen"
@@ -23,21 +24,31 @@ func describe(c *fleetapi.Coverage, shown fleetapi.Status) (lines []string) {
 		covers = "Scanned"
 	}
 	if c.Counts != nil && c.Covered > 0 {
-		lines = append(lines, describeCounts(c.Counts, shown))
+		lines = append(lines, describeCounts(c.Counts, cmp.Or(shown, fleetapi.Fixable)))
 	}
 	lines = append(lines, fmt.Sprintf("%s %d of %s.", covers, c.Covered, screen.Plural(c.Agents, "agent")))
 	return append(lines, c.Sentences()...)
 }
 
-func describeCounts(c *fleetapi.Counts, shown fleetapi.Status) string {
-	text := fmt.Sprintf("Findings: %d fixable, %d unfixed, %d unimportant, %d accepted.", c.Fixable, c.Unfixed, c.Unimportant, c.Accepted)
-	all := c.Fixable + c.Unfixed + c.Unimportant + c.Accepted
-	byStatus := map[fleetapi.Status]int{
-		fleetapi.Fixable: c.Fixable, fleetapi.Unfixed: c.Unfixed, fleetapi.Unimportant: c.Unimportant, fleetapi.Accepted: c.Accepted,
-		fleetapi.AnyStatus: all,
+// describeCounts counts the findings of each status that has some, and separates the selected from the hidden ones.
+func describeCounts(c *fleetapi.Counts, selected fleetapi.Status) string {
+	var shown, hidden []string
+	add := func(n int, status fleetapi.Status) {
+		text := fmt.Sprintf("%d %s", n, status)
+		switch {
+		case status == selected, n > 0 && selected == fleetapi.AnyStatus:
+			shown = append(shown, text)
+		case n > 0:
+			hidden = append(hidden, text)
+		}
 	}
-	if hidden := all - byStatus[cmp.Or(shown, fleetapi.Fixable)]; hidden > 0 {
-		text += fmt.Sprintf(" This hides %d of them; --all shows all.", hidden)
+	add(c.Fixable, fleetapi.Fixable)
+	add(c.Unfixed, fleetapi.Unfixed)
+	add(c.Unimportant, fleetapi.Unimportant)
+	add(c.Accepted, fleetapi.Accepted)
+	text := "Findings: " + cmp.Or(strings.Join(shown, ", "), "none")
+	if len(hidden) > 0 {
+		text += "; --all adds " + strings.Join(hidden, ", ")
 	}
-	return text
+	return text + "."
 }

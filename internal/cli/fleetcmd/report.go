@@ -72,10 +72,30 @@ func (r *report) summarise() error {
 		fmt.Fprint(r.env.Err, screen.PrintableLines(lines))
 		return nil
 	}
-	if r.hint != "" && r.rows > 0 {
-		lines = append(lines, r.hint)
+	if r.rows > 0 {
+		lines = slices.Insert(lines, 0, "")
+	}
+	if hint := r.nextStep(); hint != "" {
+		lines = append(lines, hint)
 	}
 	return r.env.Print(screen.PrintableLines(lines))
+}
+
+// nextStep returns the hint below a table. After an empty table, it warns that a name may be wrong.
+func (r *report) nextStep() string {
+	counts := r.coverage.Counts
+	hasHiddenFindings := counts != nil && *counts != fleetapi.Counts{}
+	switch {
+	case r.rows > 0:
+		return r.hint
+	case r.query.System != "" && r.coverage.Covered == 0:
+		return "A system's name must match in full; 'testudo fleet systems' lists the names."
+	case hasHiddenFindings, r.query.Package == "" && r.query.Update == "":
+		return ""
+	case counts != nil:
+		return "The name must match in full; 'testudo vulnerabilities --match TEXT' finds a part."
+	}
+	return "The name must match in full; * stands for any text."
 }
 
 // cover records the coverage of a list, and keeps the lacks of earlier lists.

@@ -17,6 +17,9 @@ const (
 	maxExtraNames = 50_000 // further agents of all lacks together, with Query.NamesAll
 )
 
+// namedFeeds is the most feeds that Coverage.Sentences lists: enough for an answer about one system.
+const namedFeeds = 2
+
 const day = 24 * time.Hour
 
 // cause identifies a Lack.
@@ -120,27 +123,62 @@ func (c *Coverage) Sentences() []string {
 	for _, l := range c.Lacks {
 		sentences = append(sentences, c.explain(l, alwaysNamed))
 	}
-	return append(sentences, c.remarks()...)
+	return append(sentences, c.remarks(namedFeeds)...)
 }
 
-// remarks returns the sentences that aren't about certain agents.
-func (c *Coverage) remarks() []string {
+// remarks returns the sentences that aren't about certain agents. Of more than maxFeeds feeds, it
+// names only the oldest.
+func (c *Coverage) remarks(maxFeeds int) []string {
 	sentences := slices.Clone(c.Notes)
 	if c.IsPending {
 		sentences = append(sentences, "Nodes are still reading their agents' facts; ask again in a moment.")
 	}
-	ages := make([]string, len(c.Feeds))
-	for i, f := range c.Feeds {
-		age := screen.Plural(f.AgeDays, "day") + " old"
-		if f.IsOld {
-			age += ", outdated"
-		}
-		ages[i] = fmt.Sprintf("%s of %s (%s)", f.Name, f.Published.UTC().Format(time.DateOnly), age)
+	if len(c.Feeds) > maxFeeds {
+		return append(sentences, summariseFeeds(c.Feeds))
 	}
-	if len(ages) > 0 {
-		sentences = append(sentences, "Feeds: "+strings.Join(ages, ", ")+".")
+	for _, f := range c.Feeds {
+		sentence := "Feed: " + describeFeed(f)
+		if f.IsOld {
+			sentence += ", outdated"
+		}
+		sentences = append(sentences, sentence+".")
 	}
 	return sentences
+}
+
+func describeFeed(f Feed) string {
+	return fmt.Sprintf("%s of %s (%s old)", f.Name, f.Published.UTC().Format(time.DateOnly), screen.Plural(f.AgeDays, "day"))
+}
+
+func summariseFeeds(feeds []Feed) string {
+	outdated := 0
+	for _, f := range feeds {
+		outdated += oneIf(f.IsOld)
+	}
+	count := screen.Plural(len(feeds), "feed")
+	if outdated > 0 {
+		count += fmt.Sprintf(", %d outdated", outdated)
+	}
+	oldest := slices.MinFunc(feeds, func(a, b Feed) int { return a.Published.Compare(b.Published) })
+	return count + "; the oldest is " + describeFeed(oldest) + "."
+}
+
+// pluralOpenings has the plural of each opening of a reason whose subject is the agent.
+var pluralOpenings = map[string]string{
+	"it has ": "they have ", "it hasn't ": "they haven't ", "it isn't ": "they aren't ", "it doesn't ": "they don't ", "its ": "their ",
+}
+
+// Why returns the reason, in the plural if it is about several agents.
+func (l Lack) Why() string {
+	if l.Count == 1 {
+		return l.Reason
+	}
+	for singular, plural := range pluralOpenings {
+		if rest, found := strings.CutPrefix(l.Reason, singular); found {
+			return plural + strings.ReplaceAll(rest, " its ", " their ")
+		}
+	}
+	return l.Reason
 }
 
 func (c *Coverage) explain(l Lack, maxNames int) string {
@@ -159,5 +197,5 @@ func (c *Coverage) explain(l Lack, maxNames int) string {
 	case c.Counts != nil:
 		verdict = "not scanned"
 	}
-	return fmt.Sprintf("%s %s (%s): %s.", screen.Plural(l.Count, "agent"), verdict, list, strings.TrimSuffix(l.Reason, "."))
+	return fmt.Sprintf("%s %s (%s): %s.", screen.Plural(l.Count, "agent"), verdict, list, strings.TrimSuffix(l.Why(), "."))
 }

@@ -129,7 +129,7 @@ func (t *table) writeCoverage(c *Coverage) {
 		}
 		t.writeRemark(c.explain(l, namesPerLine))
 	}
-	for _, sentence := range c.remarks() {
+	for _, sentence := range c.remarks(len(c.Feeds)) {
 		t.writeRemark(sentence)
 	}
 }

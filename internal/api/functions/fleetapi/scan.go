@@ -218,7 +218,7 @@ func (s *scan) describe(c *Coverage) {
 		age := max(0, s.in.now.Sub(info.Published))
 		c.Feeds = append(c.Feeds, Feed{name, info.Published, int(age / day), s.in.cfg.IsOld(info)})
 		for _, lack := range info.Lacks {
-			c.note("The feed " + string(name) + " is incomplete: " + strings.TrimSuffix(lack, ".") + ".")
+			c.note(string(name) + ": " + lack)
 		}
 	}
 	if s.in.CVE != "" && s.counts == (Counts{}) && c.Covered > 0 && s.in.cursor == nil {
