@@ -38,7 +38,11 @@ func updateCells(p *fleetPage, u fleetapi.Update) []fleetCell {
 	agents := p.to(p.listOfAgents(), "update", u.Name, "system", u.System)
 	cves := p.to("cves", "update", u.Name, "system", u.System)
 	name := fleetCell{Text: u.Name, Path: agents}
-	if !slices.Equal(u.Packages, []string{u.Name}) {
+	switch {
+	case slices.Equal(u.Packages, []string{u.Name}):
+	case p.Agent != nil, p.query.Update != "", p.query.CVE != "":
+		name.Note = strings.Join(u.Packages, ", ")
+	default:
 		name.Note = firstFew(u.Packages)
 	}
 	reboot := ""

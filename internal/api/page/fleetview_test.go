@@ -79,6 +79,15 @@ func TestUpdateCells_SayHowToFix(t *testing.T) {
 	}
 }
 
+func TestUpdateCells_NameAllPackagesOfOneUpdate(t *testing.T) {
+	p := newFleetPage(requestFor(t, "/"), vulnerabilitiesPath, nil)
+	p.query.Update = "gcc"
+	name := updateCells(p, fleetapi.Update{Name: "gcc", Packages: []string{"cpp", "libgcc", "libgomp", "libstdc++"}})[0]
+	if name.Note != "cpp, libgcc, libgomp, libstdc++" {
+		t.Errorf("got %+v", name)
+	}
+}
+
 func TestAgents_ShowZeroOnlyAfterAWholeScan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for answer, want := range map[fixedAnswer]string{

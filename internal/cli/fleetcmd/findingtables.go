@@ -14,7 +14,7 @@ var updates = list[fleetapi.Update]{
 	noun:     "update",
 	columns: []screen.Column{
 		{Title: "update"}, {Title: "system"}, {Title: "upgrade to"}, {Title: "agents", Right: true}, {Title: "exploited", Right: true},
-		{Title: "severity"}, {Title: "CVEs", Right: true, Optional: true},
+		{Title: "severity", Optional: true}, {Title: "CVEs", Right: true, Optional: true},
 	},
 	cells: func(u fleetapi.Update) []string {
 		fix := describeFix(u.Fixed, u.KB, u.NeedsPro)
@@ -81,6 +81,11 @@ var findings = list[fleetapi.Finding]{
 		}
 		return []string{f.ID, f.Name, f.Package, f.Version, f.CVE, severity, fix, f.Vendor}
 	},
+}
+
+// describePackages names the installed packages of an update, whose own name may not be among them.
+func describePackages(u fleetapi.Update) string {
+	return fmt.Sprintf("Packages of %s on %s: %s", u.Name, u.System, strings.Join(u.Packages, " "))
 }
 
 func describeFix(version, kb string, needsPro bool) string {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/cli/command"
@@ -115,6 +116,7 @@ type list[R fleetapi.Row] struct {
 	noun     string // for one row
 	columns  []screen.Column
 	cells    func(R) []string
+	footnote func(R) string // a line below the table; may be nil
 }
 
 // print writes the rows in the format that the flags select.
@@ -198,6 +200,7 @@ func writeRow[R fleetapi.Row](w *bufio.Writer, row R, end string) error {
 // printTable writes tables of at most screen.PageRows rows.
 func (l list[R]) printTable(r *report) error {
 	var rows [][]string
+	var footnotes strings.Builder
 	shown := 0
 	total, err := l.read(r, func(row R) (err error) {
 		if len(rows) == screen.PageRows {
@@ -205,6 +208,9 @@ func (l list[R]) printTable(r *report) error {
 			rows = nil
 		}
 		rows = append(rows, l.cells(row))
+		if l.footnote != nil {
+			fmt.Fprintln(&footnotes, screen.Printable(l.footnote(row)))
+		}
 		shown++
 		return err
 	})
@@ -214,7 +220,7 @@ func (l list[R]) printTable(r *report) error {
 	r.rows += shown
 	switch covered := r.coverage.Covered; {
 	case shown > 0:
-		_, err = fmt.Fprintf(r.out, "%s%s\n", command.SparseTable(l.columns, rows, r.width), l.count(shown, total))
+		_, err = fmt.Fprintf(r.out, "%s%s\n%s", command.SparseTable(l.columns, rows, r.width), l.count(shown, total), &footnotes)
 	case covered > 0:
 		_, err = fmt.Fprintf(r.out, "No matching %ss for the %s that the answer covers.\n", l.noun, screen.Plural(covered, "agent"))
 	}

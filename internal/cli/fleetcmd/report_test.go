@@ -67,7 +67,7 @@ func TestUpdates_FitATerminal(t *testing.T) {
 		Risk: fleetapi.Risk{CVEs: 3208, Exploited: 15, Severity: "Critical"},
 	})}
 	text := command.SparseTable(updates.columns, rows, 80)
-	if regexp.MustCompile(`.{81}|\n\n`).MatchString(text) || !strings.Contains(text, "Pro") || !strings.Contains(text, "reboot") {
+	if regexp.MustCompile(`.{81}|\n\n`).MatchString(text) || !strings.Contains(text, "5.15.0-117.127~20.04.1") || !strings.Contains(text, "reboot") {
 		t.Errorf("got\n%s", text)
 	}
 }

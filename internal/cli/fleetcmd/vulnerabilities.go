@@ -38,7 +38,7 @@ func (*summaryCmd) Help() string {
 // Run prints the updates.
 func (c *summaryCmd) Run(e *command.Env) error {
 	return c.ask(e, c.query(), func(r *report) error {
-		r.hint = "'testudo vulnerabilities show UPDATE' lists an update's agents and CVEs."
+		r.hint = "'testudo vulnerabilities show UPDATE' lists its packages, agents and CVEs."
 		return updates.print(r)
 	})
 }
@@ -107,7 +107,9 @@ func showMembers(r *report) error {
 }
 
 func showTables(r *report) error {
-	if err := updates.printTable(r); err != nil || r.rows == 0 {
+	detailed := updates
+	detailed.footnote = describePackages
+	if err := detailed.printTable(r); err != nil || r.rows == 0 {
 		return err
 	}
 	fmt.Fprintln(r.out)
