@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/fleetapi"
+	"testudo/internal/platform/screen"
 )
 
 // fleetList describes a list that answers one question about the fleet. fleetview.go shows it.
@@ -47,6 +48,16 @@ func firstFew(names []string) string {
 	return strings.Join(names[:few], ", ") + " and " + number(len(names)-few) + " more"
 }
 
+// escapeCells makes control characters visible, in place. Otherwise one agent's package could reverse
+// the names that follow it.
+func escapeCells(cells []fleetCell) []fleetCell {
+	for i, c := range cells {
+		cells[i].Text = screen.Escape(c.Text)
+		cells[i].Note = screen.Escape(c.Note)
+	}
+	return cells
+}
+
 // fleetSource is a question without its type of rows.
 type fleetSource struct {
 	fill     func(context.Context, fleetapi.Caller, *fleetPage) error
@@ -62,7 +73,7 @@ func sourceOf[R fleetapi.Row](q fleetapi.Question[R], cells func(*fleetPage, R) 
 		p.Coverage = answer.Coverage
 		p.Total = answer.Total
 		for _, item := range answer.Items {
-			p.Rows = append(p.Rows, cells(p, item))
+			p.Rows = append(p.Rows, escapeCells(cells(p, item)))
 		}
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/screen"
 )
 
 const (
@@ -133,7 +134,7 @@ func (p *fleetPage) LacksOf(isPartial bool) (lines []lackLine) {
 	for _, l := range p.Lacks {
 		if l.IsPartial == isPartial {
 			named := l.Agents[:min(len(l.Agents), namedInLack)]
-			lines = append(lines, lackLine{l.Why(), named, l.Count - len(named)})
+			lines = append(lines, lackLine{screen.Escape(l.Why()), named, l.Count - len(named)})
 		}
 	}
 	return lines

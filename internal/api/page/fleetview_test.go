@@ -42,6 +42,7 @@ func TestVulnerabilities_SayWhatTheyLack(t *testing.T) {
 	for answer, texts := range map[fixedAnswer][]string{
 		`{"agents":7,"counts":{},` + lack + `}`:                                    {"Not scanned: 7 of 7", "mac</a> and 6 more: no feed for &lt;b&gt;", "!0 fixable", "!Nothing matches", "!data-next", "!refresh"},
 		`{"agents":7,"pending":true,` + lack + `}`:                                 {"still reading", `data-next="/page/vulnerabilities"`, `http-equiv="refresh"`, "no feed", "!<details"},
+		`{"total":1,"items":[{"update":"a\u202e","packages":["b\u202e"]}]}`:        {`a\u202e`, `b\u202e`},
 		`{"agents":1,"covered":1,"counts":{"unfixed":2}}`:                          {"No fixable finding", "2 unfixed", "another kind"},
 		`{"agents":1,"covered":1,"counts":{},"feeds":[{"name":"kev","old":true}]}`: {"only for the 1 agent", "outdated"},
 	} {
