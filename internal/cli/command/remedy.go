@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"testudo/api/client"
+	"testudo/internal/installation/fault"
 	"testudo/internal/ops/ctl"
 )
 
@@ -28,6 +29,9 @@ func WithAPIRemedy(err error) error {
 		return fmt.Errorf("%w; give a copy of the node's api/configuration/ssl/server.crt with --ca, or its SHA-256 digest with --fingerprint", err)
 	}
 	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Remediation != "" {
+		if refusal.Code == int(fault.NoScanner) { // the reason has its own remedy
+			return err
+		}
 		// The advice refers to the remote machine. Replace its single quotes, so that
 		// hint.go doesn't add our --home to the commands in it.
 		return fmt.Errorf("%w. %s", err, hintPattern.ReplaceAllString(refusal.Remediation, `"testudo $1"$2`))
