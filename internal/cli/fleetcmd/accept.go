@@ -1,7 +1,6 @@
 package fleetcmd
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -73,10 +72,17 @@ func (c *acceptCmd) Run(e *command.Env) error {
 		return err
 	}
 	args := map[string]string{"reason": c.Reason, "expires": expires.UTC().Format(time.RFC3339)}
-	for name, value := range map[string]*string{"cve": new(strings.ToUpper(c.CVE)), "package": c.Package, "agent": new(cmp.Or(ids...)), "group": c.Group} {
-		if value != nil && *value != "" {
-			args[name] = *value
-		}
+	if c.CVE != "" {
+		args["cve"] = strings.ToUpper(c.CVE)
+	}
+	if c.Package != nil {
+		args["package"] = *c.Package
+	}
+	if c.Agent != nil {
+		args["agent"] = ids[0]
+	}
+	if c.Group != nil {
+		args["group"] = *c.Group
 	}
 	a, err := callFor[accepted.Acceptance](e.Ctx, node, "accept", withAuthor(node, args))
 	if err != nil {
