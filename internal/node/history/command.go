@@ -31,8 +31,9 @@ type Request struct {
 	Numbers []int    `json:"numbers,omitempty"`
 	Paths   []string `json:"paths,omitempty"` // only these files and directories, relative to the home
 	Limit   int      `json:"limit,omitempty"`
-	ID      string   `json:"id,omitempty"`   // for OpRollback, the Plan of the confirmed Report
-	User    string   `json:"user,omitempty"` // for OpRollback, the user of the API who has asked
+	ID      string   `json:"id,omitempty"`     // for OpRollback, the Plan of the confirmed Report
+	User    string   `json:"user,omitempty"`   // for OpRollback, the user of the API who has asked
+	Denied  []string `json:"denied,omitempty"` // files whose content that user may not see
 }
 
 // Report is the answer to a Request. It holds no secrets, and no digests of them.

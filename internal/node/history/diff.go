@@ -31,6 +31,7 @@ type revision struct {
 	old, new       []byte
 	oldErr, newErr error // why a content isn't known
 	held           bool  // one side is an edit that the master holds back
+	isDenied       bool  // see Request.Denied
 }
 
 func (q query) diff(ctx context.Context) (r Report, err error) {
@@ -90,7 +91,7 @@ func (q query) loadRevisions(ctx context.Context, changes []change, held map[fil
 	}
 	slices.SortFunc(changes, byPath)
 	for _, c := range changes {
-		v := revision{change: c}
+		v := revision{change: c, isDenied: slices.Contains(q.Denied, c.Path)}
 		v.new, v.newErr = q.store.read(ctx, c.New)
 		if _, v.held = held[c.file]; !v.held {
 			v.old, v.oldErr = q.store.read(ctx, c.Old)
@@ -110,6 +111,8 @@ func unifiedDiff(revisions []revision) string {
 	for _, v := range revisions {
 		var hidden string
 		switch err := errors.Join(v.oldErr, v.newErr); {
+		case v.isDenied:
+			hidden = "you lack the permission to read all of it"
 		case v.isCredential():
 			hidden = "it holds a secret"
 		case err != nil:

@@ -11,9 +11,11 @@ import (
 	"sync/atomic"
 
 	"testudo/internal/agents/enrol/agentsetup"
+	"testudo/internal/agents/vulnerability/accepted"
 	"testudo/internal/analysis/author/logtest"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
+	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
@@ -168,6 +170,9 @@ func (s *Service) run(ctx context.Context, c *dapi.Call, name string, request an
 	switch r := request.(type) {
 	case history.Request:
 		r.User = c.User
+		if !fleetapi.SeesAllFindings(c.Permissions) {
+			r.Denied = []string{accepted.Path}
+		}
 		request = r
 	case FileQuery:
 		return encode(r.run(ctx, dir))

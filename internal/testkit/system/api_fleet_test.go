@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -27,6 +28,8 @@ func TestFleet_ThroughAJoinedWorker(t *testing.T) {
 		withAgents(3)(n)
 		n.WriteUsers(apitest.Users{Policies: []json.RawMessage{
 			[]byte(`{"actions":["syscollector:read","agent:modify_group"],"resources":["agent:group:shop"],"effect":"allow"}`),
+			[]byte(`{"actions":["cluster:read","group:read","rules:read","decoders:read","lists:read"],` +
+				`"resources":["node:id:*","group:id:*","rule:file:*","decoder:file:*","list:file:*"],"effect":"allow"}`),
 		}})
 	}})
 	master, worker := c.Master(), c.Nodes[1]
@@ -77,6 +80,9 @@ func TestFleet_ThroughAJoinedWorker(t *testing.T) {
 	limited.Must(http.MethodPost, acceptances, terms+`,"group":"shop"}`).Decode(&added)
 	await(admin, acceptances, `"author": "`+apitest.User+`"`)
 	await(admin, "/vulnerabilities/cves", `"fixable": 1, "unfixed": 0, "unimportant": 0, "accepted": 1`)
+	diff := "/commands/t_history?request=" + url.QueryEscape(`{"op":"diff","paths":["`+accepted.Path+`"]}`)
+	await(admin, diff, "unused")
+	await(limited, diff, "not shown: you lack the permission")
 	limited.Must(http.MethodDelete, acceptances+"/"+added.Data.ID, "")
 	if log := master.Read(layout.AuditLog); !strings.Contains(log, "package=curl group=shop") || !strings.Contains(log, added.Data.ID) {
 		t.Errorf("the audit log lacks a change: %s", log)

@@ -44,6 +44,11 @@ func rightTo(p rbac.Permissions, action string) (right, error) {
 	return right{p, action}, nil
 }
 
+// SeesAllFindings reports whether a user may certainly read the findings, and so the acceptances, of all agents.
+func SeesAllFindings(p rbac.Permissions) bool {
+	return ForFindings(p).AllowsAll(readFindings, agentResource)
+}
+
 // MayAccept reports whether a user may be able to accept the findings of some agent.
 func MayAccept(p rbac.Permissions) bool { return !p.DeniesAll(AcceptAction, agentResource) }
 
