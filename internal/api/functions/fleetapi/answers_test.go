@@ -269,3 +269,27 @@ func TestSummaries_AgreeWithTheFindings(t *testing.T) {
 		}
 	}
 }
+
+func TestNotes_CountExploitedCVEsWithoutAFix(t *testing.T) {
+	w := newWorld(t,
+		feedtest.Advisory{Package: "ink", CVE: "CVE-2024-0001", IsExploited: true},
+		feedtest.Advisory{Package: "ink", CVE: "CVE-2024-0002", IsExploited: true},
+		feedtest.Advisory{Package: "ink", CVE: "CVE-2024-0003", IsExploited: true, Fixed: "2"},
+		feedtest.Advisory{Package: "ink", CVE: "CVE-2024-0004"},
+	)
+	w.add("web", debian("ink 1 ink all", "libink 1 ink all"), hostfacts.NoGap)
+	w.add("db", debian("ink 1 ink all"), hostfacts.NoGap)
+	w.add("desk", debian("pen 1 pen all"), hostfacts.NoGap)
+	forDB := accepted.Acceptance{CVE: "CVE-2024-0001", Group: "db", Author: "ann", Reason: "unused", Expires: time.Now().Add(day)}
+	_, err := w.cfg.Accepted.Add(t.Context(), forDB)
+	check.Must(t, err)
+
+	first := ask(w, Findings, Query{Limit: 1})
+	wantTexts(t, fmt.Sprint(first.Notes), "no fix yet for 2 known exploited CVEs ")
+	wantTexts(t, fmt.Sprint(ask(w, Updates, Query{Group: "db"}).Notes), "no fix yet for 1 known exploited CVE ")
+	for _, q := range []Query{{Group: "desk"}, {Status: AnyStatus}, {After: first.Next}} {
+		if notes := ask(w, Findings, q).Notes; notes != nil {
+			t.Errorf("%+v: %q", q, notes)
+		}
+	}
+}

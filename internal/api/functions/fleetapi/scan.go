@@ -10,6 +10,7 @@ import (
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/agents/vulnerability/finding"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/screen"
 )
 
 // scan applies an inquiry to findings. It reads the findings of a package once for all agents that
@@ -27,8 +28,9 @@ type scan struct {
 	spare    []*digest      // the memory of host.digests
 	union    union
 
-	counts Counts
-	feeds  map[feed.Name]*feed.Info
+	counts           Counts
+	feeds            map[feed.Name]*feed.Info
+	unfixedExploited map[string]bool // by CVE
 }
 
 // build identifies a package without its architecture.
@@ -49,6 +51,8 @@ type digest struct {
 	needsUpgrade bool          // a reboot doesn't fix all findings
 
 	cves, exploited, critical, highOrCritical set
+
+	unfixedExploited []string // the known exploited CVEs of the status Unfixed
 }
 
 func newScan(in *inquiry) (*scan, error) {
@@ -62,7 +66,7 @@ func newScan(in *inquiry) (*scan, error) {
 	}
 	return &scan{
 		in: in, matcher: state.Matcher, accepted: list, subjects: subjectsOf(list), feeds: map[feed.Name]*feed.Info{},
-		plain: map[*finding.Affected]*digest{}, builds: map[build]*tally{}, cves: map[string]int{},
+		plain: map[*finding.Affected]*digest{}, builds: map[build]*tally{}, cves: map[string]int{}, unfixedExploited: map[string]bool{},
 	}, nil
 }
 
@@ -85,6 +89,9 @@ func (s *scan) add(h *host) {
 		case d.holders.add(h):
 			h.digests = append(h.digests, d)
 			s.counts.add(d.counts)
+			for _, cve := range d.unfixedExploited {
+				s.unfixedExploited[cve] = true
+			}
 		default:
 			h.twins = append(h.twins, d)
 		}
@@ -109,6 +116,9 @@ func (s *scan) newDigest(p *finding.Affected, scope *accepted.Scope, report *fin
 		}
 		status := statusOf(f, scope.Of(p, f))
 		d.counts.count(status)
+		if status == Unfixed && f.IsExploited {
+			d.unfixedExploited = append(d.unfixedExploited, f.CVE.ID)
+		}
 		if status == in.Status || in.Status == AnyStatus {
 			d.include(f, s.numberOf(f.CVE.ID))
 		}
@@ -221,7 +231,17 @@ func (s *scan) describe(c *Coverage) {
 			c.note(string(name) + ": " + lack)
 		}
 	}
-	if s.in.CVE != "" && s.counts == (Counts{}) && c.Covered > 0 && s.in.cursor == nil {
+	if s.in.cursor == nil { // a later page may have seen only some agents
+		s.noteOmissions(c)
+	}
+}
+
+// noteOmissions warns where a short or empty list would look like good news.
+func (s *scan) noteOmissions(c *Coverage) {
+	if n := len(s.unfixedExploited); n > 0 && s.in.Status == Fixable {
+		c.note("There is no fix yet for " + screen.Plural(n, "known exploited CVE") + " on these agents. See the findings with the status unfixed.")
+	}
+	if s.in.CVE != "" && s.counts == (Counts{}) && c.Covered > 0 {
 		c.note("No finding of any status matches " + s.in.CVE + ". The feeds may not know this CVE yet.")
 	}
 }
