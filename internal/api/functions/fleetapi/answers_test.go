@@ -293,3 +293,19 @@ func TestNotes_CountExploitedCVEsWithoutAFix(t *testing.T) {
 		}
 	}
 }
+
+func TestUpdates_OmitEpochZero(t *testing.T) {
+	for inFeed, want := range map[string]string{"0:2-1.el9": "2-1.el9", "10:2-1.el9": "10:2-1.el9"} {
+		w := newWorld(t, feedtest.Advisory{Ecosystem: "AlmaLinux:9", Package: "ink", CVE: "CVE-2024-0001", Fixed: inFeed})
+		w.add("", &hostfacts.Host{
+			System:   hostfacts.System{Platform: "almalinux", Major: "9"},
+			Packages: handles(hostfacts.Package{Name: "ink", Version: "1-1.el9", Format: "rpm"}),
+		}, hostfacts.NoGap)
+		if got := ask(w, Updates, Query{}).Items[0].Fixed; got != want {
+			t.Errorf("the update has %s, want %s", got, want)
+		}
+		if got := ask(w, Findings, Query{}).Items[0].Fixed; got != inFeed {
+			t.Errorf("the finding has %s, want %s", got, inFeed)
+		}
+	}
+}

@@ -48,6 +48,7 @@ func (s *scan) updateOf(digests []*digest) Update {
 			}
 		}
 	}
+	u.Fixed = strings.TrimPrefix(u.Fixed, "0:") // agents report versions without this epoch
 	u.Packages = distinct(u.Packages)
 	u.Reboots = u.Agents - s.agentsOf(toUpgrade)
 	return u
