@@ -31,6 +31,7 @@ type scan struct {
 	counts           Counts
 	feeds            map[feed.Name]*feed.Info
 	unfixedExploited map[string]bool // by CVE
+	hasOtherPackages bool            // Query.Package names an update that has findings in packages of other names
 }
 
 // build identifies a package without its architecture.
@@ -102,6 +103,9 @@ func (s *scan) add(h *host) {
 // newDigest returns nil if the query selects none of the package's findings, whatever their status.
 func (s *scan) newDigest(p *finding.Affected, scope *accepted.Scope, report *finding.Report) *digest {
 	in := s.in
+	if strings.EqualFold(in.Package, p.Update) && !strings.EqualFold(in.Package, p.Package.Name) {
+		s.hasOtherPackages = true
+	}
 	if !in.acceptsPackage(&p.Package) || !accepts(in.Update, p.Update) {
 		return nil
 	}
@@ -240,6 +244,9 @@ func (s *scan) describe(c *Coverage) {
 func (s *scan) noteOmissions(c *Coverage) {
 	if n := len(s.unfixedExploited); n > 0 && s.in.Status == Fixable {
 		c.note("There is no fix yet for " + screen.Plural(n, "known exploited CVE") + " on these agents. See the findings with the status unfixed.")
+	}
+	if s.hasOtherPackages {
+		c.note("The update " + s.in.Package + " has findings in packages with other names. To see them, select the update instead of the package.")
 	}
 	if s.in.CVE != "" && s.counts == (Counts{}) && c.Covered > 0 {
 		c.note("No finding of any status matches " + s.in.CVE + ". The feeds may not know this CVE yet.")
