@@ -166,7 +166,8 @@ func (a *API) checkChange(ctx context.Context, c *dapi.Call, x *accepted.Accepta
 		}
 	}
 	if !c.Master {
-		return fault.New(fault.NotForWorkers, "only the master changes acceptances, and this node can't ask it, because "+cmp.Or(c.WhyAlone, "the request isn't for the master"))
+		why := cmp.Or(c.WhyAlone, "the request isn't for the master")
+		return fault.New(fault.NotForWorkers, "only the master changes acceptances, and this node can't ask it, because "+why)
 	}
 	return nil
 }

@@ -52,7 +52,8 @@ func parseQuery(q Query, s subject) (f *filter, err error) {
 	f.CVE = strings.ToUpper(q.CVE)
 	f.Status = cmp.Or(q.Status, Fixable)
 	f.Limit = min(cmp.Or(q.Limit, defaultRows), MaxRows)
-	f.narrows = f.namesSubject() || q.Severity != "" || q.IsExploited || f.Status != Fixable && f.Status != AnyStatus
+	hidesFixable := f.Status != Fixable && f.Status != AnyStatus
+	f.narrows = f.namesSubject() || q.Severity != "" || q.IsExploited || hidesFixable
 	if err := f.checkValues(); err != nil {
 		return nil, err
 	}

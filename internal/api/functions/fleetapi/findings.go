@@ -1,7 +1,6 @@
 package fleetapi
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -77,7 +76,7 @@ func listCVEs(ctx context.Context, in *inquiry) (*Answer[CVE], error) {
 			if !slices.Contains(o.updates, d.Update) {
 				o.updates = append(o.updates, d.Update)
 			}
-			if o.worst == nil || cmp.Or(cmp.Compare(f.Severity, o.worst.Severity), cmp.Compare(f.CVE.Score, o.worst.CVE.Score)) > 0 {
+			if o.worst == nil || isWorse(f, o.worst) {
 				o.worst = f
 			}
 		}
@@ -92,6 +91,13 @@ func listCVEs(ctx context.Context, in *inquiry) (*Answer[CVE], error) {
 		})
 	}
 	return pageOf(in, rows), nil
+}
+
+func isWorse(a, b *finding.Finding) bool {
+	if a.Severity != b.Severity {
+		return a.Severity > b.Severity
+	}
+	return a.CVE.Score > b.CVE.Score
 }
 
 func listExposure(ctx context.Context, in *inquiry) (*Answer[Exposure], error) {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"hash/crc32"
 	"slices"
+	"sort"
 	"strings"
 
 	"testudo/internal/api/functions/agentapi"
@@ -59,8 +60,7 @@ func sortByKey[R Row](rows []R) []keyed[R] {
 
 // firstAfter returns the index of the first row with a greater key.
 func firstAfter[R Row](sorted []keyed[R], key []byte) int {
-	i, _ := slices.BinarySearchFunc(sorted, string(key)+"\x00", func(k keyed[R], next string) int { return strings.Compare(k.key, next) })
-	return i
+	return sort.Search(len(sorted), func(i int) bool { return sorted[i].key > string(key) })
 }
 
 func sumOf[R Row](list []keyed[R]) (sum uint32) {

@@ -77,7 +77,8 @@ func (r right) among(agents []agentapi.Record) []agentapi.Record {
 	})
 	covered := make([]agentapi.Record, 0, len(verdict.Allowed))
 	for i, a := range agents {
-		if n := len(covered); n < len(verdict.Allowed) && verdict.Allowed[n] == ids[i] {
+		next := len(covered) // Allowed keeps the order of ids
+		if next < len(verdict.Allowed) && verdict.Allowed[next] == ids[i] {
 			covered = append(covered, a)
 		}
 	}

@@ -147,7 +147,7 @@ func statusOf(f *finding.Finding, acceptance *accepted.Acceptance) Status {
 	switch {
 	case acceptance != nil:
 		return Accepted
-	case f.IsUnimportant && !f.IsExploited:
+	case f.IsUnimportant:
 		return Unimportant
 	case f.Fixed == "":
 		return Unfixed
@@ -172,7 +172,10 @@ func (d *digest) include(f *finding.Finding, cve int) {
 }
 
 func (c *Counts) count(s Status) {
-	c.add(Counts{oneIf(s == Fixable), oneIf(s == Unfixed), oneIf(s == Unimportant), oneIf(s == Accepted)})
+	c.Fixable += oneIf(s == Fixable)
+	c.Unfixed += oneIf(s == Unfixed)
+	c.Unimportant += oneIf(s == Unimportant)
+	c.Accepted += oneIf(s == Accepted)
 }
 
 func (c *Counts) add(other Counts) {

@@ -153,11 +153,13 @@ func (a *API) fillTables(c *sqlitedb.Conn, id agent.ID, report *finding.Report) 
 	if err := sqlitedb.ExecAll(c, "BEGIN", createCVEs, createScanTimes); err != nil {
 		return err
 	}
-	now, history := a.cfg.Now(), a.cfg.Scans.Scanner()
+	now := a.cfg.Now()
+	history := a.cfg.Scans.Scanner()
 	if err := sqlitedb.Exec(c, "INSERT INTO vuln_metadata VALUES (?1, ?1)", cmp.Or(history.LastScan(id), now).Unix()); err != nil {
 		return err
 	}
-	scope, detected := a.cfg.Scans.Scope(id), history.Detected(id)
+	scope := a.cfg.Scans.Scope(id)
+	detected := history.Detected(id)
 	for _, p := range report.Affected {
 		for f := range scope.Open(p) {
 			if err := insertFinding(c, &p.Package, f, cmp.Or(detected.Of(p, f), now)); err != nil {
