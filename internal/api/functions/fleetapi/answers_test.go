@@ -313,7 +313,6 @@ func TestUpdates_OmitEpochZero(t *testing.T) {
 func TestNotes_ExplainFiltersThatMiss(t *testing.T) {
 	w := newShop(t)
 	wantTexts(t, fmt.Sprint(ask(w, Findings, Query{Package: "linux"}).Notes), "select the update")
-	wantTexts(t, fmt.Sprint(ask(w, Packages, Query{System: "debian"}).Notes), "needs a whole name")
 	if notes := ask(w, Findings, Query{Package: "libssl", System: "debian 12"}).Notes; notes != nil {
 		t.Errorf("got %q", notes)
 	}

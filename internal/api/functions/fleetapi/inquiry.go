@@ -232,9 +232,6 @@ func (c *Coverage) note(sentence string) {
 
 func (in *inquiry) finish() Coverage {
 	in.coverage.Lacks = in.lacks.sorted()
-	if in.System != "" && in.coverage.Covered == 0 && in.cursor == nil {
-		in.coverage.note("The answer covers no agent with the system " + in.System + ". This filter needs a whole name from the list of systems.")
-	}
 	if in.scan != nil {
 		in.scan.describe(&in.coverage)
 	}
