@@ -72,6 +72,7 @@ type slot struct {
 	id    agent.ID
 	topic Topics
 
+	first   firstInventory
 	last    reading
 	changes uint64 // counts the changes of the database, from 1
 
@@ -102,6 +103,7 @@ func New(c Config) *Catalogue {
 
 // Get returns an agent's current facts of one topic. It reads the agent's database if they have changed.
 // They are also InDoubt during a burst of changes, such as an upgrade of packages, and after the agent has left.
+// Get is for the watcher: its first complete facts of an agent are those that Entries has returned first.
 func (c *Catalogue) Get(ctx context.Context, id agent.ID, topic Topics) Entry {
 	s := &slot{id: id, topic: topic, changes: 1}
 	isOwn := c.c.IsOwn(ctx, id)
@@ -116,7 +118,9 @@ func (c *Catalogue) Get(ctx context.Context, id agent.ID, topic Topics) Entry {
 	}
 	if e.Gap != NoGap {
 		s.told = e.Gap
+		return e
 	}
+	e.Host = c.hostToScanLocked(s, e.Host)
 	return e
 }
 
@@ -130,12 +134,14 @@ func (c *Catalogue) Entries(ctx context.Context, topic Topics, ids []agent.ID, d
 	for i, id := range ids {
 		slots[i] = c.ask(id, topic, now)
 	}
+	c.awaitFirst(ctx, slots, deadline)
+	rested := time.Now()
 	entries := make([]Entry, len(ids))
 	for i, s := range slots {
 		if _, isCurrent := c.lastOf(s); !isCurrent && ctx.Err() == nil {
-			c.c.Pacer.Rest(ctx, &now)
+			c.c.Pacer.Rest(ctx, &rested)
 		}
-		entries[i] = c.entry(ctx, s)
+		entries[i] = c.show(s, c.entry(ctx, s))
 	}
 	return entries
 }

@@ -253,6 +253,26 @@ func TestWatch(t *testing.T) {
 	})
 }
 
+func TestGet_BeginsWithTheFirstAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		defer w.Watch(func(agent.ID) {})()
+		w.post(1, debian, install("apt"))
+		if e := w.Entries(t.Context(), Software, []agent.ID{1}, time.Now().Add(tick))[0]; e.Gap != Unread {
+			t.Errorf("an arriving inventory has the gap %q", e.Gap)
+		}
+		w.expect(1, Software, "debian apt", NoGap)
+		w.post(1, install("zip"))
+		w.expect(1, Software, "debian apt zip", NoGap)
+		time.Sleep(quietTime)
+		for _, want := range []string{"debian apt", "debian apt zip"} {
+			if got := describe(w.Get(t.Context(), 1, Software).Host); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+	})
+}
+
 func BenchmarkRead_700Packages(b *testing.B) {
 	w := newWorld(b)
 	w.post(1, debian)

@@ -162,6 +162,7 @@ func (c *Catalogue) update(ctx context.Context, s *slot) {
 	e := c.entry(ctx, s)
 	isOwn := c.c.IsOwn(ctx, s.id)
 	c.mu.Lock()
+	s.first.hasArrived = s.first.hasArrived || e.Gap == NoGap
 	s.told = e.Gap
 	if !isOwn { // the agent's row may lag behind its arrival
 		s.told = Elsewhere
