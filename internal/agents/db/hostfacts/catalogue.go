@@ -78,8 +78,16 @@ type slot struct {
 
 	firstChange, lastChange time.Time // since the slot was last announced
 	isSynchronising         bool      // the agent was in doubt at that announcement
-	told                    Gap       // the gap that watchers have seen last
+	told                    condition // as watchers have seen it last
 }
+
+// condition is the part of an Entry that can change without a write to the database.
+type condition struct {
+	gap    Gap
+	isMute bool
+}
+
+func conditionOf(e Entry) condition { return condition{e.Gap, e.IsMute} }
 
 // reading is the content of a database at one moment.
 type reading struct {
@@ -113,14 +121,17 @@ func (c *Catalogue) Get(ctx context.Context, id agent.ID, topic Topics) Entry {
 	e := c.entry(ctx, s)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e.Gap == NoGap && (!isOwn || !s.isQuiet(time.Now(), quietTime)) {
+	isSettled := isOwn && s.isQuiet(time.Now(), quietTime)
+	if e.Gap == NoGap && !isSettled {
 		e.Gap = InDoubt
 	}
+	e.IsMute = e.IsMute && isSettled
 	if e.Gap != NoGap {
-		s.told = e.Gap
-		return e
+		s.told = conditionOf(e)
 	}
-	e.Host = c.hostToScanLocked(s, e.Host)
+	if e.Gap == NoGap || e.IsMute {
+		e.Host = c.hostToScanLocked(s, e.Host)
+	}
 	return e
 }
 
@@ -227,6 +238,7 @@ func (c *Catalogue) withStanding(ctx context.Context, s *slot, r reading) Entry 
 	// The Keeper would take an interrupted check for a failed one. It has timeouts of its own.
 	standing := c.c.Standing(context.WithoutCancel(ctx), s.id, parts)
 	if standing.InDoubt {
+		e.IsMute = standing.IsMute && r.gap == NoGap
 		e.Gap = InDoubt
 	}
 	if r.host != nil && r.gap != InDoubt {

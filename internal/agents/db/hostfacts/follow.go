@@ -163,11 +163,11 @@ func (c *Catalogue) update(ctx context.Context, s *slot) {
 	isOwn := c.c.IsOwn(ctx, s.id)
 	c.mu.Lock()
 	s.first.hasArrived = s.first.hasArrived || e.Gap == NoGap
-	s.told = e.Gap
+	s.told = conditionOf(e)
 	if !isOwn { // the agent's row may lag behind its arrival
-		s.told = Elsewhere
+		s.told = condition{gap: Elsewhere}
 	}
-	s.isSynchronising = e.Gap == InDoubt && e.Host != nil
+	s.isSynchronising = e.Gap == InDoubt && e.Host != nil && !e.IsMute
 	c.mu.Unlock()
 	if s.id != agent.Manager || e.Host != nil {
 		c.announce(s)
@@ -259,7 +259,7 @@ func (c *Catalogue) review(ctx context.Context, s *slot, isWatched bool) {
 		c.noteTopic(s.id, s.topic, inventory.Written)
 	case last.host != nil && !c.c.Databases.Exists(s.id):
 		c.noteTopic(s.id, s.topic, inventory.Deleted)
-	case isWatched && c.withStanding(ctx, s, last).Gap != told:
+	case isWatched && conditionOf(c.withStanding(ctx, s, last)) != told:
 		c.update(ctx, s)
 	}
 }

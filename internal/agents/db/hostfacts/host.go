@@ -112,4 +112,6 @@ type Entry struct {
 	Host *Host // nil if nothing is known; with a gap, the last known facts
 	Gap  Gap
 	AsOf time.Time // when the facts were last known to be current; zero if that is unknown
+	// IsMute means that the facts are InDoubt only because the agent doesn't confirm them. Nodes don't exchange it.
+	IsMute bool
 }

@@ -57,6 +57,7 @@ type syncState struct {
 	rounds     int
 	activeAt   time.Time // the last round or message
 	hasReplied bool      // the module has sent a message since the last round
+	hasSpoken  bool      // the module has sent a message during this recovery
 	parts      map[agenttable.Parts]*partState
 }
 
@@ -103,6 +104,7 @@ func (p *partState) restart(asked question) {
 // note records a message of the synchronisation. part is 0 if it isn't in doubt.
 func (s *syncState) note(part agenttable.Parts, action, args string) {
 	s.activeAt, s.hasReplied = time.Now(), true
+	s.hasSpoken = true
 	if part == 0 {
 		return
 	}

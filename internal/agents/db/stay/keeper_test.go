@@ -66,6 +66,27 @@ func TestHandover_QuickReturn(t *testing.T) {
 	})
 }
 
+func TestStanding_MuteAgent(t *testing.T) {
+	inWorld(t, func(w *world) {
+		expectMute := func(want bool) {
+			t.Helper()
+			if got := w.b.Standing(t.Context(), 1, agenttable.Packages); !got.InDoubt || got.IsMute != want {
+				t.Errorf("got %+v", got)
+			}
+		}
+		w.moveTo(w.a)
+		w.install("bash")
+		w.a.stop()
+		w.moveTo(w.b)
+		expectMute(false)
+		w.pass(10 * time.Second)
+		expectMute(true)
+		w.send(`syscollector_packages integrity_check_global {"id":1,"begin":"a","end":"z","checksum":"c"}`)
+		w.pass(time.Minute)
+		expectMute(false)
+	})
+}
+
 func TestHandover_Late(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.moveTo(w.a)

@@ -16,6 +16,8 @@ const silentTime = 15 * time.Minute
 type Standing struct {
 	InDoubt bool      // the data may be incomplete or outdated
 	AsOf    time.Time // when it was last known to be current; zero if that is unknown
+	// IsMute means that the doubt may last, because the agent ignores the questions about its inventory.
+	IsMute bool
 }
 
 // Standing returns the standing of some parts of an agent's data. Call it before reading them.
@@ -35,12 +37,24 @@ func (k *Keeper) Standing(ctx context.Context, id agent.ID, parts agenttable.Par
 		predatesRecords := keepalive > 0 && keepalive <= k.since
 		return Standing{InDoubt: !predatesRecords && k.c.WasHere(ctx, id) && !k.c.Databases.Exists(id)}
 	case own.Doubt&^own.Disabled&parts != 0:
-		return Standing{InDoubt: true, AsOf: timeOf(own.asOf(parts))}
+		return Standing{InDoubt: true, AsOf: timeOf(own.asOf(parts)), IsMute: !own.hasLeft() && k.isMute(id)}
 	case own.Last == 0: // the stay ended before the node recorded stays
 		return Standing{InDoubt: own.hasLeft()}
 	}
 	mayHaveLeft := !line.Connected && time.Since(timeOf(own.Heard)) < silentTime
 	return Standing{InDoubt: own.hasLeft() || mayHaveLeft && k.isNodeAbsent(ctx), AsOf: timeOf(own.asOf(parts))}
+}
+
+// isMute reports whether a whole round of questions about the inventory has passed without any reply.
+func (k *Keeper) isMute(id agent.ID) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	r := k.recoveries[id]
+	if r == nil || r.isFetching {
+		return false
+	}
+	s := r.syncOf(agenttable.Packages)
+	return s.rounds > 1 && !s.hasSpoken
 }
 
 // Doubt returns the parts of an agent's data that are in doubt.
