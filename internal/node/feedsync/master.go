@@ -15,7 +15,6 @@ import (
 	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -77,8 +76,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		m.mu.Lock()
 		m.peers[s.Name()] = p
 		m.mu.Unlock()
-		awaitIntroduction(ctx, s)
-		if s.PeerHas(feature) {
+		if s.WaitPeerHas(ctx, feature) {
 			m.serve(ctx, p)
 		}
 		<-ctx.Done()
@@ -87,15 +85,6 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		if m.peers[s.Name()] == p {
 			delete(m.peers, s.Name())
 		}
-	}
-}
-
-// awaitIntroduction waits until a worker has named its features, which it does after the master's tasks
-// have started. For a Wazuh worker, it waits until ctx ends.
-func awaitIntroduction(ctx context.Context, s *session.Session) {
-	pause := time.Millisecond
-	for !s.PeerIsTestudo() && lifecycle.Sleep(ctx, pause) {
-		pause = min(2*pause, time.Hour)
 	}
 }
 

@@ -86,6 +86,7 @@ func (n *testNode) connect(worker *testNode, role identity.Role) (disconnect fun
 		if role != "" {
 			e.SetIdentity(&identity.Peer{Role: role})
 		}
+		e.StartsEarly = true
 		pairtest.Of(n.offer)(e)
 	}, pairtest.Of(worker.offer))
 	check.Eventually(n, "the worker follows", func() bool { return worker.Store.view().master != "" && worker.list().Note == "" })

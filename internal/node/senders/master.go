@@ -157,7 +157,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		m.mu.Lock()
 		m.links[s.Name()] = l
 		m.mu.Unlock()
-		if s.PeerHas(feature) && m.damage == nil {
+		if s.WaitPeerHas(ctx, feature) && m.damage == nil {
 			m.keepInSync(ctx, l)
 		}
 		<-ctx.Done()

@@ -55,6 +55,7 @@ func (n *testNode) lead(lease ledger.Lease) *testNode {
 func (n *testNode) connect(w *testNode) (stop func()) {
 	_, _, disconnect := pairtest.Connect(n.t, "w", false, func(e *pairtest.End) {
 		e.SetIdentity(&identity.Peer{Name: "w", Role: identity.Worker})
+		e.StartsEarly = true
 		pairtest.Of(n.Offer)(e)
 	}, pairtest.Of(Worker(w.Node).Offer))
 	synctest.Wait()

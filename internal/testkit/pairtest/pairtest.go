@@ -24,6 +24,9 @@ type End struct {
 	Log *check.Log
 	Mux *session.Mux
 
+	// StartsEarly makes a master start its tasks before the worker has named its features, as a real one may.
+	StartsEarly bool
+
 	works []func(context.Context)
 }
 
@@ -80,16 +83,16 @@ func ConnectAs(t *testing.T, version, worker string, plain bool, asMaster, asWor
 		e.Establish(hello, e.Mux, e.Log.Logger())
 		running.Go(func() { _ = e.Run(context.Background()) })
 	}
+	if m.StartsEarly {
+		m.startTasks()
+	}
 	if !plain {
 		if err := w.Introduce(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for _, e := range []*End{m, w} {
-		for _, work := range e.works {
-			e.Go(work)
-		}
-	}
+	m.startTasks()
+	w.startTasks()
 	stop = sync.OnceFunc(func() {
 		m.Close(nil)
 		w.Close(nil)
@@ -97,6 +100,13 @@ func ConnectAs(t *testing.T, version, worker string, plain bool, asMaster, asWor
 	})
 	t.Cleanup(stop)
 	return m, w, stop
+}
+
+func (e *End) startTasks() {
+	for _, work := range e.works {
+		e.Go(work)
+	}
+	e.works = nil
 }
 
 // SendText sends text to the peer as a chunked transfer and returns the transfer's ID.

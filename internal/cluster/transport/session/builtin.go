@@ -13,6 +13,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/wakeup"
 )
 
 // addBuiltins registers the commands that every session handles
@@ -61,6 +62,12 @@ const (
 func (s *Session) PeerHas(feature string) bool {
 	c := s.peer.Load()
 	return c != nil && c.has(feature)
+}
+
+// WaitPeerHas is like PeerHas, but first waits for the peer's introduction. A master's tasks start
+// before it. A Wazuh worker sends none, so the call then returns false when ctx ends.
+func (s *Session) WaitPeerHas(ctx context.Context, feature string) bool {
+	return wakeup.Wait(ctx, s.introduced) && s.PeerHas(feature)
 }
 
 // PeerRelease returns the release that a Testudo master announced in the introduction. ok
@@ -113,7 +120,9 @@ func (s *Session) setPeer(payload []byte, weAsked bool) error {
 	if err := s.agree(c, weAsked); err != nil {
 		return fmt.Errorf("capabilities: %w", err)
 	}
-	s.peer.Store(&c)
+	if s.peer.Swap(&c) == nil {
+		close(s.introduced)
+	}
 	return nil
 }
 

@@ -82,10 +82,11 @@ type Session struct {
 	refusals    logging.Refusals
 	sealing     sealing
 
-	opened    time.Time
-	lastHeard monotime.Time // when the last complete frame arrived
-	peer      atomic.Pointer[Capabilities]
-	version   atomic.Pointer[string] // the worker's version, if it has changed since the hello
+	opened     time.Time
+	lastHeard  monotime.Time // when the last complete frame arrived
+	peer       atomic.Pointer[Capabilities]
+	introduced chan struct{}          // closed when peer is set
+	version    atomic.Pointer[string] // the worker's version, if it has changed since the hello
 }
 
 // New wraps a connection. Nothing is read before AcceptHello or Run.
@@ -103,6 +104,7 @@ func New(conn net.Conn, cfg Config) *Session {
 		conn:        conn,
 		opened:      cmp.Or(cfg.Opened, time.Now()),
 		log:         cfg.Log,
+		introduced:  make(chan struct{}),
 		inboxBudget: semaphore.NewWeighted(cfg.Limits.QueueBytes),
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
