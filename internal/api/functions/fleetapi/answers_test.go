@@ -124,7 +124,7 @@ func TestCoverage_NamesEveryLimit(t *testing.T) {
 	wantTexts(t, file.String(),
 		"1 agent not scanned (004 host4)", "(005 host5): "+hostfacts.NodeAbsent.String()+" (w1).", "ask again",
 		"in part (001 host1): "+hostfacts.InDoubt.String(), "(002 host2): it has been disconnected", "kernel isn't scanned",
-		"exploited CVEs is missing", "acceptances is broken", "(3 days old)", "ends after 2 rows")
+		"exploited CVEs is missing", "may be a fragment", "acceptances is broken", "(3 days old)", "ends after 2 rows")
 	wantTexts(t, fmt.Sprint(ask(w, CVEs, Query{CVE: "CVE-2024-9999"}).Notes), "may not know")
 
 	w.caller.WhyAlone = "it is alone"

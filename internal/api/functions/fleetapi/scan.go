@@ -13,6 +13,9 @@ import (
 	"testudo/internal/platform/screen"
 )
 
+// fewAdvisories is far below the size of a whole feed, which has thousands for each release.
+const fewAdvisories = 100
+
 // scan applies an inquiry to findings. It reads the findings of a package once for all agents that
 // have the package and the same acceptances.
 type scan struct {
@@ -236,6 +239,9 @@ func (s *scan) describe(c *Coverage) {
 		c.Feeds = append(c.Feeds, Feed{name, info.Published, int(age / day), s.in.cfg.IsOld(info)})
 		for _, lack := range info.Lacks {
 			c.note(string(name) + ": " + lack)
+		}
+		if info.Kind != feed.Exploited && info.Advisories < fewAdvisories {
+			c.note(string(name) + ": The feed is so small that it may be a fragment, and most findings may be missing.")
 		}
 	}
 	if s.in.cursor == nil { // a later page may have seen only some agents
