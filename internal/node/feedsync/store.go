@@ -37,12 +37,8 @@ const (
 // checkEvery is the pause between two looks at the files and the agents' systems.
 const checkEvery = 2 * time.Second
 
-const (
-	offByWazuh   = "Wazuh's own scanner runs on this node, so Testudo's stays off. To switch, turn Wazuh's off in ossec.conf, and set " + config.ScanSetting + " to true."
-	offBySetting = config.ScanSetting + " is false. Set it to true in the master's " + layout.Settings + ", and run 'testudo reload'."
-	offByDefault = "No feed has been imported. Set " + config.ScanSetting + " to true in the master's " + layout.Settings +
-		" and run 'testudo reload', or use 'testudo vulnerabilities import FILE'."
-)
+const offByWazuh = "Wazuh's own scanner runs on this node, so Testudo's stays off. To switch, turn Wazuh's off in ossec.conf, and set " +
+	config.ScanSetting + " to true."
 
 // record is the state beside the files. Without it, the files still work.
 type record struct {
@@ -198,15 +194,20 @@ func (s *Store) applyLocked() {
 
 // whyOffLocked returns "" if the node scans. It reads the files only if the settings allow a scan.
 func (s *Store) whyOffLocked() string {
+	file := "the master's " + layout.Settings
+	if !s.isMaster && s.record.Master == unsupplied {
+		file = "this worker's " + layout.Settings
+	}
 	switch {
 	case s.settings.WazuhScans():
 		return offByWazuh
 	case s.choiceLocked() == off:
-		return offBySetting
+		return config.ScanSetting + " is false. Set it to true in " + file + ", and run 'testudo reload'."
 	}
 	s.openLocked()
 	if s.choiceLocked() != on && len(s.record.Editions) == 0 {
-		return offByDefault
+		return "No feed has been imported. Set " + config.ScanSetting + " to true in " + file +
+			" and run 'testudo reload', or use 'testudo vulnerabilities import FILE'."
 	}
 	return ""
 }
