@@ -14,7 +14,8 @@ import (
 type Record struct {
 	ID agent.ID
 	Presence
-	Groups []string
+	Groups  []string
+	Version string // such as "Wazuh v4.14.7"; empty before its first connection
 }
 
 // Range selects agents by their ids.
@@ -42,11 +43,11 @@ func (a *API) Records(ctx context.Context, of Range) ([]Record, error) {
 		args = append(args, int64(of.Limit))
 	}
 	const columns = "id, name, node_name, connection_status, last_keepalive, " +
-		"(SELECT group_concat(g.name) FROM belongs JOIN `group` g ON g.id = id_group WHERE id_agent = agent.id)"
-	s := query.Statement{SQL: "SELECT " + columns + " FROM agent WHERE " + where + " ORDER BY id", Args: args, Columns: 6}
+		"(SELECT group_concat(g.name) FROM belongs JOIN `group` g ON g.id = id_group WHERE id_agent = agent.id), ifnull(version, '')"
+	s := query.Statement{SQL: "SELECT " + columns + " FROM agent WHERE " + where + " ORDER BY id", Args: args, Columns: 7}
 	var records []Record
 	err := a.cfg.Database.Rows(ctx, s, func(r Row) error {
-		record := Record{ID: agent.ID(r.Int64(0)), Presence: readPresence(r)}
+		record := Record{ID: agent.ID(r.Int64(0)), Presence: readPresence(r), Version: string(r.AppendText(nil, 6))}
 		if !r.Null(5) {
 			record.Groups = strings.Split(string(r.AppendText(nil, 5)), ",")
 		}

@@ -317,3 +317,14 @@ func TestNotes_ExplainFiltersThatMiss(t *testing.T) {
 		t.Errorf("got %q", notes)
 	}
 }
+
+func TestAnswers_SayThatOldAgentsOmitHeldPackages(t *testing.T) {
+	w := newShop(t)
+	for version, want := range map[string]int{"Wazuh v4.8.2": 3, "Wazuh v4.10.0": 0} {
+		w.records[1].Version = version
+		notes := fmt.Sprint(ask(w, Updates, Query{}).Notes, ask(w, Packages, Query{}).Notes, ask(w, PackageAgents, Query{}).Notes)
+		if strings.Count(notes, "on hold") != want {
+			t.Errorf("%s: got %s", version, notes)
+		}
+	}
+}

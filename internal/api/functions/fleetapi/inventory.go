@@ -8,6 +8,7 @@ import (
 	"unique"
 
 	"testudo/internal/agents/db/hostfacts"
+	"testudo/internal/platform/dotted"
 )
 
 // group counts the agents of one row. Several facts can give the same row.
@@ -77,6 +78,15 @@ func whyNoPackages(h *hostfacts.Host) string {
 	return ""
 }
 
+// noteHeldPackages adds a note if an agent leaves out the packages that "apt-mark hold" has pinned.
+func (in *inquiry) noteHeldPackages(h *host) {
+	version, isKnown := dotted.Version(h.record.Version)
+	platform := h.Host.System.Platform
+	if isKnown && version.Compare(dotted.Number{4, 9}) < 0 && (platform == "debian" || platform == "ubuntu") {
+		in.coverage.note("Some agents are older than 4.9, and so don't report deb packages that are on hold.")
+	}
+}
+
 func (f *filter) selectsPackage(p hostfacts.Package) bool {
 	return f.acceptsPackage(&p) && f.mentions(p.Name)
 }
@@ -85,7 +95,10 @@ func listPackages(ctx context.Context, in *inquiry) (*Answer[Package], error) {
 	packages := newGroups(in.selectsPackage, func(p hostfacts.Package) Package {
 		return Package{Name: p.Name, Version: p.Version, Format: p.Format}
 	})
-	err := in.eachCovered(ctx, func(h *host) { packages.add(h, h.Host.Packages) })
+	err := in.eachCovered(ctx, func(h *host) {
+		in.noteHeldPackages(h)
+		packages.add(h, h.Host.Packages)
+	})
 	rows := make([]Package, 0, len(packages.byRow))
 	for row, g := range packages.byRow {
 		row.Agents = g.agents
@@ -99,6 +112,7 @@ func listPackageAgents(ctx context.Context, in *inquiry) (*Answer[AgentPackage],
 		return AgentPackage{Package: p.Name, Version: p.Version, Architecture: p.Architecture, Format: p.Format, Vendor: p.Vendor}
 	})
 	return pageByAgent(ctx, in, func(h *host) (int, func() []AgentPackage) {
+		in.noteHeldPackages(h)
 		return packages.rowsOf(h, h.Host.Packages, func(r *AgentPackage) *Agent { return &r.Agent })
 	})
 }

@@ -82,6 +82,7 @@ func (s *scan) add(h *host) {
 	}
 	h.whyLacking = report.NotScanned
 	h.notes = append(h.notes, report.Notes...)
+	s.in.noteHeldPackages(h)
 	for _, limit := range report.Limits {
 		s.in.coverage.note(limit)
 	}
