@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"encoding/json"
+	"slices"
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions/managerapi"
@@ -88,7 +89,7 @@ func modulesSection(b *base, name string) any {
 		upgrades["wpk_repository"] = set.Repository
 	}
 	modules := []members{{"agent-upgrade": upgrades}, {"task-manager": members{"enabled": "yes"}}}
-	return members{name: append(modules, scannerModules(b)...)}
+	return members{name: slices.Concat(modules, scannerModules(b))}
 }
 
 func yesNo(yes bool) string {

@@ -103,7 +103,10 @@ func (m *Mirror) compareFindings(ctx context.Context, now time.Time, agents []*e
 	group.SetLimit(parallel)
 	for _, e := range agents {
 		group.Go(func() error {
-			if !e.pending.has(findingsAt) || time.Since(began) > findingsTime || m.failureOf(t, nil) != nil {
+			if err := m.failureOf(t, nil); err != nil {
+				return err
+			}
+			if !e.pending.has(findingsAt) || time.Since(began) > findingsTime {
 				return nil
 			}
 			if err := m.writeFindings(ctx, now, e); err != nil {
