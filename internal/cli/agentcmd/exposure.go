@@ -50,8 +50,8 @@ type exposureSource struct {
 	isScanning bool  // the master has answered
 	err        error // ends the questions
 	incomplete int   // agents with notes
-	hasFeeds bool
-	oldestFeed int   // in days
+	hasFeeds   bool
+	oldestFeed int // in days
 }
 
 // lookUp returns one exposure for each agent. They are nil unless the master scans.
