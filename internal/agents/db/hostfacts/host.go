@@ -28,12 +28,13 @@ type System struct {
 	Build          string // os_build
 	DisplayVersion string // os_display_version, such as "22H2"
 	Kernel         string // the release of the running kernel
+	KernelBuild    string // as "uname -v" prints it
 	Architecture   string
 }
 
 // Fields returns all fields, in their order. Nodes exchange them in this order.
-func (s *System) Fields() [9]*string {
-	return [...]*string{&s.Platform, &s.Name, &s.Version, &s.Major, &s.Minor, &s.Build, &s.DisplayVersion, &s.Kernel, &s.Architecture}
+func (s *System) Fields() [10]*string {
+	return [...]*string{&s.Platform, &s.Name, &s.Version, &s.Major, &s.Minor, &s.Build, &s.DisplayVersion, &s.Kernel, &s.KernelBuild, &s.Architecture}
 }
 
 // Package is one installed package. Blank values are empty.

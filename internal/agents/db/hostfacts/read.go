@@ -110,7 +110,7 @@ func (r *reader) text(row *sqlitedb.Stmt, column int) string {
 
 func (r *reader) software() Gap {
 	const systemQuery = `SELECT os_platform, os_name, os_version, os_major, os_minor, os_build, os_display_version,
-		release, architecture FROM sys_osinfo ORDER BY rowid DESC LIMIT 1`
+		release, version, architecture FROM sys_osinfo ORDER BY rowid DESC LIMIT 1`
 	system := &r.host.System
 	r.each(systemQuery, func(row *sqlitedb.Stmt) {
 		for i, field := range system.Fields() {
