@@ -21,6 +21,9 @@ import (
 // localUser is the author for a local program that names none.
 const localUser = "(local)"
 
+// maxOwnAcceptances keeps a user of some agents from filling the file that all users share.
+const maxOwnAcceptances = 1000
+
 func (a *API) acceptanceFunctions() []dapi.Function {
 	change := func(name string) dapi.Function {
 		f := describe(name, readFindings, AcceptAction)
@@ -110,11 +113,27 @@ func (a *API) accept(ctx context.Context, c *dapi.Call, args acceptArgs) (result
 			return nil, err
 		}
 	}
+	if err := a.checkQuota(c, x.Author); err != nil {
+		return nil, err
+	}
 	if x, err = a.cfg.Accepted.Add(ctx, x); err != nil {
 		return nil, withoutQuotes(err)
 	}
 	a.noteChange(c, "accept", args.Author, &x)
 	return data(x)
+}
+
+// checkQuota fails if a user of some agents has maxOwnAcceptances.
+func (a *API) checkQuota(c *dapi.Call, author string) error {
+	if c.Permissions.AllowsAll(AcceptAction, agentResource) && SeesAllFindings(c.Permissions) {
+		return nil
+	}
+	list, _ := a.cfg.Accepted.List() // Add reports a broken file
+	own := slices.DeleteFunc(list.All(), func(x accepted.Acceptance) bool { return x.Author != author })
+	if len(own) >= maxOwnAcceptances {
+		return fault.New(fault.InvalidAcceptance, fmt.Sprintf("you have %d acceptances already, including expired ones; revoke some", len(own)))
+	}
+	return nil
 }
 
 type revokeArgs struct {

@@ -227,6 +227,27 @@ func TestAcceptances_StayWithinTheUsersAgents(t *testing.T) {
 	run("accept", terms+`, "agent": "001"`, fault.NotForWorkers)
 }
 
+func TestAcceptances_UserOfOneGroupCannotFillTheFile(t *testing.T) {
+	w := newShop(t)
+	const terms = `"cve": "CVE-2024-0002", "group": "web", "reason": "unused", "expires": "9000-01-01T00:00:00Z"`
+	lines := make([]string, maxOwnAcceptances-1)
+	for i := range lines {
+		lines[i] = fmt.Sprintf(`{"id": "%d", "author": "ann", %s}`, i, terms)
+	}
+	file := `{"version": 1, "acceptances": [` + strings.Join(lines, ",") + `]}`
+	check.Must(t, w.cfg.Accepted.Home.WriteFile(accepted.Path, []byte(file), 0o660))
+	acceptAs := func(resource string) error {
+		w.logIn(rbac.White, "allow syscollector:read "+resource, "allow "+AcceptAction+" "+resource)
+		_, err := w.call(t.Context(), "accept", []byte("{"+terms+"}"))
+		return err
+	}
+	check.Must(t, acceptAs("agent:group:web"))
+	if err := acceptAs("agent:group:web"); !fault.Has(err, fault.InvalidAcceptance) {
+		t.Errorf("beyond the quota: %v", err)
+	}
+	check.Must(t, acceptAs("agent:id:*"))
+}
+
 // The summaries count with shared bitsets. The list of findings must give the same numbers.
 func TestSummaries_AgreeWithTheFindings(t *testing.T) {
 	var advisories []feedtest.Advisory
