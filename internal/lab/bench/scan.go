@@ -21,7 +21,7 @@ type ScanOptions struct {
 	Agents  int
 	Records int           // in the made-up feed
 	Feed    string        // a real feed of Debian as a zip file; may be ""
-	Turns   int           // pairs of loads on the analysis
+	Turns   int           // rounds of loads on the analysis
 	Time    time.Duration // duration of each load
 	Dir     string        // directory in which the nodes are installed; "" for a temporary one
 

@@ -137,7 +137,7 @@ func (b *scanBench) awaitAlerts(ctx context.Context, cve string) error {
 	return nil
 }
 
-// disturb measures the master's analysis at full load, in turns alone and while it applies a feed. It
+// disturb measures the master's analysis at full load, alone and while a feed is imported and applied. It
 // stops the worker, which would otherwise scan at full speed on the same processors.
 func (b *scanBench) disturb(ctx context.Context) error {
 	master := b.cluster.Master()
@@ -151,33 +151,41 @@ func (b *scanBench) disturb(ctx context.Context) error {
 	}
 	defer func() { _ = target.close() }() // a datagram socket has nothing to flush
 	load := &eventBench{target: target, messages: messages, time: b.o.Time}
-	var rates [2]Samples
-	for turn := range 2 * b.o.Turns {
+	var rates scanRates
+	for range b.o.Turns {
 		if err := waitUntilIdle(ctx, master); err != nil {
 			return err
 		}
-		var run EventRun
-		if turn%2 == 0 {
-			run, err = load.run(ctx, 0, nil)
-		} else {
-			run, err = b.loadDuringFeed(ctx, load)
-		}
-		if err != nil {
+		if err := sampleRate(ctx, load, &rates.alone); err != nil {
 			return err
 		}
-		rates[turn%2] = append(rates[turn%2], run.PerSecond)
+		if err := b.loadDuringFeed(ctx, load, &rates); err != nil {
+			return err
+		}
 	}
-	b.report.Alone, b.report.WithFeed = figure(rates[0]), figure(rates[1])
+	b.report.Alone = figure(rates.alone)
+	b.report.WithImport = figure(rates.withImport)
+	b.report.WithFeed = figure(rates.withFeed)
 	return nil
 }
 
-// loadDuringFeed imports a new edition, and begins a load as soon as the master has installed it.
-func (b *scanBench) loadDuringFeed(ctx context.Context, load *eventBench) (run EventRun, err error) {
+// scanRates holds the events a second of each load.
+type scanRates struct{ alone, withImport, withFeed Samples }
+
+func sampleRate(ctx context.Context, load *eventBench, rates *Samples) error {
+	run, err := load.run(ctx, 0, nil)
+	*rates = append(*rates, run.PerSecond)
+	return err
+}
+
+// loadDuringFeed imports a new edition. One load begins with the import, and another as soon as the master
+// has installed the edition.
+func (b *scanBench) loadDuringFeed(ctx context.Context, load *eventBench, rates *scanRates) error {
 	master := b.cluster.Master()
 	path, writeErr := b.writeEdition(ctx)
 	before, err := readScanStatus(ctx, master)
-	if err := errors.Join(writeErr, err); err != nil {
-		return run, err
+	if err := errors.Join(writeErr, err, waitUntilIdle(ctx, master)); err != nil {
+		return err
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
@@ -185,6 +193,9 @@ func (b *scanBench) loadDuringFeed(ctx context.Context, load *eventBench) (run E
 		return err
 	})
 	g.Go(func() error {
+		if err := sampleRate(ctx, load, &rates.withImport); err != nil {
+			return err
+		}
 		err := poll.Until(ctx, 10*time.Millisecond, func() (bool, error) {
 			s, err := readScanStatus(ctx, master)
 			return !slices.Equal(s.Supply.Feeds, before.Supply.Feeds), err
@@ -192,7 +203,7 @@ func (b *scanBench) loadDuringFeed(ctx context.Context, load *eventBench) (run E
 		if err != nil {
 			return err
 		}
-		if run, err = load.run(ctx, 0, nil); err != nil {
+		if err := sampleRate(ctx, load, &rates.withFeed); err != nil {
 			return err
 		}
 		if after, err := readScanStatus(ctx, master); err != nil || !after.Scans.Applying {
@@ -201,6 +212,5 @@ func (b *scanBench) loadDuringFeed(ctx context.Context, load *eventBench) (run E
 		b.report.Outlasted++
 		return b.awaitScans(ctx, master)
 	})
-	err = g.Wait()
-	return run, err
+	return g.Wait()
 }

@@ -27,10 +27,11 @@ type ScanReport struct {
 	Package    QuestionTime `json:"package"`
 	PackageOff QuestionTime `json:"package_scanning_off"`
 
-	// Events a second that the analysis takes at full load, alone and after a new feed has arrived.
-	Alone     Figure `json:"events_alone"`
-	WithFeed  Figure `json:"events_with_feed"`
-	Outlasted int    `json:"outlasted"` // the turns in which the scans lasted for the whole load
+	// Events a second that the analysis takes at full load: alone, during an import, and after it.
+	Alone      Figure `json:"events_alone"`
+	WithImport Figure `json:"events_with_import"`
+	WithFeed   Figure `json:"events_with_feed"`
+	Outlasted  int    `json:"outlasted"` // the turns in which the scans lasted for the whole load
 }
 
 // ScanStep holds the nodes' costs of one step.
@@ -70,6 +71,11 @@ func (q QuestionTime) row(name string) []string {
 	return []string{name, fmt.Sprintf("%.0fms", q.First), fmt.Sprintf("%.0fms", q.Repeated.Median)}
 }
 
+// compared formats a rate of events, with its difference from r.Alone.
+func (r *ScanReport) compared(rate Figure) string {
+	return fmt.Sprintf("%.0f (%+.0f%%)", rate.Median, 100*(rate.Median/r.Alone.Median-1))
+}
+
 // Table renders the report for a terminal of the given width.
 func (r *ScanReport) Table(width int) string {
 	title := fmt.Sprintf("%d agents of %d packages", r.Agents, hostPackages)
@@ -85,7 +91,7 @@ func (r *ScanReport) Table(width int) string {
 	}, width)
 	return steps + "\n" + imports + "\n" + questions +
 		fmt.Sprintf("%d updates fix %d findings; %d are unfixed. The counts of the made-up CVEs are right.\n", r.Updates, r.Findings.Fixable, r.Findings.Unfixed) +
-		fmt.Sprintf("At full load the analysis takes %.0f events a second alone, and %.0f with a new feed (%+.0f%%).\n",
-			r.Alone.Median, r.WithFeed.Median, 100*(r.WithFeed.Median/r.Alone.Median-1)) +
+		fmt.Sprintf("At full load the analysis takes %.0f events a second alone, %s during an import, and %s during the scans.\n",
+			r.Alone.Median, r.compared(r.WithImport), r.compared(r.WithFeed)) +
 		fmt.Sprintf("The scans lasted for the whole load in %d of %s.\n", r.Outlasted, screen.Plural(r.WithFeed.Samples, "turn"))
 }

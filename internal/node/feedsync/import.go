@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/osthread"
 	"testudo/internal/platform/owned"
 )
 
@@ -38,7 +39,10 @@ func Import(ctx context.Context, node Sender, scratch string, inputs []feed.Inpu
 	if err := owned.Mkdir(compiled, 0o700); err != nil {
 		return nil, err
 	}
-	infos, err := feed.Compile(ctx, compiled, inputs, feed.Options{Previous: previous})
+	var infos []feed.Info
+	osthread.Nice(func() { // the node's analysis may need the processors
+		infos, err = feed.Compile(ctx, compiled, inputs, feed.Options{Previous: previous})
+	})
 	_, isFileError := errors.AsType[*fs.PathError](err)
 	if err != nil && !isFileError && ctx.Err() == nil {
 		err = fault.Wrap(fault.FeedRefused, err.Error(), err)
