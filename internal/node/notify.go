@@ -86,7 +86,7 @@ func unreadableCredentials(cfg *config.Config) []error {
 	if set.Mail.Enabled {
 		files = append(files, set.Mail.CAFile, set.Mail.PasswordFile, set.Mail.OAuthRefreshTokenFile)
 	}
-	if cfg.Indexer.IsUsed() {
+	if cfg.UsesIndexer() {
 		files = append(files, cfg.Indexer.Client.Files()...)
 	}
 	for i := range set.Integrations {

@@ -54,6 +54,12 @@ func (c *Config) IndexesFindings() bool {
 	return c.Vulnerabilities.Index && len(c.Indexer.Client.Hosts) > 0
 }
 
+// UsesIndexer reports whether the settings make the node send anything to the indexer. It can't know of
+// scans that only an import has turned on.
+func (c *Config) UsesIndexer() bool {
+	return c.Indexer.IsUsed() || c.IndexesFindings() && c.Vulnerabilities.Enabled == "true"
+}
+
 // IsUsed reports whether the node sends alerts, archives or the inventory to the indexer.
 func (i *Indexer) IsUsed() bool { return i.Alerts || i.Archives || i.Inventory }
 
@@ -191,9 +197,9 @@ func (c *Config) finishIndexer() (problems []Problem) {
 	for n, path := range client.TLS.CAFiles {
 		client.TLS.CAFiles[n] = c.Abs(path)
 	}
-	if !i.IsUsed() {
+	if !c.UsesIndexer() {
 		r, line := c.place(0, "indexer.hosts")
-		if len(client.Hosts) > 0 && !i.Enabled && c.Vulnerabilities.Enabled != "true" {
+		if len(client.Hosts) > 0 && !i.Enabled {
 			r.warnf(line, "indexer.alerts", "isn't true, so indexer.hosts has no effect on alerts; set it to true, or remove the hosts")
 		}
 		return r.problems

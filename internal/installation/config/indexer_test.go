@@ -86,3 +86,13 @@ func TestIndexer_TakesFindings(t *testing.T) {
 		}
 	}
 }
+
+func TestIndexer_IsCheckedIfItTakesOnlyFindings(t *testing.T) {
+	const scans = "\nvulnerabilities: {enabled: true}"
+	if c, got := loadIndexer(t, "", "indexer: {hosts: ['http://a'], username: u}"+scans); !c.UsesIndexer() || !strings.Contains(got, "sent unencrypted") {
+		t.Errorf("with a plain connection: %q", got)
+	}
+	if _, got := loadIndexer(t, indexerSection, "indexer: {inventory: false}"+scans); strings.Contains(got, "no effect") {
+		t.Errorf("with <indexer>: %q", got)
+	}
+}

@@ -247,7 +247,7 @@ func (d *daemonReader) unusedOnlineServices(global *ossecxml.Element, sections m
 	if !d.config.Runs(ListenerService) {
 		return
 	}
-	if d.config.Indexer.Enabled && !d.config.Indexer.IsUsed() {
+	if d.config.Indexer.Enabled && !d.config.UsesIndexer() {
 		all := sections["indexer"]
 		d.warnf(all[len(all)-1].Line, "indexer", "<indexer> has no effect on the agents of this node, because only wazuh-remoted passes their inventory to wazuh-modulesd; "+
 			"set <enabled> to no, or %s to external", ListenerService.Setting())

@@ -58,7 +58,7 @@ func Certificates(cfg *config.Config) (list []Certificate) {
 			add(port.TLS.ClientCA, "devices can't send syslog", longest)
 		}
 	}
-	if cfg.Indexer.IsUsed() {
+	if cfg.UsesIndexer() {
 		add(cfg.Indexer.Client.TLS.Certificate, "the indexer refuses this node", leaf)
 		for _, file := range cfg.Indexer.Client.TLS.CAFiles {
 			add(file, "the node doesn't trust an indexer that it has signed", longest)

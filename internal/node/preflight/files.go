@@ -211,7 +211,7 @@ func (c *check) database(ctx context.Context) {
 // indexer warns if the node can't read its credentials for the indexer, or lacks the inventory
 // or the groups that the settings name.
 func (c *check) indexer() {
-	if client := opensearch.Options(c.cfg.Indexer.Client); c.cfg.Indexer.IsUsed() && len(client.Hosts) > 0 { // config.Load reports missing hosts
+	if client := opensearch.Options(c.cfg.Indexer.Client); c.cfg.UsesIndexer() && len(client.Hosts) > 0 { // config.Load reports missing hosts
 		if err := client.Check(); err != nil {
 			c.add(config.SeverityWarning, "indexer", layout.Settings, "nothing reaches the indexer: "+err.Error()+". "+opensearch.Remedy(err))
 		}

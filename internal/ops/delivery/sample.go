@@ -114,7 +114,7 @@ func (r *SampleReport) addIndexer(cfg *config.Config, problems []config.Problem,
 			r.Notes = append(r.Notes, p.String())
 		}
 	}
-	if set := &cfg.Indexer; !set.Alerts && (set.IsUsed() || isAsked && len(set.Client.Hosts) == 0) {
+	if set := &cfg.Indexer; !set.Alerts && (cfg.UsesIndexer() || isAsked && len(set.Client.Hosts) == 0) {
 		r.Notes = append(r.Notes, "The node sends no alerts to the indexer, because indexer.alerts isn't true in "+layout.Settings+".")
 	}
 }

@@ -68,7 +68,7 @@ func (x *exam) indexer(context.Context) {
 	case set.Enabled:
 		x.fine("Filebeat is running as process %d, and the node leaves the indexer's alerts to it.", filebeat)
 	}
-	if !set.IsUsed() {
+	if !x.cfg.UsesIndexer() {
 		return
 	}
 	secrets := []string{set.Client.PasswordFile, set.Client.TLS.Key}
