@@ -14,14 +14,14 @@ import (
 
 // TestReport prints which tests this machine skips, and why. Run it with -v.
 func TestReport(t *testing.T) {
+	fmt.Print(report(all, long.Enabled())) // first, because it looks for the recordings from the working directory
+
 	// Defeat the test cache by entering the test binary's directory. The go command builds
 	// in a new directory each time, and reruns a test if a directory that it entered has
 	// changed.
 	program, err := os.Executable()
 	check.Must(t, err)
 	t.Chdir(filepath.Dir(program))
-
-	fmt.Print(report(all, long.Enabled()))
 }
 
 // taggedTests names the tests that a plain "go test" doesn't even compile.
