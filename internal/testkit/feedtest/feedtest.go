@@ -3,6 +3,7 @@ package feedtest
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -15,6 +16,15 @@ import (
 
 // Advisory says that a package has a CVE. Only Package and CVE are required; the default release is Debian 12.
 type Advisory = mockfeed.Advisory
+
+// Padding returns so many advisories about an absent package that answers don't take a release's feed for a fragment.
+func Padding(ecosystem string) []Advisory {
+	advisories := make([]Advisory, 100)
+	for i := range advisories {
+		advisories[i] = Advisory{Ecosystem: ecosystem, Package: "absent", CVE: fmt.Sprint("CVE-2020-", 1000+i)}
+	}
+	return advisories
+}
 
 // OSV returns the path of a zip archive with the advisories.
 func OSV(t testing.TB, advisories ...Advisory) string {

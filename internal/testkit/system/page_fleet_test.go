@@ -54,11 +54,7 @@ func (o *office) addVulnerabilities(t *testing.T, admin *siteUser) {
 	}
 	install(o.db, "libcurl4", "curl", "7.88.1-9")
 	report(o.db, "ports", `"protocol":"tcp","local_ip":"0.0.0.0","local_port":5432,"state":"listening","process":"postgres","inode":1,"item_id":"1"`)
-	advisories := slices.Clone(officeAdvisories)
-	for i := range 200 { // the page warns of a tiny feed
-		ecosystem := []string{"Debian:12", "Ubuntu:24.04:LTS"}[i%2]
-		advisories = append(advisories, feedtest.Advisory{Ecosystem: ecosystem, Package: "absent", CVE: fmt.Sprint("CVE-2020-", 1000+i)})
-	}
+	advisories := slices.Concat(officeAdvisories, feedtest.Padding("Debian:12"), feedtest.Padding("Ubuntu:24.04:LTS"))
 	o.importFeeds(t, feed.Input{Path: feedtest.OSV(t, advisories...)}, feed.Input{Path: feedtest.KEV(t, officeAdvisories...)})
 	o.Wait("the page has all findings and ports", func() bool {
 		return strings.Contains(admin.get(updatesView).text(), "12 in all") && strings.Contains(admin.get("/page/fleet/ports").text(), "postgres")

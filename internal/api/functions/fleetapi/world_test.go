@@ -45,7 +45,7 @@ func newWorld(t testing.TB, advisories ...feedtest.Advisory) *world {
 		Agents: w, Hosts: w, Scanning: &finding.Current{}, IsOld: func(*feed.Info) bool { return false },
 		Accepted: &accepted.File{Home: home, NameOf: func(id agent.ID) (string, bool) { return w.records[id].Name, true }},
 	})
-	w.cfg.Scanning.Use(feedtest.Set(t, advisories...))
+	w.cfg.Scanning.Use(feedtest.Set(t, append(feedtest.Padding("Debian:12"), advisories...)...))
 	w.add("", nil, hostfacts.NotReported) // the manager
 	return w
 }
