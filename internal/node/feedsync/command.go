@@ -29,6 +29,7 @@ const (
 	OpCancel  Op = "cancel"  // deletes an upload
 	OpInstall Op = "install" // installs an upload
 	OpUpdate  Op = "update"  // starts the downloads
+	OpBusy    Op = "busy"    // answers with IsBusy; a worker doesn't pass it on
 )
 
 // Request is a message to a node.
@@ -51,6 +52,7 @@ type Answer struct {
 	Report   Report   `json:"report,omitzero"`
 	Editions Editions `json:"editions,omitempty"`
 	Data     []byte   `json:"data,omitempty"`
+	IsBusy   bool     `json:"busy,omitempty"` // the node's analysis needs the processors
 }
 
 // Status describes one node's feeds. It is the key "vulnerability_feeds" of /status.

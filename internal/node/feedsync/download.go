@@ -149,7 +149,7 @@ func (s *Supplier) compile(ctx context.Context, o origin, inputs []feed.Input, p
 	if err := s.Store.home.MkdirAll(dir, 0o750); err != nil {
 		return err
 	}
-	infos, err := feed.Compile(ctx, s.Store.path(dir), inputs, feed.Options{Previous: previous, Rest: s.Rest})
+	infos, err := feed.Compile(ctx, s.Store.path(dir), inputs, feed.Options{Previous: previous, Rest: s.Pacer.Rest})
 	if err != nil {
 		return err
 	}

@@ -8,11 +8,19 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/installation/fault"
-	"testudo/internal/platform/osthread"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/owned"
+)
+
+// Beside a busy node, an import pauses after each turn of work. A user waits for it, so it gets more
+// than the node's own work in the background.
+const (
+	importTurn  = 40 * time.Millisecond
+	importPause = 7 * importTurn
 )
 
 // Import compiles files in this process, and installs the result on a node. So the node needs neither
@@ -39,10 +47,7 @@ func Import(ctx context.Context, node Sender, scratch string, inputs []feed.Inpu
 	if err := owned.Mkdir(compiled, 0o700); err != nil {
 		return nil, err
 	}
-	var infos []feed.Info
-	osthread.Nice(func() { // the node's analysis may need the processors
-		infos, err = feed.Compile(ctx, compiled, inputs, feed.Options{Previous: previous})
-	})
+	infos, err := feed.Compile(ctx, compiled, inputs, feed.Options{Previous: previous, Rest: node.spare})
 	_, isFileError := errors.AsType[*fs.PathError](err)
 	if err != nil && !isFileError && ctx.Err() == nil {
 		err = fault.Wrap(fault.FeedRefused, err.Error(), err)
@@ -57,6 +62,18 @@ func Import(ctx context.Context, node Sender, scratch string, inputs []feed.Inpu
 	}
 	_, err = node(ctx, Request{Op: OpInstall, Upload: upload, Names: files.names(), Force: force})
 	return infos, err
+}
+
+// spare implements feed.Options.Rest for a process on the node's machine.
+func (send Sender) spare(ctx context.Context, since *time.Time) {
+	if time.Since(*since) < importTurn {
+		return
+	}
+	answer, _ := send(ctx, Request{Op: OpBusy}) // a stopped node refuses it
+	if answer.IsBusy {
+		lifecycle.Sleep(ctx, importPause)
+	}
+	*since = time.Now()
 }
 
 // directory is a command's end of copyFiles.

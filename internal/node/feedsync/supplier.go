@@ -13,6 +13,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/download"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/pace"
 	"testudo/internal/platform/status"
 )
 
@@ -23,10 +24,10 @@ const firstRetry, lastRetry = time.Minute, 6 * time.Hour
 // worker it is idle, unless the master supplies no feeds.
 type Supplier struct {
 	Store     *Store
-	Systems   func(context.Context) ([]System, error)     // the systems of the agents; it must be cheap
-	Transport http.RoundTripper                           // may be nil
-	Rest      func(ctx context.Context, since *time.Time) // paces the compiler
-	Health    *status.Board                               // a scope of its own
+	Systems   func(context.Context) ([]System, error) // the systems of the agents; it must be cheap
+	Transport http.RoundTripper                       // may be nil
+	Pacer     *pace.Pacer                             // paces the compiler
+	Health    *status.Board                           // a scope of its own
 
 	maxSilence time.Duration // of a server; zero means defaultSilence
 
@@ -229,6 +230,8 @@ func (s *Supplier) update(ctx context.Context, force bool) error {
 // handle answers an operator's request for this node alone.
 func (s *Supplier) handle(ctx context.Context, r Request) (Answer, error) {
 	switch r.Op {
+	case OpBusy:
+		return Answer{IsBusy: s.Pacer.IsBusy()}, nil
 	case OpUpdate:
 		return Answer{}, s.update(ctx, r.Force)
 	case OpList:

@@ -52,6 +52,7 @@ func (w *Worker) answerMaster(ctx context.Context, r Request) (Answer, error) {
 func (w *Worker) Handle(ctx context.Context, r Request) (Answer, error) {
 	var note string
 	switch {
+	case r.Op == OpBusy:
 	case w.store.view().isSupplier:
 		note = "These feeds serve only this worker, because its master runs Wazuh's scanner, Wazuh or an older Testudo."
 	case r.Op == OpList && w.link.Master() == nil:

@@ -18,6 +18,9 @@ import (
 const spreadTime = time.Minute
 
 func (t Target) askFeeds(ctx context.Context, r feedsync.Request) (feedsync.Answer, error) {
+	if r.Op == feedsync.OpBusy && t.IsRemote() { // the command has its own processors
+		return feedsync.Answer{}, nil
+	}
 	answer, err := Send(ctx, t.Client, feedsync.Command, r)
 	return answer, t.Advise(err)
 }

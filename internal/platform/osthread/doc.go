@@ -1,2 +1,2 @@
-// Package osthread gives a goroutine a thread whose user, namespaces or priority it may change. It needs Linux.
+// Package osthread gives a goroutine a thread whose user or namespaces it may change. It needs Linux.
 package osthread

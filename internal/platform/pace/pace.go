@@ -50,20 +50,20 @@ func (p *Pacer) Rest(ctx context.Context, since *time.Time) {
 	*since = time.Now()
 }
 
+// IsBusy reports whether the analysis can spare less than half a processor. It needs a call every second.
+func (p *Pacer) IsBusy() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	processors := float64(runtime.GOMAXPROCS(0))
+	return p.Analysis != nil && p.shareLocked(time.Now(), processors)*processors < 0.5
+}
+
 // pay returns how long a goroutine must pause for its work.
 func (p *Pacer) pay(now time.Time, work time.Duration) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	processors := float64(runtime.GOMAXPROCS(0))
-	switch age := now.Sub(p.watched); {
-	case age > 20*window: // nothing has asked for a while, so the last figures are stale
-		p.watched, p.worked, p.load = now, p.Analysis(), 0
-	case age >= window, age >= window/20 && p.load == 0: // notice a busy analysis early
-		worked := p.Analysis()
-		p.load = max(p.load*0.8, float64(worked-p.worked)/float64(age)/processors) // it rises at once, and falls slowly
-		p.watched, p.worked = now, worked
-	}
-	share := max(1-spared*p.load, leastShare)
+	share := p.shareLocked(now, processors)
 	if share > 0.9 {
 		return 0
 	}
@@ -72,4 +72,17 @@ func (p *Pacer) pay(now time.Time, work time.Duration) time.Duration {
 	}
 	p.paidUntil = p.paidUntil.Add(time.Duration(float64(work) / share / processors))
 	return p.paidUntil.Sub(now)
+}
+
+// shareLocked returns the share of the processors that the analysis can spare.
+func (p *Pacer) shareLocked(now time.Time, processors float64) float64 {
+	switch age := now.Sub(p.watched); {
+	case age > 20*window: // nothing has asked for a while, so the last figures are stale
+		p.watched, p.worked, p.load = now, p.Analysis(), 0
+	case age >= window, age >= window/20 && p.load == 0: // notice a busy analysis early
+		worked := p.Analysis()
+		p.load = max(p.load*0.8, float64(worked-p.worked)/float64(age)/processors) // it rises at once, and falls slowly
+		p.watched, p.worked = now, worked
+	}
+	return max(1-spared*p.load, leastShare)
 }

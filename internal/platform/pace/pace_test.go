@@ -21,6 +21,9 @@ func TestPacer_TakesWhatTheAnalysisCanSpare(t *testing.T) {
 			if share := float64(turns*turn) / float64(time.Since(start)); share < 0.99*want || share > 1.05*want {
 				t.Errorf("beside a load of %v, the work gets %v, want %v", load, share, want)
 			}
+			if isBorderline := want == 0.5; !isBorderline && p.IsBusy() != (want < 0.5) {
+				t.Errorf("beside a load of %v, IsBusy is %v", load, p.IsBusy())
+			}
 		}
 	})
 }
