@@ -72,12 +72,18 @@ func TestPace_BoundsALeavingAgent(t *testing.T) {
 	sending.Go(func() { _, _ = c.conn.Write(bytes.Repeat(frame, 2*maxLeaving/len(frame))) }) // Close may end it
 	defer sending.Wait()
 	defer c.conn.Close()
+	read := 0
+	for read < maxLeaving-readSize { // each event renews the timeout, because all of them take long under the race detector
+		next(t, n.events)
+		read += len(frame)
+	}
 	for paced := 0; paced < 2; {
 		if next(t, n.controls) == "paced" {
 			paced++
 		}
 	}
-	if read := len(n.events) * len(frame); read < maxLeaving-readSize || read > maxLeaving+3*readSize {
+	read += len(n.events) * len(frame)
+	if read > maxLeaving+3*readSize {
 		t.Errorf("%d bytes were read", read)
 	}
 }
