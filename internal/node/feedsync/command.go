@@ -17,7 +17,7 @@ var nodeCommand = operator.Command[Request, Answer]{Name: "t_feed_node"}
 
 const feature = "feeds"
 
-// Op says what a Request asks for.
+// Op is the operation of a Request.
 type Op string
 
 // The operations. Only OpList is open to readers and to restricted workers.

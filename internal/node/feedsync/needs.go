@@ -72,7 +72,7 @@ func (n needs) used(kind feed.Kind, files Editions) Editions {
 	})
 }
 
-// missing returns the needed feeds without any file, and those that have lost a used one.
+// missing returns the needed feeds that have no file, or have lost the file for an agent's release.
 func (n needs) missing(v *view) []feed.Kind {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(n)), func(kind feed.Kind) bool {
 		return len(v.present.ofKind(kind)) > 0 && len(n.used(kind, v.lost)) == 0

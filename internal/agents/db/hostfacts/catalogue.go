@@ -111,7 +111,7 @@ func New(c Config) *Catalogue {
 
 // Get returns an agent's current facts of one topic. It reads the agent's database if they have changed.
 // They are also InDoubt during a burst of changes, such as an upgrade of packages, and after the agent has left.
-// Get is for the watcher: its first complete facts of an agent are those that Entries has returned first.
+// For an agent's first scan, Get returns the facts that Entries showed first, so later changes raise alerts.
 func (c *Catalogue) Get(ctx context.Context, id agent.ID, topic Topics) Entry {
 	s := &slot{id: id, topic: topic, changes: 1}
 	isOwn := c.c.IsOwn(ctx, id)

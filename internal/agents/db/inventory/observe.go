@@ -12,7 +12,7 @@ import (
 
 // This file serves a cache of all agents' data: it announces changes, and reads closed files cheaply.
 
-// Effect says what has happened to some parts of an agent's data.
+// Effect is the kind of a change to some parts of an agent's data.
 type Effect uint8
 
 // The effects.
@@ -22,7 +22,7 @@ const (
 	Deleted                // the database is gone
 )
 
-// Observer is told of each change to agents' data. A Peek that starts afterwards sees the change.
+// Observer is called for each change to agents' data. A Peek that starts afterwards sees the change.
 // An Observer must be fast, and must not call the Store.
 type Observer func(agent.ID, agenttable.Parts, Effect)
 
