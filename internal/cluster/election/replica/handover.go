@@ -183,7 +183,8 @@ func (r *Replica) leave(ctx context.Context) {
 	for ctx.Err() == nil {
 		servers := in.servers()
 		self, _ := findServer(servers, withID(in.id.serverID()))
-		if leader, ok := in.leader(); ok && leader.ID != self.ID && (len(servers) > 2 || !self.Voter) {
+		isNeeded := self.Voter && len(votersOf(servers)) < fewestVoters
+		if leader, ok := in.leader(); ok && leader.ID != self.ID && !isNeeded {
 			return
 		}
 		<-ticker.C

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"testudo/internal/cluster/election/replica/content"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/testkit/check"
@@ -214,6 +216,25 @@ func TestHandOver_SecondOfTwoGetsTheContentsOfCommitsUnderWay(t *testing.T) {
 			t.Error("b votes, but lacks an acknowledged file")
 		}
 		lease.l.turn.release()
+	})
+}
+
+// A master that stops while a third member joins is one of only two voters after its hand-over.
+func TestHandOver_StoppingMasterWaitsForTheThirdVoter(t *testing.T) {
+	formed(t, three, func(t *testing.T, c *cluster) {
+		a, lease := c.master()
+		check.Must(t, lease.l.acquire(t.Context(), lease.l.turn))
+		for _, s := range lease.l.standbys() {
+			check.Must(t, lease.l.changeMembers(func(r *raft.Raft) { r.DemoteVoter(s.ID, 0, writeTimeout) }))
+		}
+		c.isolate("c", true)
+		lease.l.turn.release()
+
+		time.AfterFunc(100*time.Millisecond, func() { c.isolate("c", false) })
+		a.stop()
+		next, lease := c.master("b")
+		c.awaitVoters(next, three...)
+		c.put(lease, "1")
 	})
 }
 
