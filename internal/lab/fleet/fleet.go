@@ -317,7 +317,7 @@ func (f *Fleet) Close() error {
 		errs = append(errs, os.RemoveAll(f.dir))
 	} else {
 		for _, n := range f.processes() {
-			errs = append(errs, os.RemoveAll(n.Home), removeFile(n.outputPath()))
+			errs = append(errs, os.RemoveAll(n.Home), removeFile(n.OutputPath()))
 		}
 	}
 	return errors.Join(errs...)

@@ -73,7 +73,7 @@ func (n *Node) Start() error {
 	if err := n.fleet.life.Err(); err != nil {
 		return fmt.Errorf("start %s: %w", n.Name, err)
 	}
-	output, err := os.OpenFile(n.outputPath(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	output, err := os.OpenFile(n.OutputPath(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", n.Name, err)
 	}
@@ -154,7 +154,8 @@ func environment() []string {
 	return append(env, feedsync.OfflineVariable+"=1")
 }
 
-func (n *Node) outputPath() string { return filepath.Join(n.fleet.dir, n.Name+".out") }
+// OutputPath returns the file with the standard output and error of all of the node's runs.
+func (n *Node) OutputPath() string { return filepath.Join(n.fleet.dir, n.Name+".out") }
 
 func (n *Node) current() *process {
 	n.mu.Lock()
@@ -278,7 +279,7 @@ func exitError(p *process) error {
 // tail returns the end of the node's output, formatted as the suffix of an error
 // message.
 func (n *Node) tail() string {
-	file, err := os.Open(n.outputPath())
+	file, err := os.Open(n.OutputPath())
 	if err != nil {
 		return ""
 	}

@@ -244,9 +244,8 @@ func TestDashboard_Restart(t *testing.T) {
 func TestDashboard_UUIDSurvivesFailover(t *testing.T) {
 	t.Parallel()
 	const file = "api/configuration/security/installation_uid"
-	c := apitest.Start(t, apitest.Options{Newest: true, FewRules: true, Eligible: 3, Prepare: func(n *apitest.Node) { n.Write(file, "id-of-"+n.Name) }})
+	c := startElectionWith(t, apitest.Options{Newest: true, Eligible: 3, Prepare: func(n *apitest.Node) { n.Write(file, "id-of-"+n.Name) }})
 	d := newDashboard(c.Nodes[1])
-	c.Wait("all nodes vote", func() bool { return strings.Count(c.Master().Log(), "votes from now on") == 2 })
 	c.Master().Stop()
 	for _, n := range c.Nodes[1:] {
 		d.URL, d.HTTP = n.URL, n.Client().HTTP

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,7 +13,6 @@ import (
 
 	"testudo/api/client"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/layout"
 	"testudo/internal/installation/reserve"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
@@ -97,8 +95,7 @@ func TestFull_VolumesRecoverThroughOneSetting(t *testing.T) {
 // them the node has stored at least.
 func sellUntilFull(t *testing.T, n *fleet.Node) (read int) {
 	const maxInSocket = 64 // far more than the sender's buffer holds
-	conn, err := net.Dial("unixgram", filepath.Join(n.Home, layout.EventSocket))
-	check.Must(t, err)
+	conn := dialEvents(t, n.Home)
 	sent := 0
 	var sending sync.WaitGroup
 	sending.Go(func() {

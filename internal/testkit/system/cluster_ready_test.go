@@ -2,12 +2,10 @@ package system
 
 import (
 	"net"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
 )
@@ -28,7 +26,6 @@ func TestReady_FromJoinToRevocation(t *testing.T) {
 	master, worker := f.Master(), f.Workers()[0]
 	put(t, master, "etc/rules/shop.xml", `<group name="shop,"><rule id="109001" level="9"><match>order failed</match><description>Order</description></rule></group>`)
 	check.Must(t, worker.Start())
-	check.Eventually(t, "the event socket", func() bool { return canDial("unixgram", filepath.Join(worker.Home, layout.EventSocket)) })
 	sendEvent(t, worker, "1:shop:order failed early")
 	check.Must(t, master.Start())
 	check.Must(t, worker.WaitReady(within(t, time.Minute)))

@@ -37,7 +37,6 @@ func TestFailover_NewMasterTakesOverHAProxy(t *testing.T) {
 		s.User, s.Password, s.AgentPort = n.Name, "sesame", 1514
 		cfg.Cluster.HAProxy = s
 	}})
-	c.waitMembers(c.Nodes[0], 3)
 	first := c.master(c.Nodes...)
 	first.Stop()
 	second := c.master(c.others(first)...)

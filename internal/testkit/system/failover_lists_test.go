@@ -3,7 +3,6 @@ package system
 import (
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -15,7 +14,6 @@ import (
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
-	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/mmdbtest"
 )
 
@@ -35,7 +33,6 @@ func TestFailover_CountriesAndNetworks(t *testing.T) {
 		n.Replace(config.ConfPath, "</ruleset>", "<list>etc/lists/from-url/blocked</list></ruleset>")
 		n.Write("etc/rules/blocked.xml", blockedRule)
 	}})
-	c.waitMembers(c.Nodes[0], 2)
 	master := c.master(c.Nodes[:2]...)
 	next, worker := c.others(master)[0], c.Nodes[2]
 	waitStatus := func(n *apitest.Node, text string) {
@@ -45,8 +42,7 @@ func TestFailover_CountriesAndNetworks(t *testing.T) {
 		})
 	}
 	waitAlert := func(n *apitest.Node, address string) {
-		conn, err := net.Dial("unixgram", n.Path(layout.EventSocket))
-		check.Must(t, err)
+		conn := dialEvents(t, n.Home)
 		defer conn.Close()
 		c.Wait("an alert about "+address, func() bool {
 			fmt.Fprintf(conn, `1:app:{"srcip":%q}`, address)

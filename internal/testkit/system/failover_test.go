@@ -98,7 +98,6 @@ func TestFailover_ReplicatesKeysWithoutEnrolment(t *testing.T) {
 	t.Parallel()
 	disable := func(_ *apitest.Node, c *config.Config) { c.Auth.Disabled = true }
 	c := startElectionWith(t, apitest.Options{Eligible: 3, Configure: disable})
-	c.waitMembers(c.Nodes[0], 3)
 	old := c.master(c.Nodes...)
 	old.Append(layout.Keys, "001 by-hand any "+strings.Repeat("a", 64)+"\n")
 	c.waitKey("by-hand", c.Nodes...)

@@ -41,7 +41,6 @@ func TestFailover_KeepsTheVersion(t *testing.T) {
 func TestFailover_KeepsTheVersionOfANewCluster(t *testing.T) {
 	t.Parallel()
 	c := startElectionWith(t, apitest.Options{Eligible: 3, Newest: true})
-	c.waitMembers(c.Nodes[0], 3)
 	first := c.master(c.Nodes...)
 	first.Stop()
 	master := c.master(c.others(first)...)

@@ -22,20 +22,21 @@ type electionCluster struct {
 	t *testing.T
 }
 
-// startElectionWith starts a cluster with few rules.
+// startElectionWith starts a cluster with few rules. It waits for the master-eligible nodes to join the
+// election, because they are ready for agents before that.
 func startElectionWith(t *testing.T, o apitest.Options) electionCluster {
 	o.FewRules = true
-	return electionCluster{apitest.Start(t, o), t}
+	c := electionCluster{apitest.Start(t, o), t}
+	if o.Eligible > 0 {
+		c.waitMembers(c.Nodes[0], o.Eligible)
+	}
+	return c
 }
 
 // startElection starts a cluster with the given number of master-eligible nodes, which come first
 // in Nodes, and waits for them to join.
 func startElection(t *testing.T, eligible int) electionCluster {
-	c := startElectionWith(t, apitest.Options{Eligible: eligible})
-	if eligible > 0 {
-		c.waitMembers(c.Nodes[0], eligible)
-	}
-	return c
+	return startElectionWith(t, apitest.Options{Eligible: eligible})
 }
 
 func (c electionCluster) try(n *apitest.Node, r failover.Request) (failover.Report, error) {

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -43,6 +44,9 @@ func newCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
+		for _, n := range f.Nodes() {
+			checkNoCrash(t, n)
+		}
 		if err := f.Close(); err != nil {
 			t.Error(err)
 		}
@@ -54,6 +58,18 @@ func newCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 		long.SampleRuleset(t, n.Home)
 	}
 	return f
+}
+
+var crashReport = regexp.MustCompile(`(?m)^(panic|fatal error): (.*\n){1,40}`)
+
+// checkNoCrash fails the test if any run of a node has panicked. A test that restarts its nodes
+// wouldn't notice that, and others would only report a refused connection.
+func checkNoCrash(t *testing.T, n *fleet.Node) {
+	t.Helper()
+	output, _ := os.ReadFile(n.OutputPath()) // missing if the node has never run
+	if report := crashReport.Find(output); report != nil {
+		t.Errorf("%s has crashed:\n%s", n.Name, report)
+	}
 }
 
 // startCluster starts a cluster and waits until all nodes are ready.

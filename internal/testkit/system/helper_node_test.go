@@ -110,12 +110,25 @@ func metricOf(ctx context.Context, n *fleet.Node, name string) float64 {
 	return value
 }
 
+// dialEvents connects to a home's event socket. It waits, because a node opens the socket only when its
+// rules are loaded, which can be after it has rejoined the cluster.
+func dialEvents(t *testing.T, home string) (conn net.Conn) {
+	t.Helper()
+	check.Within(t, patience, func() string {
+		var err error
+		if conn, err = net.Dial("unixgram", filepath.Join(home, layout.EventSocket)); err != nil {
+			return err.Error()
+		}
+		return ""
+	})
+	return conn
+}
+
 // sendEvent writes an event, such as "1:app:text", to a node's event socket.
 func sendEvent(t *testing.T, n *fleet.Node, event string) {
 	t.Helper()
-	conn, err := net.Dial("unixgram", filepath.Join(n.Home, layout.EventSocket))
-	check.Must(t, err)
+	conn := dialEvents(t, n.Home)
 	defer conn.Close()
-	_, err = io.WriteString(conn, event)
+	_, err := io.WriteString(conn, event)
 	check.Must(t, err)
 }

@@ -2,14 +2,12 @@ package system
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
 )
@@ -37,8 +35,7 @@ func TestKill_DuringASlowEvent(t *testing.T) {
 	put(t, n, "etc/rules/jobs.yml", unapprovedJobs)
 	put(t, n, "etc/rules/twice.xml", fmt.Sprintf(rule, `(\w+).*again\1`))
 	start(t, f)
-	conn, err := net.Dial("unixgram", filepath.Join(n.Home, layout.EventSocket))
-	check.Must(t, err)
+	conn := dialEvents(t, n.Home)
 	defer conn.Close()
 	send := func(agent int, log string) {
 		_, err := fmt.Fprintf(conn, "1:[%03d] (h) any->/log:Dec 18 21:00:00 h jobs: %s", agent, log)

@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -24,8 +23,8 @@ import (
 // and the local socket.
 func TestSources_AcrossAFailover(t *testing.T) {
 	t.Parallel()
-	c := apitest.Start(t, apitest.Options{
-		Eligible: 3, FewRules: true,
+	c := startElectionWith(t, apitest.Options{
+		Eligible: 3,
 		Prepare: func(n *apitest.Node) {
 			withAgents(2)(n)
 			n.Write("etc/rules/door.xml", `<group name="door,"><rule id="100900" level="12"><match>door forced</match><description>Forced.</description></rule></group>`)
@@ -115,8 +114,7 @@ func TestSources_SilenceAfterARestart(t *testing.T) {
 // queueEvents writes a message to a node's socket for events, several times.
 func queueEvents(t *testing.T, n *apitest.Node, times int, message string) {
 	t.Helper()
-	conn, err := net.Dial("unixgram", n.Path(layout.EventSocket))
-	check.Must(t, err)
+	conn := dialEvents(t, n.Home)
 	defer conn.Close()
 	for range times {
 		_, err := fmt.Fprint(conn, message)
