@@ -8,8 +8,8 @@ import (
 	"testudo/internal/platform/handover"
 )
 
-// leaveTime is how long agents get to disconnect after being asked to reconnect. Agents
-// older than Wazuh 4.3 ignore the request and are disconnected after this time.
+// leaveTime is how long a stopping listener waits for a connection that hasn't authenticated.
+// Agents get dismissPatience.
 const leaveTime = time.Second
 
 // stopBatches limits the batches at a stop, so that asking all agents takes at most 5 s.
@@ -49,9 +49,6 @@ func (l *Listener) stop() {
 	case <-patience.C:
 	}
 	l.pending.closeIdle(time.Now())
-	for _, c := range l.connections() {
-		c.closeWriteWhenRead()
-	}
 	patience.Reset(l.c.StopTimeout)
 	select {
 	case <-ended:

@@ -88,6 +88,22 @@ func TestTurnAway_OldAgentSeesTheEnd(t *testing.T) {
 	}
 }
 
+// nginx closes both halves of a connection when the node closes one, and drops the events that a
+// slow agent still sends.
+func TestStop_WaitsForASlowAgent(t *testing.T) {
+	t.Parallel()
+	n := start(t, threeKeys, nil)
+	c := n.dial("tcp", threeKeys)
+	c.startUp()
+	began := time.Now()
+	go n.stop()
+	c.expect("#!-force_reconnect")
+	c.expectClosed()
+	if waited := time.Since(began); waited < dismissPatience {
+		t.Errorf("the listener closed its half after %v", waited)
+	}
+}
+
 func TestTurnAway_InBatches(t *testing.T) {
 	t.Parallel()
 	var keys strings.Builder
