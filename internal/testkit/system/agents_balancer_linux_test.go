@@ -105,7 +105,7 @@ func enableArchives(n *fleet.Node) error {
 // nodes. One node is killed and another restarted. Every sent event must be in exactly
 // one archive, except for those sent just before a connection broke.
 func TestLine_ThroughLoadBalancer(t *testing.T) {
-	t.Parallel()
+	takeTurns(t)
 	balance := startNginx
 	if _, err := need.Nginx.Find(); err != nil {
 		t.Logf("%v; the test has a balancer of its own", err)
