@@ -20,6 +20,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/status/export"
@@ -203,7 +204,10 @@ func TestReady_BrokenRuleset(t *testing.T) {
 	<-connected
 	setRules(t, c, goodRules)
 	awaitReady(t, n)
-	check.Eventually(t, "the event that waited raises an alert", func() bool { return statusOf(t, n).Analysis.Events.Alerts == 1 })
+	// The ruleset has alerts of its own if it was broken for some seconds.
+	check.Eventually(t, "the event that waited raises an alert", func() bool {
+		return strings.Count(contentOf(c, layout.AlertsJSON), `"full_log":"alarm"`) == 1
+	})
 	if daemon() != managerapi.Running || len(n.health.All()) > 0 {
 		t.Errorf("daemon %s, conditions %+v", daemon(), n.health.All())
 	}

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -61,7 +62,9 @@ func TestNotifications_ReachAllDestinations(t *testing.T) {
 			t.Fatalf("the syslog server got %q: %v", buffer[:size], err)
 		}
 		check.Eventually(t, "the mail is sent", func() bool {
-			return metricValues(n)[`notification_alerts_total{destination="mail ops",result="delivered"}`] == "1"
+			// The webhook's outage is mailed too, if it lasts for some seconds.
+			delivered, _ := strconv.Atoi(metricValues(n)[`notification_alerts_total{destination="mail ops",result="delivered"}`])
+			return delivered > 0 && strings.Contains(contentOf(c, "mailbox"), text)
 		})
 	}
 
