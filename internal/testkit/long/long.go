@@ -1,13 +1,16 @@
 // Package long lets a slow test run a small sample by default, and in full with
-// TESTUDO_LONG=1. .ci/run sets the variable for a second pass over the packages that import
-// this one.
+// TESTUDO_LONG=1. CONTRIBUTING.md says which of them .ci/run runs in full.
 package long
 
 import (
+	"errors"
 	"flag"
+	"fmt"
 	"os"
+	"regexp"
 	"runtime"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -19,9 +22,29 @@ func Enabled() bool { return os.Getenv("TESTUDO_LONG") == "1" }
 // more than ten CPU seconds, or waits for minutes. The reason says what makes the test long.
 func Only(t testing.TB, reason string) {
 	t.Helper()
-	if !Enabled() && os.Getenv("TESTUDO_LONG") != "sample" {
-		t.Skip("runs only with TESTUDO_LONG=1: " + reason)
+	if Enabled() || os.Getenv("TESTUDO_LONG") == "sample" {
+		return
 	}
+	if err := listSkipped(t.Name()); err != nil {
+		t.Fatal(err)
+	}
+	t.Skip("runs only with TESTUDO_LONG=1: " + reason)
+}
+
+// listSkipped appends a pattern for -run that selects the test to the file that TESTUDO_SKIPPED
+// names, if any. With that list, .ci/run runs the skipped tests without repeating the others.
+func listSkipped(test string) error {
+	path := os.Getenv("TESTUDO_SKIPPED")
+	if path == "" {
+		return nil
+	}
+	list, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return fmt.Errorf("TESTUDO_SKIPPED: %w", err)
+	}
+	levels := strings.ReplaceAll(regexp.QuoteMeta(test), "/", "$/^")
+	_, err = fmt.Fprintf(list, "^%s$\n", levels)
+	return errors.Join(err, list.Close())
 }
 
 // Pick returns its argument whole with TESTUDO_LONG=1, and otherwise its argument sample.
