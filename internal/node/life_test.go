@@ -19,6 +19,7 @@ import (
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -44,6 +45,7 @@ func (s site) home(name string, role config.Role) *config.Config {
 		Master: here, Bind: here, EnrolBind: here, AgentBind: here,
 	}, false)
 	s.must(err)
+	long.SampleRuleset(s.T, dir)
 	c, problems := config.Load(config.LoadOptions{Home: dir})
 	if len(problems) > 0 {
 		s.Fatal(problems)
