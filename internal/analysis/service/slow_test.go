@@ -92,7 +92,8 @@ func TestSlowEvents_AreBoundedAndKeepTheirOrder(t *testing.T) {
 		}
 	}
 	s.Resume(t.Context())
-	check.Poll(time.Minute, time.Millisecond, func() bool {
+	const patience = 8 * time.Minute // the searches take 20 CPU seconds under the race detector
+	check.Poll(patience, time.Millisecond, func() bool {
 		defer s.pause()()
 		if n := len(s.workers[0].slow); n > maxSlow {
 			t.Errorf("%d slow events", n)

@@ -4,9 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/testkit/check"
@@ -18,13 +21,27 @@ func (c *client) writeUntilBlocked() (sent int) {
 	c.t.Helper()
 	text := noise(20000)
 	for ; ; sent++ {
-		if err := c.conn.SetWriteDeadline(time.Now().Add(2 * submitTimeout)); err != nil {
-			c.t.Fatal(err)
-		}
-		if _, err := c.conn.Write(c.framed(c.sealed(fmt.Sprintf("1:a:%d %s", sent, text)))); err != nil {
-			return sent
+		frame := c.framed(c.sealed(fmt.Sprintf("1:a:%d %s", sent, text)))
+		for len(frame) > 0 {
+			check.Must(c.t, c.conn.SetWriteDeadline(time.Now().Add(2*submitTimeout)))
+			n, err := c.conn.Write(frame)
+			frame = frame[n:]
+			if !errors.Is(err, os.ErrDeadlineExceeded) {
+				check.Must(c.t, err)
+			} else if c.unsentBytes() > 0 { // on a busy machine, the deadline can pass before the write begins
+				return sent
+			}
 		}
 	}
+}
+
+// unsentBytes returns the length of the connection's send queue.
+func (c *client) unsentBytes() (bytes int) {
+	raw, err := c.conn.(*net.TCPConn).SyscallConn()
+	check.Must(c.t, err)
+	check.Must(c.t, raw.Control(func(fd uintptr) { bytes, err = unix.IoctlGetInt(int(fd), unix.TIOCOUTQ) }))
+	check.Must(c.t, err)
+	return bytes
 }
 
 // TestClaim_PreviousConnectionIsThrottled reconnects an agent while the analysis engine
