@@ -38,7 +38,7 @@ func listSkipped(test string) error {
 	if path == "" {
 		return nil
 	}
-	list, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	list, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600) //nolint:gosec // the developer names the file
 	if err != nil {
 		return fmt.Errorf("TESTUDO_SKIPPED: %w", err)
 	}
