@@ -204,7 +204,7 @@ func TestReady_BrokenRuleset(t *testing.T) {
 	<-connected
 	setRules(t, c, goodRules)
 	awaitReady(t, n)
-	// The ruleset has alerts of its own if it was broken for some seconds.
+	// Count only this event's alert: after some seconds, the broken ruleset also raises a health alert.
 	check.Eventually(t, "the event that waited raises an alert", func() bool {
 		return strings.Count(contentOf(c, layout.AlertsJSON), `"full_log":"alarm"`) == 1
 	})
