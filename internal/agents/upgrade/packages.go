@@ -12,13 +12,13 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/dotted"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/openfile"
 )
 
@@ -139,7 +139,7 @@ func (u *Upgrader) fetch(ctx context.Context, dir, name, version string) (string
 	return local, u.c.Home.Rename(local+".part", local)
 }
 
-var listLine = regexp.MustCompile(`(?m)^(\S+) ([0-9a-fA-F]{40})\s*$`)
+var listLine = lazyregexp.New(`(?m)^(\S+) ([0-9a-fA-F]{40})\s*$`)
 
 // listedSum returns the SHA-1 sum of a version from a list of lines "VERSION SUM".
 func (u *Upgrader) listedSum(ctx context.Context, url, version string) (string, error) {

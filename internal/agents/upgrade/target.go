@@ -5,12 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/dotted"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // The first agent versions that support each feature of upgrades.
@@ -67,7 +67,7 @@ func olderThan(version string, since dotted.Number) bool {
 }
 
 // plainWord matches the texts that may become part of a URL or a file name.
-var plainWord = regexp.MustCompile(`^(\w[\w.-]{0,63})?$`)
+var plainWord = lazyregexp.New(`^(\w[\w.-]{0,63})?$`)
 
 // check returns the reason why a node of the given release can't upgrade the agent, or nil.
 func (t *target) check(own release.Release) *failure {

@@ -8,10 +8,10 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"time"
 
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/owned"
@@ -92,7 +92,7 @@ func (w *worker) rotate(ctx context.Context, s series, today time.Time) error {
 	return err
 }
 
-var lineDate = regexp.MustCompile(`(?m)^(?:\{"timestamp":")?(\d{4}/\d\d/\d\d) `)
+var lineDate = lazyregexp.New(`(?m)^(?:\{"timestamp":")?(\d{4}/\d\d/\d\d) `)
 
 // firstDate returns the date of the first dated line of a log. If the log's beginning has
 // no such line, it returns the date of the file's modification time.

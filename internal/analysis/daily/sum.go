@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"strings"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // sums holds the MD5, SHA-1 and SHA-256 checksums of some files, in hexadecimal.
@@ -65,7 +66,7 @@ func (s section) String() string {
 }
 
 var (
-	sumLine    = regexp.MustCompile(`(?m)^(MD5 |SHA1|SHA256) \((.+)\) = ([0-9a-f]+|none)$`)
+	sumLine    = lazyregexp.New(`(?m)^(MD5 |SHA1|SHA256) \((.+)\) = ([0-9a-f]+|none)$`)
 	errNotSums = errors.New("it isn't a checksum file")
 )
 

@@ -1,8 +1,9 @@
 package service
 
 import (
-	"regexp"
 	"strings"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // component is the Wazuh module or daemon that an event comes from, as broken down in
@@ -91,7 +92,7 @@ func componentOf(kind byte, location string) component {
 
 // ownLocations matches the locations of nodes' and agents' own events, and the endings by which
 // rules recognise a module.
-var ownLocations = regexp.MustCompile(`^(testudo|wazuh|ossec|syscheck)|(osquery|syscheck)$`)
+var ownLocations = lazyregexp.New(`^(testudo|wazuh|ossec|syscheck)|(osquery|syscheck)$`)
 
 // IsReservedLocation reports whether events with this location would pass for those of a module or a node.
 func IsReservedLocation(location string) bool {

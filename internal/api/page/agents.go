@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/spelling"
 )
 
@@ -94,7 +94,7 @@ var (
 
 	// searchable matches the texts that can be part of an agent's name or address. Such
 	// texts contain no special characters of the API's query language.
-	searchable = regexp.MustCompile(`^[\pL\pN_ .:/@%-]+$`)
+	searchable = lazyregexp.New(`^[\pL\pN_ .:/@%-]+$`)
 )
 
 // agentsPage is the data of agents.html.

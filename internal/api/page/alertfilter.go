@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // The values of the parameter "view".
@@ -205,7 +205,7 @@ func (f *alertFilter) Levels() []option {
 }
 
 var (
-	lastForm  = regexp.MustCompile(`^(\d+)([smhdw])$`)
+	lastForm  = lazyregexp.New(`^(\d+)([smhdw])$`)
 	unitNames = map[string]string{"s": "second", "m": "minute", "h": "hour", "d": "day", "w": "week"}
 )
 

@@ -4,7 +4,6 @@ import (
 	"html/template"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lazyregexp"
 )
 
 const (
@@ -172,7 +172,7 @@ func (f *alertFilter) FieldChoice(field, value string) template.HTML {
 }
 
 // token matches the parts of a query between the spaces outside quotes, with a "not" before them.
-var token = regexp.MustCompile(`(?i)(not\s+)?("[^"]*"|\S)+`)
+var token = lazyregexp.New(`(?i)(not\s+)?("[^"]*"|\S)+`)
 
 // PartsOfWords returns the URL of a search that also finds the query's words inside longer
 // words, or "" if that can't find more.

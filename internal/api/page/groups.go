@@ -4,12 +4,12 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lazyregexp"
 )
 
 const (
@@ -17,7 +17,7 @@ const (
 	groupsPerPage = 50
 )
 
-var groupNamePart = regexp.MustCompile(`^[\w.-]*$`)
+var groupNamePart = lazyregexp.New(`^[\w.-]*$`)
 
 // groupsData is the data of the template "groups".
 type groupsData struct {

@@ -3,7 +3,6 @@ package page
 import (
 	"net/url"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/api/page/survey"
+	"testudo/internal/platform/lazyregexp"
 )
 
 const (
@@ -120,8 +120,8 @@ func findRule(set *ruleset.Ruleset, id int) *rule.Rule {
 type span struct{ first, last int }
 
 var (
-	ruleEnd  = regexp.MustCompile(`(?i)</rule\s*>`)
-	variable = regexp.MustCompile(`(?i)^\s*<var\s+name=["']([^"']+)`)
+	ruleEnd  = lazyregexp.New(`(?i)</rule\s*>`)
+	variable = lazyregexp.New(`(?i)^\s*<var\s+name=["']([^"']+)`)
 )
 
 // xmlSpans returns the lines of an XML rule and those that it depends on. If the file defines the

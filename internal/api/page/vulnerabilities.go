@@ -3,15 +3,15 @@ package page
 import (
 	"cmp"
 	"net/url"
-	"regexp"
 	"strings"
 
 	"testudo/internal/api/functions/fleetapi"
+	"testudo/internal/platform/lazyregexp"
 )
 
 const vulnerabilitiesPath = prefix + "vulnerabilities"
 
-var wholeCVE = regexp.MustCompile(`^(?i)CVE-\d{4}-\d{4,}$`)
+var wholeCVE = lazyregexp.New(`^(?i)CVE-\d{4}-\d{4,}$`)
 
 // vulnerabilities shows a list of the findings of all agents, or of the agent that the path names.
 func (h *Handler) vulnerabilities(r *request) (content, error) {

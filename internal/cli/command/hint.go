@@ -5,7 +5,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/localnode"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // hintPattern matches a hint: a single-quoted command in a message, such as 'testudo
@@ -21,7 +21,7 @@ import (
 // adds the program path and --home to hints in standard output, standard error and the
 // log, so that users can paste them into a shell. A hint followed by "there" or "on
 // ..." refers to another node and is left unchanged.
-var hintPattern = regexp.MustCompile(`'testudo ([a-z][^'\n]*)'((?: says)? (?:there|on the master|on)\b)?`)
+var hintPattern = lazyregexp.New(`'testudo ([a-z][^'\n]*)'((?: says)? (?:there|on the master|on)\b)?`)
 
 // Hints adds the program path and --home to the commands in messages. A nil *Hints
 // leaves messages unchanged.
@@ -87,7 +87,7 @@ func programName(called string) string {
 	return "testudo"
 }
 
-var shellSpecial = regexp.MustCompile(`[^\w/.+:@%,\x{80}-\x{10FFFF}-]`)
+var shellSpecial = lazyregexp.New(`[^\w/.+:@%,\x{80}-\x{10FFFF}-]`)
 
 // EscapeArg escapes a word for a shell. It uses backslashes instead of quotes, because
 // the suggested command is itself enclosed in quotes.

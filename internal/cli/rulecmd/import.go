@@ -2,7 +2,6 @@ package rulecmd
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/authoring"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // rulesetImportCmd installs or updates a release of Sigma rules.
@@ -24,7 +24,7 @@ type rulesetImportCmd struct {
 	JSON    bool     `name:"json" help:"Print the report as JSON."`
 }
 
-var importName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
+var importName = lazyregexp.New(`^[A-Za-z0-9_-]{1,64}$`)
 
 // Validate checks --name, --level and --status.
 func (c *rulesetImportCmd) Validate() error {

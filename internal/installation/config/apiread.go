@@ -8,12 +8,12 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // ReadAPIConf reads api.yaml from the installation directory home, for callers that don't
@@ -288,9 +288,9 @@ func apiFields() []field {
 }
 
 var (
-	apiHostName = regexp.MustCompile(`^[\w.-]*$`)
-	apiTLSName  = regexp.MustCompile(`^[\w.-]+$`)
-	apiLogSize  = regexp.MustCompile(`^\d{1,9}[KkMm]$`)
+	apiHostName = lazyregexp.New(`^[\w.-]*$`)
+	apiTLSName  = lazyregexp.New(`^[\w.-]+$`)
+	apiLogSize  = lazyregexp.New(`^\d{1,9}[KkMm]$`)
 )
 
 func checkAPIHost(text string) error {

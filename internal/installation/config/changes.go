@@ -3,9 +3,10 @@ package config
 import (
 	"cmp"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Selection returns pointers to some fields of a Config. It must not follow a pointer or a slice,
@@ -89,7 +90,7 @@ func (c *Config) Changes(next *Config) []string {
 	return slices.Compact(changed)
 }
 
-var wordStart = regexp.MustCompile(`([a-z])([A-Z])`)
+var wordStart = lazyregexp.New(`([a-z])([A-Z])`)
 
 // pathOf returns the name of a field below parent. A tag with a leading slash is a whole name.
 func pathOf(parent string, f reflect.StructField) string {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"regexp"
 	"slices"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // RefuseKeySetting is the setting of testudo.yaml that turns the shared key off.
@@ -12,7 +14,7 @@ const RefuseKeySetting = "refuse_shared_key"
 
 // keyForm matches a valid cluster key. It excludes non-ASCII letters: Wazuh accepts
 // them in its configuration check, but then fails at run time.
-var keyForm = regexp.MustCompile(`^[A-Za-z0-9_]{32}$`)
+var keyForm = lazyregexp.New(`^[A-Za-z0-9_]{32}$`)
 
 // IsClusterKey reports whether text has the form of the cluster's shared key.
 func IsClusterKey(text string) bool { return keyForm.MatchString(text) }
@@ -20,7 +22,7 @@ func IsClusterKey(text string) bool { return keyForm.MatchString(text) }
 // NeedsKey reports whether the node must have a <key>.
 func (c *Config) NeedsKey() bool { return !c.HasIdentity && !c.Testudo.RefuseSharedKey }
 
-var clusterTag = regexp.MustCompile(`(?i)<cluster\s*>`)
+var clusterTag = lazyregexp.New(`(?i)<cluster\s*>`)
 
 // WithClusterKey returns the text of an ossec.conf with key as the <key> of its <cluster>
 // section. All other text stays as it is.

@@ -4,13 +4,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // HAProxySetting is the path of the section <haproxy_helper>.
@@ -96,7 +96,7 @@ func (h *HAProxy) Masked() *HAProxy {
 	return &c
 }
 
-var haproxyName = regexp.MustCompile(`^[A-Za-z0-9_.:-]+$`)
+var haproxyName = lazyregexp.New(`^[A-Za-z0-9_.:-]+$`)
 
 // IsHAProxyName reports whether name is valid for a section or a server of HAProxy. It
 // rejects a name that consists only of dots, because in a URL of the Data Plane API

@@ -7,12 +7,12 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
 	"testudo/internal/platform/credential"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Indexer says what the node sends to OpenSearch (docs/opensearch.md). It is the "indexer"
@@ -112,7 +112,7 @@ func checkSuffixFrom(text string) error {
 	return nil
 }
 
-var notInSuffix = regexp.MustCompile(`[^a-z0-9]+`)
+var notInSuffix = lazyregexp.New(`[^a-z0-9]+`)
 
 // IndexSuffix reduces a group or a label's value to the characters of an index's name.
 func IndexSuffix(value string) string {

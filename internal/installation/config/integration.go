@@ -5,12 +5,12 @@ import (
 	"errors"
 	"net/url"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Integration is an <integration> section (docs/reference/notifications.md#integrations).
@@ -76,7 +76,7 @@ var (
 	integrationOptions = append(strings.Fields(`alert_format api_key api_key_file environment event_location group hook_url
 		hook_url_file level max_log name options retries rule_id timeout type`), webhookOptions...)
 
-	programName = regexp.MustCompile(`^\w[\w.+@-]{0,127}$`)
+	programName = lazyregexp.New(`^\w[\w.+@-]{0,127}$`)
 )
 
 // IsJSON reports whether the integration's program gets alerts as JSON.

@@ -3,12 +3,12 @@ package config
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/download"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // ListSource is one entry of "lists" in testudo.yaml: a file that the master downloads
@@ -35,7 +35,7 @@ const listsReference = `
 #  - {name: blocked, url: "https://example.org/blocked.txt", every: 6h}
 `
 
-var listName = regexp.MustCompile(`^\w[\w-]{0,99}(?:\.mmdb)?$`)
+var listName = lazyregexp.New(`^\w[\w-]{0,99}(?:\.mmdb)?$`)
 
 // lists reads the setting "lists". Its errors never quote a URL, which may hold a secret.
 func (d *decoder) lists(n *node) {

@@ -2,10 +2,11 @@ package config
 
 import (
 	"fmt"
-	"regexp"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
-var nodeNameForm = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9_.-]{0,127}$`)
+var nodeNameForm = lazyregexp.New(`^[A-Za-z0-9_-][A-Za-z0-9_.-]{0,127}$`)
 
 // CheckWorkerName returns an error if a master would refuse a worker with this name.
 // The rules are strict because the name is used in directory names, file names, log

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"net"
 	"net/url"
-	"regexp"
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // MailSettings is the "mail" section of testudo.yaml.
@@ -147,7 +147,7 @@ func (d *daemonReader) mail(global *ossecxml.Element, rules []*ossecxml.Element,
 }
 
 // mailAddress matches a valid SMTP recipient: an address, or the name of a local user.
-var mailAddress = regexp.MustCompile(`^[^\x00-\x20\x7f<>(),;"]{1,254}$`)
+var mailAddress = lazyregexp.New(`^[^\x00-\x20\x7f<>(),;"]{1,254}$`)
 
 const notAnAddress = "must be one address such as ops@example.com, not %.64q"
 

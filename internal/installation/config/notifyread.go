@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"net/netip"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // maxPatternBytes is the length of the longest valid OS_Match pattern.
@@ -189,7 +189,7 @@ func (r *destinationReader) choice(name string, values ...string) string {
 	return text
 }
 
-var hostName = regexp.MustCompile(`^[\w.-]{1,253}$`)
+var hostName = lazyregexp.New(`^[\w.-]{1,253}$`)
 
 func isHost(text string) bool {
 	_, err := netip.ParseAddr(text)

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Processes records which Wazuh daemons are running in a home, according to their pid
@@ -25,7 +26,7 @@ type Processes struct {
 	node  map[string]bool // daemons whose pid file belongs to a running node
 }
 
-var pidFile = regexp.MustCompile(`^(wazuh-\w+)-(\d{1,10})\.pid$`)
+var pidFile = lazyregexp.New(`^(wazuh-\w+)-(\d{1,10})\.pid$`)
 
 // FindProcesses reads the pid files of a home.
 func FindProcesses(home string) Processes {

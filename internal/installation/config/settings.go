@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"testudo/internal/installation/release"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Settings holds the contents of etc/testudo.yaml: the settings that Wazuh does not
@@ -272,7 +272,7 @@ func (b ByteSize) String() string {
 	return strconv.FormatInt(int64(b), 10)
 }
 
-var byteForm = regexp.MustCompile(`(?i)^([0-9]+(?:\.[0-9]+)?)(?: ?([KMGT]iB|B))?$`)
+var byteForm = lazyregexp.New(`(?i)^([0-9]+(?:\.[0-9]+)?)(?: ?([KMGT]iB|B))?$`)
 
 // ParseByteSize reads a size: a whole number of bytes, or a number with one of
 // the units B, KiB, MiB, GiB, TiB. The result is at least 0.

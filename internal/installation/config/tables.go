@@ -6,11 +6,11 @@ import (
 	"net"
 	"net/netip"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 
 	"testudo/internal/installation/release"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Sizes in bytes, for the ranges of fields.
@@ -267,7 +267,7 @@ func checkListen(text string) error {
 	return nil
 }
 
-var hostForm = regexp.MustCompile(`^[A-Za-z0-9_]([A-Za-z0-9_.-]{0,252}[A-Za-z0-9_.])?$`)
+var hostForm = lazyregexp.New(`^[A-Za-z0-9_]([A-Za-z0-9_.-]{0,252}[A-Za-z0-9_.])?$`)
 
 // plausibleHost reports whether host has the form of an IP address or a host name.
 func plausibleHost(host string) bool {

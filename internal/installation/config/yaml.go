@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/textfile"
 )
 
@@ -41,10 +41,10 @@ func parseYAML(data []byte) (*node, error) {
 	return fromYAML(document.Content[0], 0)
 }
 
-var yamlLine = regexp.MustCompile(`^yaml: (?:line (\d+): )?(.*)$`)
+var yamlLine = lazyregexp.New(`^yaml: (?:line (\d+): )?(.*)$`)
 
 // yamlBadSpace finds a tab in the indentation, or a no-break space outside a comment.
-var yamlBadSpace = regexp.MustCompile(`(?m)^(?: *\t|[^#\n]*\x{a0})`)
+var yamlBadSpace = lazyregexp.New(`(?m)^(?: *\t|[^#\n]*\x{a0})`)
 
 func yamlFault(err error, data []byte) error {
 	parts := yamlLine.FindStringSubmatch(err.Error())
@@ -125,8 +125,8 @@ func yamlScalar(y *yaml.Node) (kind, string) {
 }
 
 var (
-	leadingZero = regexp.MustCompile(`^[-+]?0[0-9_]+$`)
-	decimal     = regexp.MustCompile(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?$`)
+	leadingZero = lazyregexp.New(`^[-+]?0[0-9_]+$`)
+	decimal     = lazyregexp.New(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?$`)
 )
 
 // flag interprets the value as a boolean. It accepts "true", "yes", "on", "false", "no"

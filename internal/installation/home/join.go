@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"text/template"
 
@@ -15,6 +14,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // overrides returns the overrides.yaml of a node that joins, or nil if it needs none. The file
@@ -68,11 +68,11 @@ func (r *Report) Undo(dir string) (err error) {
 }
 
 var (
-	clusterSection = regexp.MustCompile(`(?is)<cluster\s*>.*?</cluster\s*>`)
-	keyElement     = regexp.MustCompile(`(?i)([ \t]*<!-- The secret of the cluster[^>]*-->\s*)?[ \t]*<key\s*>[^<]*</key\s*>\s*\n|<key\s*>[^<]*</key\s*>`)
-	typeElement    = regexp.MustCompile(`(?i)<node_type\s*>[^<]*<`)
-	bindElement    = regexp.MustCompile(`(?i)<bind_addr\s*>[^<]*<`)
-	nodeElement    = regexp.MustCompile(`(?i)<node\s*>[^<]*<`)
+	clusterSection = lazyregexp.New(`(?is)<cluster\s*>.*?</cluster\s*>`)
+	keyElement     = lazyregexp.New(`(?i)([ \t]*<!-- The secret of the cluster[^>]*-->\s*)?[ \t]*<key\s*>[^<]*</key\s*>\s*\n|<key\s*>[^<]*</key\s*>`)
+	typeElement    = lazyregexp.New(`(?i)<node_type\s*>[^<]*<`)
+	bindElement    = lazyregexp.New(`(?i)<bind_addr\s*>[^<]*<`)
+	nodeElement    = lazyregexp.New(`(?i)<node\s*>[^<]*<`)
 )
 
 // JoinedConf returns the text that the ossec.conf in dir gets when its node joins the master at

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Names of the Wazuh daemons for which a node may write pid files. Every node writes
@@ -72,7 +72,7 @@ func RemovePIDs(dir string, pid int, daemons ...string) error {
 	return nil
 }
 
-var pidFile = regexp.MustCompile(`^` + Daemon + `\w*-([0-9]{1,10})\.pid$`)
+var pidFile = lazyregexp.New(`^` + Daemon + `\w*-([0-9]{1,10})\.pid$`)
 
 // ClearPIDs removes the pid files that a crash left, including those of Wazuh's child
 // processes, and returns their pids. Call Lock first, to be sure that no other Testudo

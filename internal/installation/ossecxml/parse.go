@@ -4,8 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Parse reads a document and returns its root elements in order. The error is a
@@ -72,7 +73,7 @@ func (p *parser) document() error {
 }
 
 // secretName matches the elements of a configuration whose text may hold a secret.
-var secretName = regexp.MustCompile(`^(.*(key|password|secret|token|_url)|options|arguments|header|body|environment)$`)
+var secretName = lazyregexp.New(`^(.*(key|password|secret|token|_url)|options|arguments|header|body|environment)$`)
 
 // withoutSecret replaces an error inside a secret. After an unescaped '<', the error would quote a
 // part of the secret as the name of a tag.

@@ -4,9 +4,9 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/openfile"
 )
 
@@ -14,11 +14,11 @@ import (
 // reliable first. Testudo writes none of them. Only later releases have VERSION.json.
 var versionFiles = []struct {
 	path string
-	line *regexp.Regexp
+	line *lazyregexp.Regexp
 }{
-	{layout.ControlScript, regexp.MustCompile(`(?m)^VERSION="?v?([0-9.]+)`)},
-	{"VERSION.json", regexp.MustCompile(`"version"\s*:\s*"v?([0-9.]+)`)},
-	{"framework/wazuh/core/cluster/__init__.py", regexp.MustCompile(`(?m)^__version__ = '([0-9.]+)`)},
+	{layout.ControlScript, lazyregexp.New(`(?m)^VERSION="?v?([0-9.]+)`)},
+	{"VERSION.json", lazyregexp.New(`"version"\s*:\s*"v?([0-9.]+)`)},
+	{"framework/wazuh/core/cluster/__init__.py", lazyregexp.New(`(?m)^__version__ = '([0-9.]+)`)},
 }
 
 // versionBytes bounds how much of a file Installed reads. The version is near the top.

@@ -5,8 +5,9 @@ package release
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strconv"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Release is a release of Wazuh, such as 4.14.7. The zero value has the traits of
@@ -27,7 +28,7 @@ var (
 // SupportedRange describes the releases for which [Release.IsSupported] holds, for messages.
 const SupportedRange = "4.4.0 and later 4.x releases"
 
-var form = regexp.MustCompile(`^([0-9]{1,5})\.([0-9]{1,5})\.([0-9]{1,5})$`)
+var form = lazyregexp.New(`^([0-9]{1,5})\.([0-9]{1,5})\.([0-9]{1,5})$`)
 
 // Parse parses a version as it appears in a hello: three numbers joined by dots.
 func Parse(text string) (Release, error) {

@@ -1,10 +1,10 @@
 package splice
 
 import (
-	"regexp"
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/textfile"
 )
 
@@ -15,7 +15,7 @@ const (
 )
 
 // strayKey matches a cluster's key in a comment or in a misplaced section.
-var strayKey = regexp.MustCompile(`(?i)<key>\s*\w{32}\s*</key>`)
+var strayKey = lazyregexp.New(`(?i)<key>\s*\w{32}\s*</key>`)
 
 // topSections returns the sections in all <ossec_config> blocks.
 func topSections(text string) (sections []*ossecxml.Element, err error) {

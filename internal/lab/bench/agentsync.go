@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -16,6 +15,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
+	"testudo/internal/platform/lazyregexp"
 )
 
 const (
@@ -214,7 +214,7 @@ func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.
 	return err
 }
 
-var finishedLine = regexp.MustCompile(`Finished in (\d+\.\d+)s\. Updated ([1-9]\d*) chunks`)
+var finishedLine = lazyregexp.New(`Finished in (\d+\.\d+)s\. Updated ([1-9]\d*) chunks`)
 
 // finishedIn sums the durations in a log's new "Finished in" lines that contain tag. It
 // ignores syncs that transferred nothing.

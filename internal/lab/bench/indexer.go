@@ -10,7 +10,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"time"
 
 	"github.com/klauspost/compress/gzip"
@@ -19,6 +18,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // IndexerOptions configures Indexer.
@@ -167,7 +167,7 @@ func (b *indexerBench) watch(ctx context.Context, interval time.Duration, step f
 	})
 }
 
-var alertID = regexp.MustCompile(`"id":"(\d{10,}\.\d+)"`)
+var alertID = lazyregexp.New(`"id":"(\d{10,}\.\d+)"`)
 
 // readSamples reads the alerts of the steady load, and returns their mean size.
 func (b *indexerBench) readSamples() (size int, err error) {

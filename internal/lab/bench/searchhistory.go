@@ -10,7 +10,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"time"
 
@@ -20,6 +19,7 @@ import (
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/blockgzip"
+	"testudo/internal/platform/lazyregexp"
 )
 
 const (
@@ -37,7 +37,7 @@ type searchHistory struct {
 }
 
 // replaced matches an alert's time, its id and its addresses.
-var replaced = regexp.MustCompile(`^\{"timestamp":"[^"]*"|"id":"\d{10,}\.\d+"|\b\d{1,3}\.\d{1,3}\.\d{1,3}\.\d{1,3}\b`)
+var replaced = lazyregexp.New(`^\{"timestamp":"[^"]*"|"id":"\d{10,}\.\d+"|\b\d{1,3}\.\d{1,3}\.\d{1,3}\.\d{1,3}\b`)
 
 // sample has the node analyse messages, and returns the mean size of their alerts.
 func (h *searchHistory) sample(ctx context.Context, home string, messages [][]byte) (size int, err error) {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,6 +15,7 @@ import (
 	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/poll"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Upper limits for the values in EnrolOptions.
@@ -67,7 +67,7 @@ type EnrolStatus struct {
 	Latency  Latency
 }
 
-var enrolMark = regexp.MustCompile(`^[0-9a-f]{1,16}$`)
+var enrolMark = lazyregexp.New(`^[0-9a-f]{1,16}$`)
 
 func (o EnrolOptions) withDefaults() (EnrolOptions, error) {
 	if err := checkLimits([]limit{

@@ -5,11 +5,11 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // These marks distinguish simulated agents and groups from real ones.
@@ -29,7 +29,7 @@ const (
 )
 
 // groupName matches the names of simulated groups.
-var groupName = regexp.MustCompile(`^sim-group-[0-9]{4}$`)
+var groupName = lazyregexp.New(`^sim-group-[0-9]{4}$`)
 
 // Name returns the name of the simulated agent with the given id.
 func Name(id agent.ID) string { return namePrefix + strconv.Itoa(int(id)) }

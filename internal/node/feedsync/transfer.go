@@ -8,12 +8,12 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"regexp"
 	"time"
 
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/reserve"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // This file moves compiled files in chunks, between a command and a node and between two nodes. The
@@ -31,7 +31,7 @@ const (
 	uploadsDir = layout.FeedsWorkDir + "/uploads"
 )
 
-var uploadID = regexp.MustCompile(`^[A-Z2-7]{26}$`)
+var uploadID = lazyregexp.New(`^[A-Z2-7]{26}$`)
 
 // Sender passes a request to a node.
 type Sender func(context.Context, Request) (Answer, error)

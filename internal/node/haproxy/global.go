@@ -7,12 +7,12 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // plainText is a request's body or an answer that isn't JSON.
@@ -63,8 +63,8 @@ func withHardStop(text string, d time.Duration) (_ string, ok bool) {
 }
 
 var (
-	proxyHeader    = regexp.MustCompile(`(?m)^[ \t]*(?:frontend|backend|listen)[ \t]+\S+([ \t]+from[ \t])?`)
-	defaultsHeader = regexp.MustCompile(`(?m)^[ \t]*defaults[ \t]+([^\s#]+)`)
+	proxyHeader    = lazyregexp.New(`(?m)^[ \t]*(?:frontend|backend|listen)[ \t]+\S+([ \t]+from[ \t])?`)
+	defaultsHeader = lazyregexp.New(`(?m)^[ \t]*defaults[ \t]+([^\s#]+)`)
 )
 
 // defaultsToName returns the section defaults that a new section of a configuration must name

@@ -7,12 +7,12 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/logging"
 )
 
@@ -23,7 +23,7 @@ import (
 const lookupTimeout = 3 * time.Second
 
 // loopbackName matches the names and short forms that mean loopback on every machine.
-var loopbackName = regexp.MustCompile(`^(127(\.\d+)+|(.+\.)?localhost6?(\.localdomain6?)?|ip6-(localhost|loopback))$`)
+var loopbackName = lazyregexp.New(`^(127(\.\d+)+|(.+\.)?localhost6?(\.localdomain6?)?|ip6-(localhost|loopback))$`)
 
 // bind is an address and a range of ports on which a frontend listens.
 type bind struct {

@@ -11,12 +11,12 @@ import (
 	"encoding/hex"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"time"
 
 	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/analysis/service"
+	"testudo/internal/platform/lazyregexp"
 )
 
 const (
@@ -94,7 +94,7 @@ func (ts tokens) merged(other tokens) tokens {
 }
 
 // validName admits no name that looks like an agent, an address or a file.
-var validName = regexp.MustCompile(`^[a-z][a-z0-9._-]{0,63}$`)
+var validName = lazyregexp.New(`^[a-z][a-z0-9._-]{0,63}$`)
 
 func checkSender(s httpinput.Sender) error {
 	switch {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,10 +13,11 @@ import (
 	"testudo/internal/api/contract"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // utcOffset matches a date as the API writes it. Package ctl ends dates with "Z".
-var utcOffset = regexp.MustCompile(`("\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)\+00:00"`)
+var utcOffset = lazyregexp.New(`("\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)\+00:00"`)
 
 // Call implements ctl.Remote. It sends the request that makes the node call the operation's
 // function with args.

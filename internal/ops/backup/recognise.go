@@ -7,11 +7,11 @@ import (
 	"io/fs"
 	"math"
 	"path"
-	"regexp"
 
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/openfile"
 )
 
@@ -50,7 +50,7 @@ func FormOf(f io.ReaderAt) Form {
 
 // backupName matches the default names of backups, which may have been encrypted or split since,
 // and the names of the copies that a restore keeps.
-var backupName = regexp.MustCompile(`^testudo-.*-\d{8}-\d{6}\.tar|^global\.db-backup-|^before-restore-\d{8}-|\.before-restore$`)
+var backupName = lazyregexp.New(`^testudo-.*-\d{8}-\d{6}\.tar|^global\.db-backup-|^before-restore-\d{8}-|\.before-restore$`)
 
 // isBackup reports whether a file of a home is a backup, or a directory is an unpacked one.
 func isBackup(root confine.Dir, name string, info fs.FileInfo) bool {

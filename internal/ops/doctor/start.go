@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/node/checkup"
 	"testudo/internal/node/preflight"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // checkOfSetting maps the first component of a [config.Problem]'s Path, such as "auth",
@@ -72,7 +72,7 @@ func (x *exam) start(ctx context.Context) {
 }
 
 // pathOrAddress matches words such as etc/client.keys and 0.0.0.0:1516.
-var pathOrAddress = regexp.MustCompile(`[\w./-]*/[\w./-]*\w|\S*:\d+\b`)
+var pathOrAddress = lazyregexp.New(`[\w./-]*/[\w./-]*\w|\S*:\d+\b`)
 
 // subjectOf returns the text to look for in other findings, to tell whether they already
 // cover p. That is the file that has the problem, or else the first path or address in

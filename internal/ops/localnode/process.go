@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/owned"
 )
 
@@ -36,7 +36,7 @@ type Caller struct {
 	Stderr  io.Writer // for the new process's messages while it starts
 }
 
-var plainNodeFlag = regexp.MustCompile(`^(-[dqr]+|--(daemon|debug|quiet|root|home(=.*)?))$`)
+var plainNodeFlag = lazyregexp.New(`^(-[dqr]+|--(daemon|debug|quiet|root|home(=.*)?))$`)
 
 // FindProcess returns the process of the node in dir, or nil if the node is stopped.
 func FindProcess(ctx context.Context, dir string, caller Caller) (*Process, error) {

@@ -6,16 +6,16 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/openfile"
 )
 
 // served matches the files of an installation that are sent to agents, workers or API
 // clients.
-var served = regexp.MustCompile(`^(?:etc/(?:shared|rules|decoders|lists)|ruleset|var/multigroups|var/upgrade)/|\.xml$`)
+var served = lazyregexp.New(`^(?:etc/(?:shared|rules|decoders|lists)|ruleset|var/multigroups|var/upgrade)/|\.xml$`)
 
 // secretFiles lists the files of a home that hold credentials, apart from private keys.
 var secretFiles = strings.Fields(`etc/client.keys etc/ossec.conf etc/authd.pass etc/masters.key agentless/.passlist
@@ -45,7 +45,7 @@ func (d *linked) refuseSecret(name string) error {
 	return nil
 }
 
-var privateKey = regexp.MustCompile(`(?m)^-----BEGIN [A-Z ]*PRIVATE KEY-----`)
+var privateKey = lazyregexp.New(`(?m)^-----BEGIN [A-Z ]*PRIVATE KEY-----`)
 
 // hasPrivateKey reports whether a file is in PEM format and holds a private key.
 func hasPrivateKey(path string) bool {

@@ -4,18 +4,18 @@ package sheet
 import (
 	"bufio"
 	"encoding/csv"
-	"regexp"
 
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/screen"
 )
 
 // notText matches the cells that a spreadsheet would take for a formula, a number or a date. It
 // includes those that begin with an apostrophe, so that a program can always remove the first one.
-var notText = regexp.MustCompile(`^(?:['\t\r\n]|[\s\pZ\pC]*(?:[-=+@＝＋－＠]|[\d,:/ -]*\.?\d+(?:[eE][-+]?\d+)?%?\s*$))`)
+var notText = lazyregexp.New(`^(?:['\t\r\n]|[\s\pZ\pC]*(?:[-=+@＝＋－＠]|[\d,:/ -]*\.?\d+(?:[eE][-+]?\d+)?%?\s*$))`)
 
 // innerFormula matches what would begin a formula in a spreadsheet that splits lines at
 // semicolons or tabs, as Excel does in much of Europe. It doesn't see the quotes around a cell.
-var innerFormula = regexp.MustCompile(`([;\t\r\n]"*)([-=+@])`)
+var innerFormula = lazyregexp.New(`([;\t\r\n]"*)([-=+@])`)
 
 // Text puts an apostrophe before whatever a spreadsheet wouldn't keep as text.
 func Text(cell string) string {

@@ -2,8 +2,9 @@ package hostfacts
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // distributions has the short names of the platforms whose releases have one number.
@@ -21,7 +22,7 @@ var (
 		"22000": "11 21H2", "22621": "11 22H2", "22631": "11 23H2", "26100": "11 24H2", "26200": "11 25H2",
 	}
 	windowsServers = map[string]string{"14393": "2016", "17763": "2019", "20348": "2022", "25398": "23H2", "26100": "2025"}
-	windowsFamily  = regexp.MustCompile(`Windows (Server \d{4}( R2)?|[\d.]+)`)
+	windowsFamily  = lazyregexp.New(`Windows (Server \d{4}( R2)?|[\d.]+)`)
 )
 
 // IsWindows reports whether the system is Windows. Some of its agents send no platform.

@@ -7,11 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -67,7 +67,7 @@ func diskSpace(dir string) (free, total int64) {
 }
 
 // unfinishedBackup matches the temporary name of a backup, and the name of its journal.
-var unfinishedBackup = regexp.MustCompile(`^\.\d+\.db-backup-v\d+-pre_upgrade\.`)
+var unfinishedBackup = lazyregexp.New(`^\.\d+\.db-backup-v\d+-pre_upgrade\.`)
 
 // removeUnfinishedBackups removes the partial copies that a killed process left in dir.
 func removeUnfinishedBackups(dir string) error {

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -170,7 +170,7 @@ func removeLeftovers(root *os.Root) error {
 }
 
 // unfinishedName matches the temporary name of an agent's database.
-var unfinishedName = regexp.MustCompile(`^\.\d+\.db\.`)
+var unfinishedName = lazyregexp.New(`^\.\d+\.db\.`)
 
 // newTemplate builds an empty database below dir and returns its bytes.
 func newTemplate(dir string, version agenttable.Version) (data []byte, err error) {

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"sync"
 	"time"
 
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -20,7 +20,7 @@ const MaxReply = 65536
 // routineWrite matches the statements that may write even if Options.Writable is false.
 // Wazuh's API uses them to clear scan results, and Wazuh's vulnerability detector uses
 // them to record scans.
-var routineWrite = regexp.MustCompile(`(?i)^\s*(delete from (fim_entry|pm_event)\s*;?\s*$|update vuln_metadata set |update sys_programs set cpe\b)`)
+var routineWrite = lazyregexp.New(`(?i)^\s*(delete from (fim_entry|pm_event)\s*;?\s*$|update vuln_metadata set |update sys_programs set cpe\b)`)
 
 // SQL runs the first statement in the text on the agent's database and returns the rows
 // as a JSON array (docs/internals/agentdb-socket.md#json), or "[]" if there are none. It

@@ -5,13 +5,13 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/agentreport"
+	"testudo/internal/platform/lazyregexp"
 )
 
 const (
@@ -249,7 +249,7 @@ func (m *Mirror) keepOwn(ctx context.Context, now time.Time, chosen []*entry) []
 
 const nodesQuery = "global sql select id, node_name from agent where "
 
-var wholeNodesQuery = regexp.MustCompile(`^` + nodesQuery + `id IN \([0-9,]*\)$`)
+var wholeNodesQuery = lazyregexp.New(`^` + nodesQuery + `id IN \([0-9,]*\)$`)
 
 // Screen lets a restricted worker ask the master's database only for the nodes of agents. It
 // returns nil for any other message.

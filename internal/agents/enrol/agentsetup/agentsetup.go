@@ -25,6 +25,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Systems lists the systems for which there are commands.
@@ -43,7 +44,7 @@ type Options struct {
 
 // installerValue matches the values that are safe to give to Wazuh's agent installers,
 // which pass them through a shell and sed.
-var installerValue = regexp.MustCompile(`^[\w:][\w.:-]*$`)
+var installerValue = lazyregexp.New(`^[\w:][\w.:-]*$`)
 
 // Validate rejects values that an agent's installer can't take.
 func (o Options) Validate() error {

@@ -1,11 +1,11 @@
 package enrolment
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lazyregexp"
 )
 
 const (
@@ -95,4 +95,4 @@ func IsPlainGroup(name string) bool {
 	return plainGroup.MatchString(name) && name != "." && name != ".."
 }
 
-var plainGroup = regexp.MustCompile(`^[\w.-]+$`)
+var plainGroup = lazyregexp.New(`^[\w.-]+$`)

@@ -1,8 +1,9 @@
 package keepalive
 
 import (
-	"regexp"
 	"strings"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // System describes the agent's operating system. Fields that the agent doesn't
@@ -64,7 +65,7 @@ func parseWindows(name, rest string) System {
 	return s
 }
 
-var servicePack = regexp.MustCompile(`^[0-9]+-[Ss][Pp]([0-9]+)`)
+var servicePack = lazyregexp.New(`^[0-9]+-[Ss][Pp]([0-9]+)`)
 
 // ServicePack returns the "7" of SUSE's version "15-SP7", or nil for any other version.
 func (s *System) ServicePack() *string {

@@ -4,7 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"regexp"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // maxCountDigits limits the digits of an octet count (a message's length prefix), so that a
@@ -89,8 +90,8 @@ func (f *framer) detect() framing {
 }
 
 var (
-	stampStart = regexp.MustCompile(`^(\w{3} [ \d]?\d \d\d:|\d{4}-\d\d-\d\dT)`)
-	countStart = regexp.MustCompile(`^(\d+ |\d*$)`)
+	stampStart = lazyregexp.New(`^(\w{3} [ \d]?\d \d\d:|\d{4}-\d\d-\d\dT)`)
+	countStart = lazyregexp.New(`^(\d+ |\d*$)`)
 )
 
 // beginsWithCount reports whether the data starts with an octet count, as opposed to a line

@@ -3,21 +3,21 @@ package alertquery
 import (
 	"math"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lazyregexp"
 )
 
 const numberPattern = `(-?\d{1,300}(?:\.\d+)?)`
 
 var (
-	boundForm   = regexp.MustCompile(`^([<>]=?)` + numberPattern + `$`)
-	rangeForm   = regexp.MustCompile(`^` + numberPattern + `\.\.` + numberPattern + `$`)
-	networkForm = regexp.MustCompile(`^(\d+(\.\d+){3}|[\da-fA-F]*:[\da-fA-F]*:[\da-fA-F:.]*)/\d+$`)
-	badRange    = regexp.MustCompile(`^([<>\[{]|[\d-]+\.\.|\.\.\d)`)
+	boundForm   = lazyregexp.New(`^([<>]=?)` + numberPattern + `$`)
+	rangeForm   = lazyregexp.New(`^` + numberPattern + `\.\.` + numberPattern + `$`)
+	networkForm = lazyregexp.New(`^(\d+(\.\d+){3}|[\da-fA-F]*:[\da-fA-F]*:[\da-fA-F:.]*)/\d+$`)
+	badRange    = lazyregexp.New(`^([<>\[{]|[\d-]+\.\.|\.\.\d)`)
 )
 
 // condition consumes a value, and returns the condition that the field has it.

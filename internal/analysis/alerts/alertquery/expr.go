@@ -6,8 +6,9 @@ package alertquery
 import (
 	"fmt"
 	"net/netip"
-	"regexp"
 	"strings"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Op is the kind of an Expr.
@@ -67,7 +68,7 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("the query has a mistake at character %d: %s", e.Column(), e.Reason)
 }
 
-var plainText = regexp.MustCompile(`^[\pL\pN_][\pL\pN_./@-]*$`)
+var plainText = lazyregexp.New(`^[\pL\pN_][\pL\pN_./@-]*$`)
 
 // Quote returns text in a form that the language takes literally.
 func Quote(text string) string {

@@ -3,8 +3,9 @@ package alertquery
 import (
 	"fmt"
 	"net/netip"
-	"regexp"
 	"strings"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Limits of a query.
@@ -160,10 +161,10 @@ func (p *parser) one(field name) *Expr {
 }
 
 var (
-	fieldForm      = regexp.MustCompile(`^(?:[A-Za-z_][^\s:()"]*|"(?:[^"]|"")+"):`)
-	pathForm       = regexp.MustCompile(`^(?:[a-z]{2,5}://|[A-Za-z]:[\\/])`) // a URL, or a path on Windows
-	negatedField   = regexp.MustCompile(`^[-!+]([\w.]+):`)
-	comparisonForm = regexp.MustCompile(`^([\w.]+)(\s*(?:!=|==|[<>]=?|=)|\s+:)`)
+	fieldForm      = lazyregexp.New(`^(?:[A-Za-z_][^\s:()"]*|"(?:[^"]|"")+"):`)
+	pathForm       = lazyregexp.New(`^(?:[a-z]{2,5}://|[A-Za-z]:[\\/])`) // a URL, or a path on Windows
+	negatedField   = lazyregexp.New(`^[-!+]([\w.]+):`)
+	comparisonForm = lazyregexp.New(`^([\w.]+)(\s*(?:!=|==|[<>]=?|=)|\s+:)`)
 )
 
 // refuseForeignSyntax fails on the operators of other query languages, which would otherwise

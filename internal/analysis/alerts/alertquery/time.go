@@ -2,13 +2,14 @@ package alertquery
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"time"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 var (
-	ago   = regexp.MustCompile(`^(\d{1,5})([smhdw])$`)
+	ago   = lazyregexp.New(`^(\d{1,5})([smhdw])$`)
 	units = map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour, "w": 7 * 24 * time.Hour}
 
 	timeLayouts = []string{

@@ -5,7 +5,6 @@ package exception
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -15,6 +14,7 @@ import (
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // MaxReason is the maximum number of characters in the reason for an exception.
@@ -120,7 +120,7 @@ func oneLine(text string) string {
 
 // plainName matches the names of fields that need no escape in XML, YAML or a search. An event can
 // choose its fields' names.
-var plainName = regexp.MustCompile(`^[A-Za-z][\w.-]*$`)
+var plainName = lazyregexp.New(`^[A-Za-z][\w.-]*$`)
 
 // fieldValue returns the Value of a field, without its condition.
 func fieldValue(f explain.Field) Value {

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/platform/lazyregexp"
 )
 
 const (
@@ -173,7 +174,7 @@ func fieldCondition(e *event.Event, f explain.Field) (condition, unusable string
 }
 
 // nextWord matches a text up to the end of its first word.
-var nextWord = regexp.MustCompile(`^[^\pL\pN]*[\pL\pN]*`)
+var nextWord = lazyregexp.New(`^[^\pL\pN]*[\pL\pN]*`)
 
 // testInLog makes v usable if the decoders take its field from the log's start. The pattern is
 // anchored, so the same text elsewhere in a log, such as in a command, doesn't satisfy it.
@@ -221,7 +222,7 @@ func element(name, attributes, pattern string) string {
 func exactly(value string) string { return "^" + literal(value) + `\z` }
 
 // escapedByte matches the text that alerts show for a byte that isn't UTF-8.
-var escapedByte = regexp.MustCompile(`\\x[89a-f][0-9a-f]`)
+var escapedByte = lazyregexp.New(`\\x[89a-f][0-9a-f]`)
 
 // literal returns a PCRE2 pattern for the texts that alerts show as value. The pattern has no
 // character with a meaning in a rule file.

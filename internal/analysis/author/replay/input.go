@@ -9,12 +9,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Input is a log to replay.
@@ -30,9 +31,9 @@ type Input struct {
 
 var (
 	// rotation matches the endings that logrotate adds to a name.
-	rotation = regexp.MustCompile(`(\.\d{1,4}|-\d{8}|-\d{4}-\d\d-\d\d)?(\.gz|\.zst|\.bz2)?$`)
+	rotation = lazyregexp.New(`(\.\d{1,4}|-\d{8}|-\d{4}-\d\d-\d\d)?(\.gz|\.zst|\.bz2)?$`)
 	// archiveName captures the part of a path that the two forms of one archive share.
-	archiveName = regexp.MustCompile(`^(.*/(?:archives|ossec-archive-[\d-]+))\.(?:json|log)$`)
+	archiveName = lazyregexp.New(`^(.*/(?:archives|ossec-archive-[\d-]+))\.(?:json|log)$`)
 )
 
 // Open opens a log file. It fails if one of the earlier inputs has the same events, because rules

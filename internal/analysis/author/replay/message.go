@@ -3,7 +3,6 @@ package replay
 import (
 	"cmp"
 	"net/netip"
-	"regexp"
 	"strings"
 
 	"testudo/internal/analysis/event"
@@ -11,6 +10,7 @@ import (
 	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/cjson"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Kinds of messages; see event.Event.Kind.
@@ -146,7 +146,7 @@ func isArchiveLine(line string) bool {
 }
 
 // spacedLocation matches the usual locations that have spaces, and the start of the text after them.
-var spacedLocation = regexp.MustCompile(`^(?:([A-Za-z]:\\[^:]*?\.(?i:log|txt|json|csv)) |([^/:]*?) ossec: output: ')`)
+var spacedLocation = lazyregexp.New(`^(?:([A-Za-z]:\\[^:]*?\.(?i:log|txt|json|csv)) |([^/:]*?) ossec: output: ')`)
 
 // splitArchiveLine parses a record of archives.log. The agent's name stands in for its id, which
 // that format lacks.

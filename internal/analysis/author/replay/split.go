@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io"
 	"iter"
-	"regexp"
 	"strings"
 
 	"testudo/internal/analysis/event/unwrap"
@@ -15,6 +14,7 @@ import (
 	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/analysis/rules/logtime"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/textfile"
 )
 
@@ -91,10 +91,10 @@ func (p *splitter) end() error {
 }
 
 // journalNote matches the lines that journalctl adds to its entries.
-var journalNote = regexp.MustCompile(`^-- (Boot [0-9a-f]+|Reboot|No entries|(Logs begin|Journal begins) at .*) --$|^-- cursor: `)
+var journalNote = lazyregexp.New(`^-- (Boot [0-9a-f]+|Reboot|No entries|(Logs begin|Journal begins) at .*) --$|^-- cursor: `)
 
 // jsonDocument matches the first line of JSON that isn't one object a line.
-var jsonDocument = regexp.MustCompile(`^\s*[{[]\s*$`)
+var jsonDocument = lazyregexp.New(`^\s*[{[]\s*$`)
 
 func (p *splitter) add(line string) error {
 	if p.lines == 1 && jsonDocument.MatchString(line) {
@@ -191,8 +191,8 @@ func (p *splitter) flush() error {
 const xmlEnd = "</Event>"
 
 var (
-	xmlStart = regexp.MustCompile(`<Event[ >]`)
-	xmlFrame = regexp.MustCompile(`^(<\?xml[^>]*>|</?Events>)+$`)
+	xmlStart = lazyregexp.New(`<Event[ >]`)
+	xmlFrame = lazyregexp.New(`^(<\?xml[^>]*>|</?Events>)+$`)
 )
 
 func formOf(line string) form {

@@ -1,17 +1,16 @@
 package rulecheck
 
 import (
-	"regexp"
-
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/pattern/match"
 	"testudo/internal/analysis/rules/geoip"
 	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // bareCountry matches a pattern with an alternative of only two letters.
-var bareCountry = regexp.MustCompile(`(?:^|\|)([A-Za-z]{2})(?:$|\|)`)
+var bareCountry = lazyregexp.New(`(?:^|\|)([A-Za-z]{2})(?:$|\|)`)
 
 // checkAddresses reports a rule that compares an address with a list's networks as text, and a
 // country's code that also matches the names of regions.

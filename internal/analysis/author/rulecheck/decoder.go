@@ -1,13 +1,13 @@
 package rulecheck
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/pattern/match"
 	decoders "testudo/internal/analysis/rules/decoder"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // decoder is a decoder as written in its file.
@@ -149,7 +149,7 @@ func (c *checker) checkHead(d *decoder, earlier []*decoder) {
 // unrelatedLog is gibberish that only a catch-all pattern matches.
 const unrelatedLog = "qzj 7%x;vk ~w"
 
-var escaped = regexp.MustCompile(`\\.`)
+var escaped = lazyregexp.New(`\\.`)
 
 // checkCaptures compares the capture groups of a decoder's regex with its <order>.
 func (c *checker) checkCaptures(d *decoder) {

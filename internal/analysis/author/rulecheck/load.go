@@ -3,7 +3,6 @@ package rulecheck
 import (
 	"cmp"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"testudo/internal/analysis/pattern/match"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/rulexml"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // load compiles the ruleset and turns the compiler's errors and warnings into findings.
@@ -56,7 +56,7 @@ func leaveOut(source *ruleset.Source, name string) bool {
 
 // messageParts extracts the error number and the first quoted value from a loader
 // message. These messages are Wazuh's, so their wording is stable.
-var messageParts = regexp.MustCompile(`^(?:\((\d+)\))?[^']*'?([^']*)`)
+var messageParts = lazyregexp.New(`^(?:\((\d+)\))?[^']*'?([^']*)`)
 
 func splitMessage(text string) (code, value string) {
 	parts := messageParts.FindStringSubmatch(text)

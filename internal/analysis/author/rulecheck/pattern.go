@@ -2,13 +2,13 @@ package rulecheck
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"testudo/internal/analysis/pattern/match"
 	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // pattern is a pattern as written in a rule or decoder.
@@ -112,7 +112,7 @@ func (c *checker) checkAttributes(d *definition) {
 	}
 }
 
-var entity = regexp.MustCompile(`&(?:lt|gt|amp|quot|apos);`)
+var entity = lazyregexp.New(`&(?:lt|gt|amp|quot|apos);`)
 
 // checkCharacters reports characters that usually come from an editor or a web page:
 // line breaks, typographic quotes and dashes, invisible characters and XML entities.
@@ -148,9 +148,9 @@ func (c *checker) checkCharacters(p *pattern) {
 // foreignSyntax maps each pattern language to a regexp that detects syntax from a richer
 // language. The pattern's own language treats that syntax as literal text. Capture group 1
 // is the offending syntax.
-var foreignSyntax = map[match.Language]*regexp.Regexp{
-	match.OSMatch: regexp.MustCompile(`(\\[dwsSp.][+*]|\d\\\.\d|\\\.(?:com|org|exe|php)\b|\.[*+]|\(\?i\)|` + classSyntax + `|\([\w -]+(?:\|[\w -]+)+\)|\\[\[\]()])`),
-	match.OSRegex: regexp.MustCompile(`^(?:\\.|[^\\])*?(\.[*+]|\(\?[i:=!]|` + classSyntax + `|\\[dwsS.]\{\d+,?\d*\}|\\[ds]\?|\\\.[*+]\?\)|\)[*?])`),
+var foreignSyntax = map[match.Language]*lazyregexp.Regexp{
+	match.OSMatch: lazyregexp.New(`(\\[dwsSp.][+*]|\d\\\.\d|\\\.(?:com|org|exe|php)\b|\.[*+]|\(\?i\)|` + classSyntax + `|\([\w -]+(?:\|[\w -]+)+\)|\\[\[\]()])`),
+	match.OSRegex: lazyregexp.New(`^(?:\\.|[^\\])*?(\.[*+]|\(\?[i:=!]|` + classSyntax + `|\\[dwsS.]\{\d+,?\d*\}|\\[ds]\?|\\\.[*+]\?\)|\)[*?])`),
 }
 
 const classSyntax = `\[\^[^\]]+\]|\[[^\] ]*(?:\d-\d|a-[fz]|A-[FZ])[^\] ]*\]`
@@ -174,9 +174,9 @@ func (c *checker) checkSyntax(p *pattern) {
 }
 
 var (
-	misplacedAnchor = regexp.MustCompile("[^" + marks + "]" + gap + "*" + textStart + "|" + textEnd + gap + "*[^" + marks + "]")
-	adjacentGroups  = regexp.MustCompile(`^(?:\\.|[^\\])*\)\(`)
-	innerAnchor     = regexp.MustCompile(`^ +\^|^\(\^|[^\\]\$\)$`)
+	misplacedAnchor = lazyregexp.New("[^" + marks + "]" + gap + "*" + textStart + "|" + textEnd + gap + "*[^" + marks + "]")
+	adjacentGroups  = lazyregexp.New(`^(?:\\.|[^\\])*\)\(`)
+	innerAnchor     = lazyregexp.New(`^ +\^|^\(\^|[^\\]\$\)$`)
 )
 
 // checkAlternatives reports alternatives that match nothing, or everything.

@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // readsDifferently matches syntax that Go's parser accepts but interprets differently
 // from PCRE2.
-var readsDifferently = regexp.MustCompile(`\\[v0-9x]|\{,|[^ -~]`)
+var readsDifferently = lazyregexp.New(`\\[v0-9x]|\{,|[^ -~]`)
 
 // parsePCRE returns the syntax tree of a pattern, or nil if Go's parser would reject or
 // misread it.
@@ -85,7 +87,7 @@ func combine(heads, tails []string) []string {
 // lookAround matches the start of a look-around group, or any backslash escape.
 // isExponential uses it to replace look-arounds and back-references, which Go's parser
 // rejects.
-var lookAround = regexp.MustCompile(`\(\?\\?<?[=!]|\\.`)
+var lookAround = lazyregexp.New(`\(\?\\?<?[=!]|\\.`)
 
 // isExponential reports whether a failing search can take exponential time.
 func isExponential(text string) bool {

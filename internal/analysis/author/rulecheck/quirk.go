@@ -1,13 +1,13 @@
 package rulecheck
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/analysis/pattern/match"
 	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/analysis/rules/rulexml"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // This file reports the options of rules that work as in Wazuh, against their plain meaning.
@@ -113,11 +113,11 @@ func (c *checker) checkLastCounts(d *definition, names ...string) {
 }
 
 var (
-	leadingNot  = regexp.MustCompile(`^![\w^]`)
-	laterNot    = regexp.MustCompile(`\|![\w^]`)
-	exclamation = regexp.MustCompile(`^![!=]`)
-	barePorts   = regexp.MustCompile(`^!?\d{1,4}(?:\|\d+)*$`)
-	portRange   = regexp.MustCompile(`^[\d|^$]*\d *[-,:] *\d[-,:\d |^$]*$`)
+	leadingNot  = lazyregexp.New(`^![\w^]`)
+	laterNot    = lazyregexp.New(`\|![\w^]`)
+	exclamation = lazyregexp.New(`^![!=]`)
+	barePorts   = lazyregexp.New(`^!?\d{1,4}(?:\|\d+)*$`)
+	portRange   = lazyregexp.New(`^[\d|^$]*\d *[-,:] *\d[-,:\d |^$]*$`)
 )
 
 // checkNegation reports a ! that doesn't negate, or that negates by accident.

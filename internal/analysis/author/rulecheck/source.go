@@ -1,7 +1,6 @@
 package rulecheck
 
 import (
-	"regexp"
 	"slices"
 	"sort"
 	"strconv"
@@ -10,6 +9,7 @@ import (
 	decoders "testudo/internal/analysis/rules/decoder"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/rulexml"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/textfile"
 )
 
@@ -66,8 +66,8 @@ func (c *checker) addRoot(f *file, root *rulexml.Element) {
 }
 
 var (
-	comment   = regexp.MustCompile(`(?s)\\<|\(\?<|<!.*?(?:-->|!>)`) // neither an escaped `\<` nor a look-behind starts a comment
-	silencing = regexp.MustCompile(`testudo:ignore ((?:[a-z]+[-, ]*)+)`)
+	comment   = lazyregexp.New(`(?s)\\<|\(\?<|<!.*?(?:-->|!>)`) // neither an escaped `\<` nor a look-behind starts a comment
+	silencing = lazyregexp.New(`testudo:ignore ((?:[a-z]+[-, ]*)+)`)
 )
 
 // readComments sets f.text to the text without comments. It also applies each <!--

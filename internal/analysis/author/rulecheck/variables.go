@@ -1,16 +1,16 @@
 package rulecheck
 
 import (
-	"regexp"
 	"strings"
 
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/textfile"
 )
 
 var (
-	variableDefinition = regexp.MustCompile(`<(?i:var\s+name)\s*=\s*["']([^"']+)`)
-	variableUse        = regexp.MustCompile(`\$([\w-]+)`)
-	loneVariable       = regexp.MustCompile(`^\$[A-Z][A-Z_\d]+$`)
+	variableDefinition = lazyregexp.New(`<(?i:var\s+name)\s*=\s*["']([^"']+)`)
+	variableUse        = lazyregexp.New(`\$([\w-]+)`)
+	loneVariable       = lazyregexp.New(`^\$[A-Z][A-Z_\d]+$`)
 )
 
 // findVariables finds the <var> definitions. It searches the raw text, because the XML

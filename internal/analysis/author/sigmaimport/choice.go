@@ -2,7 +2,6 @@ package sigmaimport
 
 import (
 	"maps"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/sigma"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Choice selects rules. The zero value selects all that aren't deprecated or unsupported.
@@ -50,7 +50,7 @@ type selection struct {
 }
 
 // sigmaKey tells a broken Sigma file from other broken YAML, such as a template.
-var sigmaKey = regexp.MustCompile(`\b(logsource|detection|correlation):`)
+var sigmaKey = lazyregexp.New(`\b(logsource|detection|correlation):`)
 
 // mayBeSigma reports whether a broken file may have been meant as Sigma. Only the start of a file
 // that is too large has been read.

@@ -14,13 +14,13 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/files/manifest"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Limits of a release. SigmaHQ's has about 4,000 rule files with 8 MB.
@@ -36,10 +36,10 @@ const (
 var skippedDirs = []string{"deprecated", "unsupported", "tests", "regression_data"}
 
 var (
-	licenceName = regexp.MustCompile(`(?i)^(licen[cs]e|copying)([._-][^/]*)?$`)
+	licenceName = lazyregexp.New(`(?i)^(licen[cs]e|copying)([._-][^/]*)?$`)
 	// rulesDir matches the folders that a release has side by side. If an archive has only one
 	// of them, that isn't its top folder.
-	rulesDir = regexp.MustCompile(`^rules(-[a-z-]+)?$`)
+	rulesDir = lazyregexp.New(`^rules(-[a-z-]+)?$`)
 )
 
 // Release holds the YAML files and licences of a directory or an archive.

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"testudo/internal/analysis/rules/decoder"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // addDraft adds a draft (a rule or decoder file that isn't installed) to the ruleset
@@ -85,7 +85,7 @@ func isUnusedLocalDecoder(f ruleset.File) bool {
 	return err == nil && len(roots) == 0
 }
 
-var commentOrRoot = regexp.MustCompile(`(?is)<!.*?(?:-->|!>)|<(decoder|group)\s`)
+var commentOrRoot = lazyregexp.New(`(?is)<!.*?(?:-->|!>)|<(decoder|group)\s`)
 
 // hasDecoders reports whether text is a decoder file rather than a rule file, even if
 // it is broken or in UTF-16.

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"os"
 	"path"
-	"regexp"
 	"strings"
 
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // isImported reports whether a file belongs to a collection of Sigma rules that "testudo ruleset
@@ -23,7 +23,7 @@ func (w *Workspace) Overrides(file, other string) bool {
 	return strings.Count(w.places[file], "/") < strings.Count(w.places[other], "/")
 }
 
-var sigmaKey = regexp.MustCompile(`\b(?:logsource|detection|timespan)\b`)
+var sigmaKey = lazyregexp.New(`\b(?:logsource|detection|timespan)\b`)
 
 // looksLikeSigma tells the drafts of Sigma rules from other YAML files in their directory. A file
 // that can't be read counts as a draft, so that the error is reported.

@@ -4,17 +4,17 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/analysis/event/unwrap"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/textfile"
 )
 
 // jsonStart matches the start of JSON records, but not a line such as "[Mon Mar 03] ...".
-var jsonStart = regexp.MustCompile(`^\s*(\{\s*"|\[\s*(\{|"|\]\s*$))`)
+var jsonStart = lazyregexp.New(`^\s*(\{\s*"|\[\s*(\{|"|\]\s*$))`)
 
 // textBatch reads a body as JSON or as lines. If the content type names neither, the body's start decides.
 func textBatch(media string, body []byte) (batch, error) {

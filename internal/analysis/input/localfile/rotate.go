@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/openfile"
 )
 
@@ -184,7 +184,7 @@ func (f *follower) has(candidate found, t *tail) bool {
 	return t.at.isIn(file)
 }
 
-var rotationSuffix = regexp.MustCompile(`^[-._][0-9][-._0-9T]*(\.gz)?$`)
+var rotationSuffix = lazyregexp.New(`^[-._][0-9][-._0-9T]*(\.gz)?$`)
 
 // isRotated reports whether a file is named like a rotated generation of a log: NAME.1,
 // NAME-20240131 or NAME.2.gz.
@@ -193,7 +193,7 @@ func isRotated(name, log string) bool {
 	return ok && rotationSuffix.MatchString(suffix)
 }
 
-var numbers = regexp.MustCompile(`[0-9]+`)
+var numbers = lazyregexp.New(`[0-9]+`)
 
 // namePattern returns a file's base name without ".gz" and with each number replaced by
 // "#". Rotated copies of a log share this pattern: app.1.log and app.2.log.gz both give

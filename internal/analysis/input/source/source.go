@@ -8,11 +8,11 @@ import (
 	"encoding/hex"
 	"fmt"
 	"hash/crc32"
-	"regexp"
 	"strings"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Kind says how a source's lines arrive.
@@ -79,11 +79,11 @@ func (s Source) Title() string {
 
 var (
 	// changingPart matches the parts of a path that differ between the files of one log.
-	changingPart = regexp.MustCompile(`[0-9a-f]{32,}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}` + // ids
+	changingPart = lazyregexp.New(`[0-9a-f]{32,}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}` + // ids
 		`|20\d\d[-_./\\]?[01]\d([-_./\\]?[0-3]\d([-_T.]?\d\d){0,3})?|[0-3]\d[-_.][0-3]\d[-_.]20\d\d|\d{6,}` + // dates
 		`|\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b`)
-	containerLog = regexp.MustCompile(`[/\\-](containers|pods)[/\\]|\*-json\.log$`)
-	systemLog    = regexp.MustCompile(`/(syslog|messages|secure|(auth|daemon|kern|user|system|boot|dpkg|active-responses)\.log)$`)
+	containerLog = lazyregexp.New(`[/\\-](containers|pods)[/\\]|\*-json\.log$`)
+	systemLog    = lazyregexp.New(`/(syslog|messages|secure|(auth|daemon|kern|user|system|boot|dpkg|active-responses)\.log)$`)
 )
 
 // IsSeries reports whether the source stands for several files, such as one for each day.

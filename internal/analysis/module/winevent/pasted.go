@@ -1,21 +1,21 @@
 package winevent
 
 import (
-	"regexp"
 	"strings"
 
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Location is the location with which agents send Windows events.
 const Location = "EventChannel"
 
 var (
-	agentMessage = regexp.MustCompile(`^\s*\{\s*(?:"Message"\s*:\s*"(?:[^"\\]|\\.)*"\s*,\s*)?"Event"\s*:\s*"(?:<|\\u003[cC])Event`)
+	agentMessage = lazyregexp.New(`^\s*\{\s*(?:"Message"\s*:\s*"(?:[^"\\]|\\.)*"\s*,\s*)?"Event"\s*:\s*"(?:<|\\u003[cC])Event`)
 
 	// Event Viewer indents its XML, and puts a dash before each element that can be folded.
-	viewerStart  = regexp.MustCompile(`^[\s-]*<Event[ >]`)
-	viewerIndent = regexp.MustCompile(`>[ \t]*[\r\n]\s*(?:- *)?<`)
+	viewerStart  = lazyregexp.New(`^[\s-]*<Event[ >]`)
+	viewerIndent = lazyregexp.New(`>[ \t]*[\r\n]\s*(?:- *)?<`)
 	lineBreaks   = strings.NewReplacer("\r", " ", "\n", " ")
 )
 

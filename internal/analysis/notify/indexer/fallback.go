@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/opensearch"
 )
 
@@ -94,10 +94,10 @@ func encode(o object) []byte {
 
 // fieldInReason lists the ways in which OpenSearch names the field at fault, the most exact
 // one first.
-var fieldInReason = []*regexp.Regexp{
-	regexp.MustCompile(`mapping for \[([^\]]{1,200})\]`),
-	regexp.MustCompile(`(?:field|mapper|object mapping) \[([^\]]{1,200})\]`),
-	regexp.MustCompile(`field="([^"]{1,200})"`),
+var fieldInReason = []*lazyregexp.Regexp{
+	lazyregexp.New(`mapping for \[([^\]]{1,200})\]`),
+	lazyregexp.New(`(?:field|mapper|object mapping) \[([^\]]{1,200})\]`),
+	lazyregexp.New(`field="([^"]{1,200})"`),
 }
 
 // Results of fieldAtFault that aren't names of fields.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"regexp"
 	"strconv"
 	"time"
 
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/opensearch"
 )
 
@@ -62,7 +62,7 @@ func FindCopies(ctx context.Context, o Options, kind string, since, until time.T
 	return "", nil
 }
 
-var indexDate = regexp.MustCompile(`-(\d{4})\.(w?)(\d\d)(?:\.(\d\d))?$`)
+var indexDate = lazyregexp.New(`-(\d{4})\.(w?)(\d\d)(?:\.(\d\d))?$`)
 
 // coverage reverses indexName: it returns an index's period, and the time that it covers.
 // The period is "" if the name doesn't end in a date.

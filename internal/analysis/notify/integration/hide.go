@@ -6,10 +6,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/openfile"
 )
 
@@ -80,7 +80,7 @@ func hidingCommand(path, home string) ([]string, error) {
 
 // pythonLaunch matches a line of a shell script that passes all arguments on to Python. The
 // secrets would then be visible in the Python process's command line.
-var pythonLaunch = regexp.MustCompile(`(?im)^[^#\n]*python.*\$[@*].*`)
+var pythonLaunch = lazyregexp.New(`(?im)^[^#\n]*python.*\$[@*].*`)
 
 // isWazuhLauncher reports whether a shell script is a copy of Wazuh's standard launcher for
 // integrations. The launcher only runs NAME.py with the bundled Python, so NAME.py can be

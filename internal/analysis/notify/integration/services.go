@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // service describes a receiver's protocol (docs/reference/notifications.md#built-in-messages).
@@ -26,7 +26,7 @@ type service struct {
 	wrap    func(object) object   // puts that object into the request's body
 	escape  func(string) string   // keeps a value in a template from being read as markup
 	prepare func(*url.URL, http.Header)
-	failure *regexp.Regexp                            // matches a reply that reports an error despite a status 2xx
+	failure *lazyregexp.Regexp                        // matches a reply that reports an error despite a status 2xx
 	pause   func(*url.URL, http.Header) time.Duration // nil if Retry-After follows the standard
 	mode    forward.Mode
 
@@ -40,11 +40,11 @@ var splunkChannel = uuid.NewString()
 
 var services = map[string]service{
 	config.TypeSlack: {
-		mode: forward.Folded, body: slackAttachment, escape: slackText, failure: regexp.MustCompile(`^\{\s*"ok":\s*false`),
+		mode: forward.Folded, body: slackAttachment, escape: slackText, failure: lazyregexp.New(`^\{\s*"ok":\s*false`),
 		wrap: func(attachment object) object { return object{"attachments": []object{attachment}} },
 	},
 	config.TypeTeams: {
-		mode: forward.Folded, body: teamsCard, escape: teamsText, failure: regexp.MustCompile(`Teams endpoint returned HTTP error`),
+		mode: forward.Folded, body: teamsCard, escape: teamsText, failure: lazyregexp.New(`Teams endpoint returned HTTP error`),
 		wrap: func(card object) object {
 			return object{"type": "message", "attachments": []object{{"contentType": "application/vnd.microsoft.card.adaptive", "contentUrl": nil, "content": card}}}
 		},
@@ -59,7 +59,7 @@ var services = map[string]service{
 	},
 	config.TypePagerDuty: {mode: forward.Folded, body: pagerDutyEvent, defaultURL: "https://events.pagerduty.com/v2/enqueue", hasKeyInBody: true},
 	config.TypeSplunk: {
-		mode: forward.Batched, body: splunkEvent, keyScheme: "Splunk", failure: regexp.MustCompile(`"code":\s*([1-9]|1\d)\b`), // later codes with 200 only warn of full queues
+		mode: forward.Batched, body: splunkEvent, keyScheme: "Splunk", failure: lazyregexp.New(`"code":\s*([1-9]|1\d)\b`), // later codes with 200 only warn of full queues
 		prepare: func(u *url.URL, header http.Header) {
 			if len(u.Path) <= len("/") {
 				u.Path = collectorPath + "/event"
@@ -69,7 +69,7 @@ var services = map[string]service{
 			}
 		},
 	},
-	config.TypeShuffle: {body: shuffleMessage, failure: regexp.MustCompile(`^\{\s*"success":\s*false`)},
+	config.TypeShuffle: {body: shuffleMessage, failure: lazyregexp.New(`^\{\s*"success":\s*false`)},
 }
 
 // Limits for the texts of chat messages, in UTF-16 units. With them a message stays below
@@ -145,7 +145,7 @@ func discordMessage(m *message) object {
 }
 
 // modernDiscord matches the paths of Discord's API from version 8 on.
-var modernDiscord = regexp.MustCompile(`/api/v([89]|[1-9]\d+)/`)
+var modernDiscord = lazyregexp.New(`/api/v([89]|[1-9]\d+)/`)
 
 // discordPause reads Discord's rate limit. Retry-After is in milliseconds before version 8 of the
 // API, and a URL without a version gets version 6. X-RateLimit-Reset-After is always in seconds.

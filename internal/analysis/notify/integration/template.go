@@ -10,7 +10,6 @@ import (
 	"mime"
 	"net/url"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/textfile"
 )
@@ -40,11 +40,11 @@ type part struct {
 const maxTemplate = 1 << 20
 
 var (
-	placeholder = regexp.MustCompile(`^\{\{ *\.?([^\s{}"]+) *\}\}`)
+	placeholder = lazyregexp.New(`^\{\{ *\.?([^\s{}"]+) *\}\}`)
 
 	// knownField matches the names that a placeholder may have. It catches misspelt names,
 	// except below the members whose fields depend on the event.
-	knownField = regexp.MustCompile(`^(?:alert|link|count|api_key|timestamp|event_timestamp|id|location|full_log|previous_log|previous_output|` +
+	knownField = lazyregexp.New(`^(?:alert|link|count|api_key|timestamp|event_timestamp|id|location|full_log|previous_log|previous_output|` +
 		`rule(?:\.(?:id|level|description|groups|firedtimes|frequency|mail|cve|info|pci_dss|cis|gdpr|gpg13|hipaa|nist_800_53|tsc|mitre(?:\.(?:id|tactic|technique))?))?|` +
 		`GeoLocation(?:\.(?:ip|country_code|country_name|region_name|city_name|asn|as_org|location(?:\.(?:lat|lon))?))?|` +
 		`rule\.sigma(?:\.(?:id|title|author|level|status|description|tags|falsepositives))?|` +
@@ -233,7 +233,7 @@ func xmlContent(text string) string {
 	return out.String()
 }
 
-var control = regexp.MustCompile(`[\p{Cc}\p{Zl}\p{Zp}]`)
+var control = lazyregexp.New(`[\p{Cc}\p{Zl}\p{Zp}]`)
 
 // plainContent writes control characters as escapes such as \n, so that a value can't forge a line.
 func plainContent(text string) string {

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"testudo/internal/platform/buildinfo"
 	"testudo/internal/platform/credential"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/lazyregexp"
 )
 
 var userAgent = "Testudo/" + buildinfo.Version()
@@ -75,7 +75,7 @@ func parseURL(text string, schemes ...string) *url.URL {
 }
 
 // headerLine matches a header as RFC 9110, section 5, defines it.
-var headerLine = regexp.MustCompile("^([\\w!#$%&'*+.^`|~-]+):[ \t]*([^\\x00-\\x08\\x0a-\\x1f\\x7f]*)$")
+var headerLine = lazyregexp.New("^([\\w!#$%&'*+.^`|~-]+):[ \t]*([^\\x00-\\x08\\x0a-\\x1f\\x7f]*)$")
 
 func (w *webhook) setHeaders(set *config.Webhook) error {
 	lines := slices.Clone(set.Headers)

@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/lazyregexp"
 )
 
 const (
@@ -26,7 +26,7 @@ const (
 
 // saysTooLarge matches the complaint of a sendmail program. Postfix's exits as if the error
 // were temporary.
-var saysTooLarge = regexp.MustCompile(`(?i)too (big|large)`)
+var saysTooLarge = lazyregexp.New(`(?i)too (big|large)`)
 
 // recipient is an address that gets alerts in one format.
 type recipient struct {

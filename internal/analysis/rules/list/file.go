@@ -3,11 +3,11 @@ package list
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"testudo/internal/analysis/rules/rulexml"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/textfile"
 )
 
@@ -65,7 +65,7 @@ func (l *List) warnOfLines(text string, warn func(line int, text string)) {
 }
 
 // keyWithColon matches a line that starts with an IPv6 or MAC address, a URL or a Windows path.
-var keyWithColon = regexp.MustCompile(`^(?i:(?:[\da-f]{1,4}:)*[\da-f]{0,4}::|(?:[\da-f]{1,4}:){5}|(?:https?|ftp)://|[a-z]:\\)`)
+var keyWithColon = lazyregexp.New(`^(?i:(?:[\da-f]{1,4}:)*[\da-f]{0,4}::|(?:[\da-f]{1,4}:){5}|(?:https?|ftp)://|[a-z]:\\)`)
 
 // isBadNetwork reports whether a key only looks like an IPv4 network, as 10.0.0.0/33 does.
 func isBadNetwork(key string) bool {

@@ -2,9 +2,10 @@ package rulexml
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // cause is the mistake behind a syntax error. The parser often notices it many lines later.
@@ -30,7 +31,7 @@ const (
 // containers lists the elements of decoder and rule files that hold elements instead of text.
 var containers = []string{"group", "rule", "decoder", "mitre"}
 
-var plainName = regexp.MustCompile(`^[A-Za-z_][\w.-]*$`)
+var plainName = lazyregexp.New(`^[A-Za-z_][\w.-]*$`)
 
 // fail returns a syntax error in Wazuh's wording. It records the innermost open element as
 // the cause.

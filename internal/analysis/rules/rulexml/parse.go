@@ -3,9 +3,10 @@ package rulexml
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Limits of one file.
@@ -114,8 +115,8 @@ func (p *parser) markup() (c byte, tag, ok bool, err error) {
 
 // The text before and after a '<' that is part of PCRE2's syntax.
 var (
-	beforeGroupBracket = regexp.MustCompile(`(?:\(\?[P(]?|\\[gk])$`)
-	afterGroupBracket  = regexp.MustCompile(`^(?:[=!*]|[\w+-]+>)`)
+	beforeGroupBracket = lazyregexp.New(`(?:\(\?[P(]?|\\[gk])$`)
+	afterGroupBracket  = lazyregexp.New(`^(?:[=!*]|[\w+-]+>)`)
 )
 
 // inPCREGroup reports whether the '<' just read belongs to a look-behind or to the name of a

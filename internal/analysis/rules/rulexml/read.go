@@ -3,18 +3,18 @@ package rulexml
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/htmlindex"
 
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/textfile"
 )
 
 // declaredEncoding extracts the encoding from an XML declaration.
-var declaredEncoding = regexp.MustCompile(`^\s*<\?(?i:xml[^>]*\sencoding)\s*=\s*["']([^"']+)`)
+var declaredEncoding = lazyregexp.New(`^\s*<\?(?i:xml[^>]*\sencoding)\s*=\s*["']([^"']+)`)
 
 // Decode is like textfile.Decode, for a decoder or rule file. It also converts from a
 // legacy code page if the XML declaration names one. Valid UTF-8 is left as it is, because

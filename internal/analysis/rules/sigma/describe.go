@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,9 +12,10 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/lazyregexp"
 )
 
-var technique = regexp.MustCompile(`(?i)^attack\.(t\d{4}(?:\.\d{3})?)$`)
+var technique = lazyregexp.New(`(?i)^attack\.(t\d{4}(?:\.\d{3})?)$`)
 
 func (d *document) isRule() bool {
 	return member(d.Node, "detection") != nil || member(d.Node, "correlation") != nil

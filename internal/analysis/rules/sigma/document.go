@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -15,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 	"golang.org/x/sync/errgroup"
 
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/textfile"
 )
 
@@ -186,7 +186,7 @@ func unread(file string, err error) *Omission {
 	return o
 }
 
-var yamlError = regexp.MustCompile(`(?s)^yaml: (?:line (\d+): )?(.*)`)
+var yamlError = lazyregexp.New(`(?s)^yaml: (?:line (\d+): )?(.*)`)
 
 // parse returns the documents of a file that aren't empty.
 func parse(f File) (roots []*yaml.Node, _ *Omission) {

@@ -9,6 +9,8 @@ import (
 	"unicode/utf16"
 
 	"go.yaml.in/yaml/v3"
+
+	"testudo/internal/platform/lazyregexp"
 )
 
 // The wildcards * and ? in a value whose escapes are resolved. These bytes don't occur in UTF-8.
@@ -58,7 +60,7 @@ func (l *loader) transform(item *yaml.Node, texts, names []string) ([]string, er
 }
 
 // flagDash finds a dash or slash that can begin a flag, because no letter or digit precedes it.
-var flagDash = regexp.MustCompile(`\B[-/–—―]`)
+var flagDash = lazyregexp.New(`\B[-/–—―]`)
 
 // maxDashBytes bounds the size of the variants of one text.
 const maxDashBytes = 1 << 20
@@ -106,7 +108,7 @@ func toUTF16(mark string, order binary.AppendByteOrder) func(string) []string {
 }
 
 // placeholder finds %NAME%, and also the escapes that can hide a percent sign.
-var placeholder = regexp.MustCompile(`\\[\\%]|%[^%\\]+%`)
+var placeholder = lazyregexp.New(`\\[\\%]|%[^%\\]+%`)
 
 // expand returns a value with each combination of its placeholders' values. If isPattern is set,
 // it quotes them for a regular expression.

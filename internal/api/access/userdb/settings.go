@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -16,6 +15,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/openfile"
 )
 
@@ -44,7 +44,7 @@ func (s Settings) validate() error {
 }
 
 // quotedNumber finds a value such as "900", which the decoder would refuse for an int.
-var quotedNumber = regexp.MustCompile(`(: +)["']([1-9][0-9]*)["']`)
+var quotedNumber = lazyregexp.New(`(: +)["']([1-9][0-9]*)["']`)
 
 func parseSettings(text []byte) (Settings, error) {
 	s := DefaultSettings()

@@ -2,16 +2,16 @@ package rbac
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // usablePart matches the resources, and the halves of resource pairs, that Merge accepts.
 // It is stricter than validResource, as in Wazuh.
-var usablePart = regexp.MustCompile(`^(\*.*|[\w.]+:[\w.]+:[\w.*/-]+)\n?$`)
+var usablePart = lazyregexp.New(`^(\*.*|[\w.]+:[\w.]+:[\w.*/-]+)\n?$`)
 
 // Merge combines policies into one user's permissions. Later policies take precedence
 // (docs/reference/access.md#how-policies-combine). The error is fault.BadResources if a policy has

@@ -2,12 +2,12 @@ package rbac
 
 import (
 	"encoding/json"
-	"regexp"
 	"strings"
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // maxPolicyBytes is enough for a policy that names 50,000 agents.
@@ -22,8 +22,8 @@ type Policy struct {
 
 // The patterns that a new policy must match. As in Wazuh, they tolerate a final newline.
 var (
-	validAction   = regexp.MustCompile(`^[a-zA-Z_-]+:[a-zA-Z_-]+\n?$`)
-	validResource = regexp.MustCompile(`^[a-zA-Z_*-]+:[\pL\pN_*-]+:[\pL\pN_*/.-]+\n?$`)
+	validAction   = lazyregexp.New(`^[a-zA-Z_-]+:[a-zA-Z_-]+\n?$`)
+	validResource = lazyregexp.New(`^[a-zA-Z_*-]+:[\pL\pN_*-]+:[\pL\pN_*/.-]+\n?$`)
 )
 
 // ParsePolicy validates a user's policy and returns it in the form in which it is

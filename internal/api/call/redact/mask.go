@@ -6,13 +6,13 @@ package redact
 import (
 	"bytes"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/spelling"
 )
 
@@ -20,7 +20,7 @@ import (
 const Mask = "***"
 
 // secretName matches the options whose whole value is a credential, or may hold one.
-var secretName = regexp.MustCompile(`^(?:hook_url|proxy_url|header|body|options|arguments|secret_value|external_id|authd\.pass|` +
+var secretName = lazyregexp.New(`^(?:hook_url|proxy_url|header|body|options|arguments|secret_value|external_id|authd\.pass|` +
 	`(?:api|access|secret|application|account|shared|auth|private)_?key|(?:\w+_)?(?:password|passphrase|secret|token|passwd|pass|pwd))$`)
 
 // longNames are the secret options, without underscores, and the last words of secret options, that
@@ -37,7 +37,7 @@ func isMisspelt(name string) bool {
 	})
 }
 
-var clusterKey = regexp.MustCompile(`^\w{32}$`)
+var clusterKey = lazyregexp.New(`^\w{32}$`)
 
 // isSecret reports whether the value of an option is a credential. It needs the value to
 // distinguish the cluster's <key> from the path of a TLS key.
@@ -53,18 +53,18 @@ func isSecret(name, value string) bool {
 // one of its keywords.
 var inline = []struct {
 	words   string
-	pattern *regexp.Regexp
+	pattern *lazyregexp.Regexp
 }{
-	{"://", regexp.MustCompile(`://[^\s/:@]*:([^\s/]+)@`)},
+	{"://", lazyregexp.New(`://[^\s/:@]*:([^\s/]+)@`)},
 	{"password= passwd= secret= token= key= sig=",
-		regexp.MustCompile(`(?i)(?:password|passwd|secret|token|(?:api|access|secret)[_-]?key|[?&;]sig)=("[^"\n]+"|'[^'\n]+'|[^\s&"'<]+)`)},
-	{"--", regexp.MustCompile(`(?i)(?:^|\s)--(?:[\w-]*(?:password|secret|token)|(?:api|access|secret|account)[_-]?key) +("[^"\n]+"|'[^'\n]+'|[^\s<-][^\s<]*)`)},
-	{"authorization: key:", regexp.MustCompile(`(?i)(?:authorization: *\w+ +|api-?key: *)([^\s"'<]+)`)},
-	{"curl", regexp.MustCompile(`\bcurl\b[^\n]*?\s(?:-u|--user) *["']?[^\s:]+:([^\s"'<]+)`)},
-	{"mysql mariadb", regexp.MustCompile(`\b(?:mysql|mariadb)[^\n|;]*?\s-p("[^"\n]+"|'[^'\n]+'|[^\s"'<]+)`)},
-	{"sshpass", regexp.MustCompile(`\bsshpass +-p *("[^"\n]+"|'[^'\n]+'|[^\s"'<]+)`)},
-	{"hook", regexp.MustCompile(`https://(?:hooks\.slack\.com|discord\.com/api/webhooks|[\w.-]+\.webhook\.office\.com)/([^\s"'<]+)`)},
-	{"chosen", regexp.MustCompile(`Random password chosen for agent authentication: *([^\s"]+)`)},
+		lazyregexp.New(`(?i)(?:password|passwd|secret|token|(?:api|access|secret)[_-]?key|[?&;]sig)=("[^"\n]+"|'[^'\n]+'|[^\s&"'<]+)`)},
+	{"--", lazyregexp.New(`(?i)(?:^|\s)--(?:[\w-]*(?:password|secret|token)|(?:api|access|secret|account)[_-]?key) +("[^"\n]+"|'[^'\n]+'|[^\s<-][^\s<]*)`)},
+	{"authorization: key:", lazyregexp.New(`(?i)(?:authorization: *\w+ +|api-?key: *)([^\s"'<]+)`)},
+	{"curl", lazyregexp.New(`\bcurl\b[^\n]*?\s(?:-u|--user) *["']?[^\s:]+:([^\s"'<]+)`)},
+	{"mysql mariadb", lazyregexp.New(`\b(?:mysql|mariadb)[^\n|;]*?\s-p("[^"\n]+"|'[^'\n]+'|[^\s"'<]+)`)},
+	{"sshpass", lazyregexp.New(`\bsshpass +-p *("[^"\n]+"|'[^'\n]+'|[^\s"'<]+)`)},
+	{"hook", lazyregexp.New(`https://(?:hooks\.slack\.com|discord\.com/api/webhooks|[\w.-]+\.webhook\.office\.com)/([^\s"'<]+)`)},
+	{"chosen", lazyregexp.New(`Random password chosen for agent authentication: *([^\s"]+)`)},
 }
 
 // Text masks the credentials that can be recognised in plain text.
@@ -81,7 +81,7 @@ func Text(text string) string {
 	return text
 }
 
-func maskGroup(pattern *regexp.Regexp, text string) string {
+func maskGroup(pattern *lazyregexp.Regexp, text string) string {
 	var masked strings.Builder
 	done := 0
 	for _, at := range pattern.FindAllStringSubmatchIndex(text, -1) {
@@ -118,10 +118,10 @@ func Lines(text string) []string {
 }
 
 // yamlKey matches a key of a YAML text, even in a comment. Its capture group is the key.
-var yamlKey = regexp.MustCompile(`(?:^[\s-]*|^\s*#\s*|[{,]\s*)["']?([\w.-]+)["']?\s*(?::\s|:$|=)`)
+var yamlKey = lazyregexp.New(`(?:^[\s-]*|^\s*#\s*|[{,]\s*)["']?([\w.-]+)["']?\s*(?::\s|:$|=)`)
 
 // mirrorKey matches the settings with the URLs of feeds, any part of which may be a credential.
-var mirrorKey = regexp.MustCompile(`^(?:debian|ubuntu|redhat|almalinux|windows|kev)_url$`)
+var mirrorKey = lazyregexp.New(`^(?:debian|ubuntu|redhat|almalinux|windows|kev)_url$`)
 
 // YAMLLines is like Lines, for testudo.yaml and api.yaml. It also masks the value of each unknown
 // key: these files only name the files of credentials, but a user may have written the credential.

@@ -1,11 +1,11 @@
 package redact
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/lazyregexp"
 )
 
 type tokenKind int
@@ -39,12 +39,12 @@ func (t token) masked() string {
 }
 
 // markup matches a well-formed tag on one line, or the start or end of a comment.
-var markup = regexp.MustCompile(`<!--|-->|</?([\w:.-]+)(?:[ \t]+[\w:.-]+[ \t]*=[ \t]*(?:"[^"<\n]*"|'[^'<\n]*'))*[ \t]*/?>`)
+var markup = lazyregexp.New(`<!--|-->|</?([\w:.-]+)(?:[ \t]+[\w:.-]+[ \t]*=[ \t]*(?:"[^"<\n]*"|'[^'<\n]*'))*[ \t]*/?>`)
 
 // anyTag matches a tag more loosely than markup does, so that a broken tag doesn't expose a
 // credential. It also matches <!--name>, which people write to comment an option out. Its
 // capture group is the tag's name.
-var anyTag = regexp.MustCompile(`<(?:/|!--\s*)?([\w.-]+)[^<>]*>?`)
+var anyTag = lazyregexp.New(`<(?:/|!--\s*)?([\w.-]+)[^<>]*>?`)
 
 // split cuts a text into tokens. Tags inside comments are tokens too.
 func split(text string) (tokens []token) {

@@ -3,13 +3,13 @@ package agentapi
 import (
 	"context"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/api/call/query"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -53,7 +53,7 @@ func isUnconditional(req *query.Request) bool {
 }
 
 // plainValue matches the values of filters that SQL compares as equalFold does.
-var plainValue = regexp.MustCompile(`^[\w .-]+$`)
+var plainValue = lazyregexp.New(`^[\w .-]+$`)
 
 // equalFold reports whether text equals an ASCII value, ignoring the case of ASCII letters.
 func equalFold(text, value string) bool {

@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"testudo/internal/agents/enrol/enrolment"
@@ -16,6 +15,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -26,11 +26,11 @@ const (
 
 // agentName matches valid agent names. The check is needed because Wazuh's enrolment
 // daemon accepts any name, even one that would corrupt client.keys.
-var agentName = regexp.MustCompile(`^[A-Za-z0-9_.%-]+$`)
+var agentName = lazyregexp.New(`^[A-Za-z0-9_.%-]+$`)
 
 // enrolKey matches valid agent keys. Keys are validated for the same reason as names: an
 // invalid one could corrupt client.keys.
-var enrolKey = regexp.MustCompile(`^[A-Za-z0-9]+$`)
+var enrolKey = lazyregexp.New(`^[A-Za-z0-9]+$`)
 
 // askEnrolment sends one request to the enrolment daemon on a new connection. It fails
 // with error 1726 if the daemon is not running. If the daemon rejects the request, the

@@ -1,10 +1,10 @@
 package agentapi
 
 import (
-	"regexp"
 	"time"
 
 	"testudo/internal/api/call/query"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // agentTable describes the agent table for API queries
@@ -53,7 +53,7 @@ var agentFields = []query.Field{
 // agentVersion extracts the version number from "Wazuh v4.7.5" or "Wazuh 4.7.5".
 var agentVersion = query.Version{Text: "ltrim(substr(version, instr(version, 'v') + 1), 'Wazuh ')", Parts: 3}
 
-var versionForm = regexp.MustCompile(`(?i)^(wazuh ?)?v?(\d+\.\d+\.\d+)$`)
+var versionForm = lazyregexp.New(`(?i)^(wazuh ?)?v?(\d+\.\d+\.\d+)$`)
 
 // normaliseValue converts a version to the stored form, "Wazuh v4.7.5", and returns other
 // values unchanged. As in Wazuh, a version compared with "=" in a query is converted only

@@ -1,9 +1,9 @@
 package agentapi
 
 import (
-	"regexp"
 	"strings"
 
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/textfile"
 )
 
@@ -101,8 +101,8 @@ type auditControl struct {
 }
 
 var (
-	auditTitle = regexp.MustCompile(`^\[(.+?)\]\s*(?:\[([^\]]*)\])?\s*(?:\[([^\]]*)\])?$`)
-	auditMark  = regexp.MustCompile(`\{\s*(\w+):\s*([^}]*)\}`)
+	auditTitle = lazyregexp.New(`^\[(.+?)\]\s*(?:\[([^\]]*)\])?\s*(?:\[([^\]]*)\])?$`)
+	auditMark  = lazyregexp.New(`\{\s*(\w+):\s*([^}]*)\}`)
 )
 
 // auditFile parses an audit policy: variables "$NAME=VALUE;", titles "[NAME]

@@ -3,13 +3,13 @@ package alertapi
 import (
 	"fmt"
 	"net/netip"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
 
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // maxRegexp is index.max_regex_length, in units of UTF-16.
@@ -21,9 +21,9 @@ const maxRegexp = 1000
 const letters = "0-9A-Za-z\u00c0-\u00d6\u00d8-\u00f6\u00f8-\u0dff\u0e80-\u1fff\uac00-\ud7a3"
 
 var (
-	startsWithLetter = regexp.MustCompile("^[" + letters + "]").MatchString
-	endsWithLetter   = regexp.MustCompile("[" + letters + "]$").MatchString
-	wordOrIdeograph  = regexp.MustCompile("[" + letters + `]+|\pL`)
+	startsWithLetter = lazyregexp.New("^[" + letters + "]").MatchString
+	endsWithLetter   = lazyregexp.New("[" + letters + "]$").MatchString
+	wordOrIdeograph  = lazyregexp.New("[" + letters + `]+|\pL`)
 )
 
 // matching selects the documents with a term that Lucene's regular expression matches whole. It

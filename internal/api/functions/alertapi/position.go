@@ -5,12 +5,12 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"testudo/internal/analysis/dayfile"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // Position is the place of an alert in the files of a node, or in the indexer. It stays valid
@@ -47,7 +47,7 @@ func (p Position) String() string {
 
 var (
 	errPosition  = errors.New("not the position of an alert")
-	positionForm = regexp.MustCompile(`^(a?)(\d{1,8})-(?:(\d{1,9})-(\d{1,18})|x([\w-]{2,683}))$`) // an id has at most 512 bytes
+	positionForm = lazyregexp.New(`^(a?)(\d{1,8})-(?:(\d{1,9})-(\d{1,18})|x([\w-]{2,683}))$`) // an id has at most 512 bytes
 )
 
 // ParsePosition is the inverse of Position.String.

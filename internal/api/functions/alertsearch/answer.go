@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/screen"
 )
 
@@ -198,7 +198,7 @@ func GapText(g alertapi.Gap) string {
 
 // wordEdge matches a text that could be a part of a longer word. In the other scripts, each
 // character is a word.
-var wordEdge = regexp.MustCompile(`^[^\PL\p{Han}\p{Hiragana}\p{Katakana}\p{Thai}]|^\pN|[^\PL\p{Han}\p{Hiragana}\p{Katakana}\p{Thai}]$|\pN$`)
+var wordEdge = lazyregexp.New(`^[^\PL\p{Han}\p{Hiragana}\p{Katakana}\p{Thai}]|^\pN|[^\PL\p{Han}\p{Hiragana}\p{Katakana}\p{Thai}]$|\pN$`)
 
 // WhyEmpty returns advice for a query without matches: the first word for which wildcards could
 // find more, and a sentence about the names of fields. Each may be "".

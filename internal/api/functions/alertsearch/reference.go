@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // referenceOf returns the text by which Get finds an alert, such as "node01:20260514-0-4711".
@@ -33,7 +33,7 @@ func parseReference(text string) (node string, at alertapi.Position, err error) 
 }
 
 // idForm matches an alert's own id, which begins with its time in Unix seconds.
-var idForm = regexp.MustCompile(`^(\d{1,11})\.\d{1,20}$`)
+var idForm = lazyregexp.New(`^(\d{1,11})\.\d{1,20}$`)
 
 const (
 	// idMargin is how far an alert's timestamp may be from the time in its id.

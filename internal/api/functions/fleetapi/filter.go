@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // MaxRows is the size of the largest page.
@@ -25,7 +26,7 @@ const (
 	maxText        = 1024 // the bytes of one filter
 )
 
-var cveID = regexp.MustCompile(`^CVE-\d+-\d+$`)
+var cveID = lazyregexp.New(`^CVE-\d+-\d+$`)
 
 // filter is a checked Query with its defaults. Match and Protocol are in lower case, and CVE is in upper case.
 type filter struct {

@@ -1,7 +1,6 @@
 package managerapi
 
 import (
-	"regexp"
 	"strings"
 
 	"testudo/internal/api/call/dapi"
@@ -9,6 +8,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/textfile"
 )
 
@@ -17,12 +17,12 @@ const keyMask = redact.Mask
 
 // keyOption finds the cluster key in ossec.conf. The XML parser isn't used, because the key
 // must also be hidden when a user reads a malformed file.
-var keyOption = regexp.MustCompile(`(?i)<key[^>]*>\s*([^<\s]{16,})`)
+var keyOption = lazyregexp.New(`(?i)<key[^>]*>\s*([^<\s]{16,})`)
 
 // passwordOption finds a password of <haproxy_helper>. The groups are the start tag, the
 // password and the end tag. A password is found by its position and not by its value,
 // because it may be a common word.
-var passwordOption = regexp.MustCompile(`(?i)(<(?:haproxy|client_cert)_password[^>]*>)((?:[^<]|<+[^/\w<])+<*)(</(?:haproxy|client_cert)_password)`)
+var passwordOption = lazyregexp.New(`(?i)(<(?:haproxy|client_cert)_password[^>]*>)((?:[^<]|<+[^/\w<])+<*)(</(?:haproxy|client_cert)_password)`)
 
 // hidesKey reports whether the cluster key is masked in the answer to a call.
 func (a *API) hidesKey(c *dapi.Call) bool { return a.cfg.HideKey || !c.MaySeeClusterKey() }

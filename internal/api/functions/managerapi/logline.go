@@ -3,12 +3,12 @@ package managerapi
 import (
 	"bytes"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // logLine is a parsed entry of the Wazuh log.
@@ -23,7 +23,7 @@ const logTime = "2006/01/02 15:04:05"
 
 // plainLine matches "TIME TAG[...]: LEVEL: TEXT". The process ID and source position
 // that follow the tag in debug lines are not captured.
-var plainLine = regexp.MustCompile(`^(\d{4}/\d\d/\d\d \d\d:\d\d:\d\d) (\S+?)(?:\[\d+\] .*?)?: (DEBUG|INFO|WARNING|ERROR|CRITICAL):(.*)$`)
+var plainLine = lazyregexp.New(`^(\d{4}/\d\d/\d\d \d\d:\d\d:\d\d) (\S+?)(?:\[\d+\] .*?)?: (DEBUG|INFO|WARNING|ERROR|CRITICAL):(.*)$`)
 
 // parseLine parses a line of ossec.log.
 func parseLine(text []byte, zone *time.Location) (logLine, bool) {

@@ -4,14 +4,14 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"time"
 
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // ownLine matches "TIME LEVEL: TEXT" (docs/reference/log-format.md#form-of-a-line).
-var ownLine = regexp.MustCompile(`^(\d{4}/\d\d/\d\d \d\d:\d\d:\d\d) (DEBUG2?|INFO|WARNING|ERROR):(.*)$`)
+var ownLine = lazyregexp.New(`^(\d{4}/\d\d/\d\d \d\d:\d\d:\d\d) (DEBUG2?|INFO|WARNING|ERROR):(.*)$`)
 
 // daemonOf maps a tag or task of the node's log to the Wazuh daemon that would have done the
 // work (docs/reference/log-format.md#the-log-in-the-api). All other lines are home.Daemon's.
@@ -33,7 +33,7 @@ const indexerConnector = "indexer-connector"
 // destination matches the first word of a destination's name in a line about notifications,
 // and senderOf maps that word to the daemon that sends to such destinations.
 var (
-	destination = regexp.MustCompile(`(?: destination="?|,"destination":")(\w+)`)
+	destination = lazyregexp.New(`(?: destination="?|,"destination":")(\w+)`)
 	senderOf    = map[string]string{
 		"mail": home.MailDaemon, "integration": home.IntegrationDaemon, "syslog": home.SyslogOutputDaemon,
 		"socket": home.AnalysisDaemon, "indexer": indexerConnector,

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // executorDaemon is the Wazuh daemon that validates configurations and restarts the
@@ -109,7 +109,7 @@ func parseValidation(answer []byte) error {
 	return fault.New(fault.ValidationFailed, strings.Join(findings(*v.Message), ", "))
 }
 
-var findingLine = regexp.MustCompile(`^.*(?:ERROR|CRITICAL): (.*)$`)
+var findingLine = lazyregexp.New(`^.*(?:ERROR|CRITICAL): (.*)$`)
 
 // findings returns the distinct messages of the ERROR and CRITICAL lines in a log. The
 // list is cut off after maxFindings messages.

@@ -1,11 +1,11 @@
 package ossecjson
 
 import (
-	"regexp"
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
 	"testudo/internal/installation/release"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // kind specifies how repeated sections are combined.
@@ -125,7 +125,7 @@ func query(_ *budget, into *object, option *ossecxml.Element) {
 // parser.
 var bracketUnescaper = strings.NewReplacer(`\<`, "<", `\>`, ">")
 
-var indentation = regexp.MustCompile(`\n +`)
+var indentation = lazyregexp.New(`\n +`)
 
 // xmlEscaper escapes &, < and >, which Wazuh's configuration files allow unescaped but
 // XML doesn't. The parser leaves "&lt;" and "&gt;" as written, so they aren't escaped

@@ -7,7 +7,6 @@ import (
 	"io"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"testudo/internal/api/call/redact"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/status"
 )
 
@@ -93,7 +93,7 @@ type Line struct {
 	Text   string `json:"text"`
 }
 
-var heldDetail = regexp.MustCompile(`^(?:line (\d+): )?(.*)$`)
+var heldDetail = lazyregexp.New(`^(?:line (\d+): )?(.*)$`)
 
 // HeldFile extracts the file's error from a condition that reports a broken file held back
 // by the master (docs/files.md#repair-a-file-that-is-held-back). It returns nil for any

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"regexp"
 	"strings"
 
 	"testudo/internal/api/call/redact"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lazyregexp"
 )
 
 const (
@@ -20,7 +20,7 @@ const (
 )
 
 // important matches warnings and errors in both formats of the log (docs/reference/log-lines.md).
-var important = regexp.MustCompile(`^(\S+ \S+ |\{"time":"[^"]*","level":")(WARNING|ERROR)`)
+var important = lazyregexp.New(`^(\S+ \S+ |\{"time":"[^"]*","level":")(WARNING|ERROR)`)
 
 type logQuery struct {
 	About string `json:"about,omitempty"`

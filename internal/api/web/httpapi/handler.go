@@ -7,7 +7,6 @@ import (
 	"math"
 	"net/http"
 	"net/netip"
-	"regexp"
 	"runtime/debug"
 	"strconv"
 	"strings"
@@ -21,6 +20,7 @@ import (
 	"testudo/internal/api/page"
 	"testudo/internal/api/web/operation"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/logging"
 )
 
@@ -164,7 +164,7 @@ func (s *Server) answer(c *call) *operation.Answer {
 
 func notFound() *operation.Answer { return operation.Refusal(http.StatusNotFound, "404: Not Found") }
 
-var slashes = regexp.MustCompile(`//+`)
+var slashes = lazyregexp.New(`//+`)
 
 // redirect handles a path with repeated slashes. It redirects to the cleaned path, or
 // returns 404 if the API has no such path.

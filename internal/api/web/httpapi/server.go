@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,6 +19,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -212,7 +212,7 @@ func (s *Server) Close() error {
 // handshakes.
 type connectionErrors struct{ s *Server }
 
-var peerAddress = regexp.MustCompile(`(\d+\.\d+\.\d+\.\d+|\[[^]]+\]):\d+`)
+var peerAddress = lazyregexp.New(`(\d+\.\d+\.\d+\.\d+|\[[^]]+\]):\d+`)
 
 func (c connectionErrors) Write(line []byte) (int, error) {
 	text, level := strings.TrimSpace(string(line)), slog.LevelInfo

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // adjustments maps API functions to extra steps that validate or complete their arguments,
@@ -58,7 +58,7 @@ func guardAgentQuery(b *binder, args *result.Object) error {
 
 // bareVersion matches a "version!=" clause whose value lacks the "Wazuh" prefix, such as
 // "version!=4.7.5".
-var bareVersion = regexp.MustCompile(`(?:^|[(;,])version!=[vV]?(\d[\d.]*)`)
+var bareVersion = lazyregexp.New(`(?:^|[(;,])version!=[vV]?(\d[\d.]*)`)
 
 // guardAgentChange is like guardAgentQuery, for requests that change agents. It also
 // refuses "!=" clauses that a Wazuh node would misread, and so change the agents that the

@@ -3,7 +3,6 @@ package operation
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"testudo/internal/api/contract"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // everything is the value of a list argument that stands for all agents or nodes.
@@ -172,7 +172,7 @@ func dateArgument(date string) (json.RawMessage, error) {
 
 // plainValue matches the query values that Wazuh's parser reads reliably: values without
 // parentheses, and values of ordinary characters with balanced, unnested parentheses.
-var plainValue = regexp.MustCompile(`^(?:[^()]*|(?:[\pL\pN_ .:/\\-]|\([\pL\pN_ .:/\\-]*\))*)$`)
+var plainValue = lazyregexp.New(`^(?:[^()]*|(?:[\pL\pN_ .:/\\-]|\([\pL\pN_ .:/\\-]*\))*)$`)
 
 // enclose puts a query in parentheses if it has an "or", so that it can't bypass the
 // conditions that are added to it. It returns error 1407 for a value that doesn't match

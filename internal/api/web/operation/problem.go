@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // refusal is an error with an HTTP status but no error number, for example for an invalid
@@ -138,7 +138,7 @@ type pathCutter struct {
 // otherHome matches the start of a path in the home directory of another node: below
 // Wazuh's usual home, or below any directory that is followed by one of a home's
 // subdirectories.
-var otherHome = regexp.MustCompile(`(^|[\s'"(])(?:/var/ossec/|/[^\s'"]+?/((?:etc|logs|queue|ruleset|stats|var/run)/))`)
+var otherHome = lazyregexp.New(`(^|[\s'"(])(?:/var/ossec/|/[^\s'"]+?/((?:etc|logs|queue|ruleset|stats|var/run)/))`)
 
 func (c pathCutter) cut(text string) string {
 	if !strings.Contains(text, "/") {

@@ -1,12 +1,12 @@
 package agentinfo
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"time"
 
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // minLead is the smallest clock difference that is corrected. Smaller ones can't be
@@ -53,8 +53,8 @@ func (c *workerClock) lead() int64 {
 // complete rows in JSON. briefTimes is for the compact rows that hold only the fields
 // that change often (docs/internals/extensions.md).
 var (
-	wholeTimes = regexp.MustCompile(`"(?:last_keepalive|disconnection_time)": ?(\d+)`)
-	briefTimes = regexp.MustCompile(`\d+ (\d+|-) [a-z] (\d+|-) [^;]*;`)
+	wholeTimes = lazyregexp.New(`"(?:last_keepalive|disconnection_time)": ?(\d+)`)
+	briefTimes = lazyregexp.New(`\d+ (\d+|-) [a-z] (\d+|-) [^;]*;`)
 )
 
 // toOwnTime converts a timestamp from a clock that is lead seconds ahead to this node's
@@ -63,7 +63,7 @@ func toOwnTime(at, lead, now int64) int64 { return min(max(at-lead, 1), now) }
 
 // toOwnClock returns the chunk with lead subtracted from its timestamps, capped at the
 // current time. A timestamp of 0 means "never" and is kept.
-func toOwnClock(chunk []byte, times *regexp.Regexp, lead int64) []byte {
+func toOwnClock(chunk []byte, times *lazyregexp.Regexp, lead int64) []byte {
 	if lead == 0 {
 		return chunk
 	}

@@ -7,13 +7,13 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -122,7 +122,7 @@ func (h *home) shareAll(local Set) Set {
 }
 
 // keyLike matches a cluster's key, even if its tags are damaged.
-var keyLike = regexp.MustCompile(`\b\w{32}\b`)
+var keyLike = lazyregexp.New(`\b\w{32}\b`)
 
 // hideOwn removes the own values from edited files that shareAll couldn't parse. It masks the
 // cluster's key, and drops the lines that hold an own value in the local files good.

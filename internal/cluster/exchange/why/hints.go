@@ -1,14 +1,14 @@
 package why
 
 import (
-	"regexp"
 	"strings"
 
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/logging"
 )
 
 // suggestedCommand matches a quoted command, and the word that says where to run it.
-var suggestedCommand = regexp.MustCompile(`'testudo [a-z][^'\n]*'(?:(?: says)? (?:there|on)\b)?`)
+var suggestedCommand = lazyregexp.New(`'testudo [a-z][^'\n]*'(?:(?: says)? (?:there|on)\b)?`)
 
 // placeCommands adds "on NODE" to the commands that the conditions of r's node suggest. Without
 // that, the command line would complete them with the home of the node that was asked.

@@ -2,14 +2,14 @@ package member
 
 import (
 	"fmt"
-	"regexp"
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lazyregexp"
 )
 
-var nodeType = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
+var nodeType = lazyregexp.New(`^[A-Za-z0-9_-]{1,32}$`)
 
 // CheckName validates a worker's name. It returns the error to send to the worker, or
 // nil if the name is valid.

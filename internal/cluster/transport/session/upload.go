@@ -11,13 +11,13 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -35,7 +35,7 @@ var (
 
 func uploadDir(name string) string { return path.Join(layout.ClusterDir, name) }
 
-var uploadName = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]{0,240}$`)
+var uploadName = lazyregexp.New(`^[A-Za-z0-9_-][A-Za-z0-9._-]{0,240}$`)
 
 // Upload is a complete file from the peer, with a verified digest. Its owner must call
 // Close, which deletes the file.
