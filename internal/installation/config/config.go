@@ -58,6 +58,10 @@ type Config struct {
 	// Indexer says what the node sends to OpenSearch.
 	Indexer Indexer
 
+	// Bucket and DailyBackup say what the node keeps in object stores.
+	Bucket      Bucket
+	DailyBackup DailyBackup
+
 	Vulnerabilities Vulnerabilities
 	// Daily holds the options for the daily processing of old logs.
 	Daily DailyOptions
@@ -247,6 +251,7 @@ func Default(home string) *Config {
 		Execd: Execd{RequestTimeout: 60, MaxRestartLock: 600}, Upgrades: defaultUpgrades(),
 		Notifications: defaultNotifications(), Testudo: defaultSettings(), sources: map[string]string{},
 		API: defaultAPIConf(), Indexer: defaultIndexer(), Vulnerabilities: defaultVulnerabilities(), leftToDaemon: [serviceCount]bool{APIService: true},
+		Bucket: defaultBucket(), DailyBackup: defaultDailyBackup(),
 	}
 }
 

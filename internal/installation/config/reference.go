@@ -29,7 +29,7 @@ func Reference(set map[string]string) string {
 		}
 		if parent != section {
 			section = parent
-			fmt.Fprintf(&b, "\n%s:\n", section)
+			fmt.Fprintf(&b, "\n%s:\n", heading(section, set))
 		} else if parent == "" {
 			b.WriteString("\n")
 		}
@@ -45,4 +45,18 @@ func Reference(set map[string]string) string {
 	b.WriteString(listsReference)
 	b.WriteString(mastersReference(set[MastersSetting]))
 	return b.String()
+}
+
+// heading returns a section's name, and comments out that of an unused store. Workers of earlier
+// releases follow this file, and refuse a section that they don't know, even an empty one.
+func heading(section string, set map[string]string) string {
+	for path := range set {
+		if parentOf(path) == section {
+			return section
+		}
+	}
+	if section == "bucket" || section == "backup" {
+		return "#" + section
+	}
+	return section
 }

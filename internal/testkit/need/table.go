@@ -56,6 +56,13 @@ var (
 		find:   variable("TESTUDO_OPENSEARCH"),
 		gaps:   holds("%s", "libexec/opensearch", "lib/jvm"),
 	})
+	// SeaweedFS is the directory in which micromamba has installed SeaweedFS.
+	SeaweedFS = row(Need{
+		tests:  "alerts and backups in a real S3 server",
+		remedy: "see CONTRIBUTING.md",
+		find:   variable("TESTUDO_SEAWEEDFS"),
+		gaps:   holds("%s", "bin/weed"),
+	})
 )
 
 // Installed programs. If a Need covers several programs, Find returns the path of the

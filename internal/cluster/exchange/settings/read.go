@@ -39,7 +39,11 @@ var credentialSettings = strings.Fields(`mail.password_file mail.ca_file mail.oa
 	indexer.ssl.certificate_authorities.ca indexer.ssl.certificate indexer.ssl.key
 	integration.hook_url_file integration.api_key_file integration.header_file integration.proxy_url_file
 	integration.body_file integration.ca_file syslog_output.ca_file syslog_output.certificate syslog_output.key
-	auth.ssl_agent_ca remote.tls_client_ca`)
+	auth.ssl_agent_ca remote.tls_client_ca bucket.ca_file backup.ca_file`)
+
+// ownCredentialSettings name files that stay on their node, even if another setting names them too.
+var ownCredentialSettings = strings.Fields(`auth.ssl_manager_cert auth.ssl_manager_key remote.tls_certificate remote.tls_key
+	bucket.credentials_file backup.credentials_file`)
 
 // inHome returns a path relative to the home if it is inside the home, and otherwise only cleans
 // it.
@@ -59,8 +63,10 @@ func (h *home) credentials(local Set) (shared, outside []string) {
 	if use := values["api.https.use_ca"]; len(use) > 0 && slices.Contains([]string{"yes", "true", "on"}, strings.ToLower(use[0])) {
 		named = append(named, path.Join(config.APITLSDir, append(values["api.https.ca"], "ca.crt")[0]))
 	}
-	for _, name := range slices.Concat(values["auth.ssl_manager_cert"], values["auth.ssl_manager_key"], values["remote.tls_certificate"], values["remote.tls_key"]) {
-		own = append(own, h.inHome(name))
+	for _, setting := range ownCredentialSettings {
+		for _, name := range values[setting] {
+			own = append(own, h.inHome(name))
+		}
 	}
 	for _, name := range slices.Concat(values["api.https.cert"], values["api.https.key"]) {
 		own = append(own, path.Join(config.APITLSDir, name))

@@ -1,0 +1,293 @@
+package objectstore
+
+import (
+	"cmp"
+	"context"
+	"crypto/md5" //nolint:gosec // S3's checksum
+	"encoding/base64"
+	"encoding/xml"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/minio/minio-go/v7/pkg/s3utils"
+	"github.com/minio/minio-go/v7/pkg/signer"
+
+	"testudo/internal/platform/credential"
+	"testudo/internal/platform/objectstore/storeconfig"
+)
+
+const (
+	attempts         = 3
+	retryPause       = 100 * time.Millisecond // triples after each attempt
+	connectTime      = 10 * time.Second
+	idleConnections  = 128
+	maxDocumentBytes = 16 << 20
+)
+
+// client sends signed requests for one bucket.
+//
+// It takes signatures and roles from minio-go, but not the requests. That library's client asks for
+// the bucket's location, which add-only keys may not, and its errors lack the server's time.
+type client struct {
+	config    Config
+	bucket    string
+	endpoint  *url.URL // nil for AWS, whose endpoint depends on the region
+	keys      *keyring
+	stallTime time.Duration
+
+	region        atomic.Pointer[string]
+	unconditional atomic.Bool // the server refuses If-None-Match
+
+	mu        sync.Mutex
+	transport *http.Transport // nil until the first request, and after Close
+}
+
+// request is an operation of S3.
+type request struct {
+	method  string
+	key     string
+	query   url.Values
+	span    Range
+	body    *io.SectionReader // may be nil
+	creates bool              // it must not replace an object
+}
+
+func newClient(config Config, bucket string) (*client, error) {
+	if err := storeconfig.CheckRegion(config.Region); err != nil {
+		return nil, err
+	}
+	c := &client{config: config, bucket: bucket, keys: newKeyring(config), stallTime: stallTime}
+	region := config.Region
+	if config.Endpoint != "" {
+		endpoint, err := storeconfig.ParseEndpoint(config.Endpoint)
+		if err != nil {
+			return nil, err
+		}
+		region = cmp.Or(region, s3utils.GetRegionFromURL(*endpoint))
+		if endpoint.Host != "s3.amazonaws.com" {
+			c.endpoint = endpoint
+		}
+	}
+	c.region.Store(new(cmp.Or(region, "us-east-1")))
+	return c, nil
+}
+
+// Close closes the idle connections. The next request reads the CA file again.
+func (c *client) Close() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.transport != nil {
+		c.transport.CloseIdleConnections()
+		c.transport = nil
+	}
+}
+
+func (c *client) connections() (*http.Transport, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.transport != nil {
+		return c.transport, nil
+	}
+	var files credential.TLS
+	if c.config.CAFile != "" {
+		files.CAFiles = []string{c.config.CAFile}
+	}
+	trust, err := files.Config()
+	if err != nil {
+		return nil, &Error{Cause: Untrusted, err: err}
+	}
+	c.transport = &http.Transport{
+		Proxy: http.ProxyFromEnvironment, DialContext: dial,
+		TLSClientConfig: trust, TLSHandshakeTimeout: connectTime,
+		MaxIdleConnsPerHost: idleConnections, IdleConnTimeout: 90 * time.Second,
+		MaxResponseHeaderBytes: 64 << 10,
+		DisableCompression:     true, // ranges refer to the stored bytes
+	}
+	return c.transport, nil
+}
+
+// send returns the successful response to a request. The caller must close its body.
+func (c *client) send(ctx context.Context, r request) (response *http.Response, err error) {
+	err = c.retry(ctx, func() error {
+		response, err = c.attempt(ctx, r) //nolint:bodyclose // the caller does
+		return err
+	})
+	return response, err
+}
+
+// ask returns the XML document with which the server answers a request.
+func ask[T any](ctx context.Context, c *client, r request) (document T, err error) {
+	err = c.retry(ctx, func() error {
+		response, err := c.attempt(ctx, r)
+		if err != nil {
+			return err
+		}
+		defer response.Body.Close()
+		text, err := io.ReadAll(io.LimitReader(response.Body, maxDocumentBytes))
+		if err != nil {
+			return err
+		}
+		var decoded T
+		if xml.Unmarshal(text, &decoded) != nil {
+			return parseRefusal(response, text).explain() // S3 may report an error after the status 200
+		}
+		document = decoded
+		return nil
+	})
+	return document, err
+}
+
+// retry repeats an attempt while another one may help.
+func (c *client) retry(ctx context.Context, attempt func() error) error {
+	pause := retryPause
+	for n := 1; ; n++ {
+		err := attempt()
+		if err == nil || n == attempts {
+			return err
+		}
+		if c.adapt(err) {
+			continue
+		}
+		if !isTransient(err) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(pause + rand.N(pause)): //nolint:gosec // jitter
+		}
+		pause *= 3
+	}
+}
+
+// adapt learns from a failure, and reports whether the request will differ now.
+func (c *client) adapt(err error) bool {
+	switch CauseOf(err) {
+	case Untrusted:
+		c.Close()
+	case WrongKeys, ExpiredToken, Denied:
+		c.keys.forget()
+	}
+	r, ok := errors.AsType[*refusal](err)
+	switch {
+	case !ok:
+		return false
+	case r.region != "" && c.config.Region == "":
+		c.region.Store(&r.region)
+		return true
+	case r.status == http.StatusNotImplemented && r.wasConditional:
+		c.unconditional.Store(true)
+		return true
+	}
+	return false
+}
+
+// attempt sends a request once. It follows no redirect.
+func (c *client) attempt(ctx context.Context, r request) (*http.Response, error) {
+	transport, err := c.connections()
+	if err != nil {
+		return nil, err
+	}
+	signed, err := c.sign(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	watch := newWatchdog(ctx, c.stallTime)
+	if signed.ContentLength > 0 {
+		body := &requestBody{watch: watch, source: io.NewSectionReader(r.body, 0, r.body.Size())}
+		defer body.Close()
+		signed.Body = body
+	}
+	response, err := transport.RoundTrip(signed.WithContext(watch.ctx))
+	if err != nil {
+		defer watch.end()
+		return nil, watch.explain(err)
+	}
+	watch.pause()
+	response.Body = &responseBody{watch, response.Body}
+	if response.StatusCode < http.StatusMultipleChoices {
+		return response, nil
+	}
+	defer response.Body.Close()
+	text, _ := io.ReadAll(io.LimitReader(response.Body, 64<<10)) // the status may have to do
+	return nil, parseRefusal(response, text).explain()
+}
+
+// sign returns the HTTP request, without its body.
+//
+// The body is hashed only with MD5. Buckets with object lock demand that header, and the signature
+// covers it.
+func (c *client) sign(ctx context.Context, r request) (*http.Request, error) {
+	keys, err := c.keys.get(ctx)
+	if err != nil {
+		return nil, err
+	}
+	region := *c.region.Load()
+	plain := http.Request{Method: r.method, URL: c.address(r, region), Header: http.Header{
+		"User-Agent": {"testudo"}, "X-Amz-Content-Sha256": {"UNSIGNED-PAYLOAD"},
+	}}
+	if r.body != nil {
+		plain.ContentLength = r.body.Size()
+		sum := md5.New() //nolint:gosec // see the import
+		if _, err := io.Copy(sum, &exactReader{io.NewSectionReader(r.body, 0, r.body.Size()), r.body.Size()}); err != nil {
+			return nil, err
+		}
+		plain.Header.Set("Content-MD5", base64.StdEncoding.EncodeToString(sum.Sum(nil)))
+	}
+	if r.creates && !c.unconditional.Load() {
+		plain.Header.Set("If-None-Match", "*")
+	}
+	signed := signer.SignV4(plain, keys.id, keys.secret, keys.token, region)
+	// Proxies may drop this header, so it isn't signed.
+	if r.span != (Range{}) {
+		signed.Header.Set("Range", r.span.header())
+	}
+	return signed, nil
+}
+
+// address returns a request's URL. The bucket is in the path, except at clouds that want it in the
+// host's name.
+func (c *client) address(r request, region string) *url.URL {
+	u := url.URL{Scheme: "https", Host: "s3." + region + ".amazonaws.com"}
+	if c.endpoint != nil {
+		u = *c.endpoint
+	} else if strings.HasPrefix(region, "cn-") {
+		u.Host += ".cn"
+	}
+	if s3utils.IsVirtualHostSupported(u, c.bucket) {
+		u.Host, u.Path = c.bucket+"."+u.Host, "/"+r.key
+	} else {
+		u.Path = "/" + c.bucket + "/" + r.key
+	}
+	u.RawPath, u.RawQuery = s3utils.EncodePath(u.Path), s3utils.QueryEncode(r.query)
+	return &u
+}
+
+func dial(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := (&net.Dialer{Timeout: connectTime}).DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	return patientConn{conn}, nil
+}
+
+// patientConn reports a failed write late. A server that refuses a large upload answers and closes
+// the connection at once, and the transport would report the broken pipe instead of the answer.
+type patientConn struct{ net.Conn }
+
+func (c patientConn) Write(p []byte) (int, error) {
+	n, err := c.Conn.Write(p)
+	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) {
+		time.Sleep(250 * time.Millisecond)
+	}
+	return n, err
+}

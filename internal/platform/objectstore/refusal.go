@@ -1,0 +1,145 @@
+package objectstore
+
+import (
+	"cmp"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"testudo/internal/platform/objectstore/storeconfig"
+)
+
+// maxClockOffset is the age at which S3 refuses a signature.
+const maxClockOffset = 15 * time.Minute
+
+const notS3 = "the endpoint doesn't answer like an S3 server"
+
+// refusal is an error response of an S3 server.
+type refusal struct {
+	status         int
+	code           string
+	message        string        // without the request's token
+	region         string        // the bucket's, if the request was signed for another one
+	clockOffset    time.Duration // how far this machine is ahead of the server; 0 if unknown
+	wasConditional bool
+}
+
+func (r *refusal) Error() string {
+	return strings.TrimSpace(fmt.Sprintf("HTTP %d %s", r.status, r.code))
+}
+
+func parseRefusal(response *http.Response, body []byte) *refusal {
+	var document struct{ Code, Message, Region string }
+	_ = xml.Unmarshal(body, &document) // a proxy's page has none of the fields
+	sent := response.Request.Header
+	r := &refusal{status: response.StatusCode, message: document.Message, wasConditional: sent.Get("If-None-Match") != ""}
+	if isWord(document.Code) {
+		r.code = document.Code
+	}
+	if token := sent.Get("X-Amz-Security-Token"); token != "" {
+		r.message = strings.ReplaceAll(r.message, token, "***")
+	}
+	region := cmp.Or(response.Header.Get("X-Amz-Bucket-Region"), document.Region)
+	// Some servers name their region in every answer, and accept any.
+	isAboutRegion := r.status/100 == 3 || r.status == http.StatusBadRequest
+	if isAboutRegion && storeconfig.CheckRegion(region) == nil && !strings.Contains(sent.Get("Authorization"), "/"+region+"/s3/") {
+		r.region = region
+	}
+	if date, err := http.ParseTime(response.Header.Get("Date")); err == nil {
+		r.clockOffset = time.Since(date).Round(time.Minute)
+	}
+	return r
+}
+
+// isWord reports whether a text is safe to show without quotes.
+func isWord(text string) bool {
+	return len(text) <= 64 && !strings.ContainsFunc(text, isBlankOrExotic)
+}
+
+// explain classifies the refusal: by S3's code, or else by the status.
+func (r *refusal) explain() *Error {
+	because := func(cause Cause, text string) *Error { return failure(cause, "%s (%w)", text, r) }
+	switch r.code {
+	case "NoSuchKey":
+		return &Error{Cause: Failed, err: ErrNotFound}
+	case "PreconditionFailed":
+		return &Error{Cause: Failed, err: ErrExists}
+	case "NoSuchBucket", "InvalidBucketName":
+		return because(NoBucket, "the bucket doesn't exist")
+	case "InvalidAccessKeyId":
+		return because(WrongKeys, "the store doesn't know the access key")
+	case "SignatureDoesNotMatch":
+		return because(WrongKeys, "the secret key is wrong")
+	case "InvalidToken", "InvalidTokenId", "InvalidSecurity":
+		return because(WrongKeys, "the store doesn't accept the session token")
+	case "ExpiredToken", "TokenRefreshRequired":
+		return because(ExpiredToken, "the session token has expired")
+	case "RequestTimeTooSkewed":
+		return because(WrongClock, r.describeClock())
+	case "InvalidObjectState":
+		return because(Archived, "the object is in an archive's storage class")
+	case "RequestTimeout", "InternalError", "ConditionalRequestConflict", "OperationAborted", "BadDigest":
+		return because(Unreachable, "the store couldn't complete the request")
+	}
+	switch {
+	case r.status == http.StatusPreconditionFailed:
+		return &Error{Cause: Failed, err: ErrExists}
+	case r.region != "":
+		return because(WrongRegion, "the bucket is in the region "+r.region)
+	case r.status/100 == 3:
+		return because(WrongRegion, "the store redirects to another endpoint")
+	case r.status == http.StatusInsufficientStorage, strings.Contains(r.code, "Quota"):
+		return because(Full, "the store is full, or the quota is used up")
+	case r.status == http.StatusTooManyRequests, strings.HasPrefix(r.code, "SlowDown"):
+		return because(Throttled, "the store asks for fewer requests")
+	case r.status == http.StatusForbidden && r.clockOffset.Abs() >= maxClockOffset:
+		return because(WrongClock, r.describeClock())
+	case r.status == http.StatusForbidden:
+		return because(Denied, "the store denies access")
+	case r.status == http.StatusUnauthorized:
+		return because(WrongKeys, "the store doesn't accept the keys")
+	case r.status >= http.StatusInternalServerError && r.status != http.StatusNotImplemented:
+		return because(Unreachable, "the store is out of service")
+	case r.status == http.StatusRequestEntityTooLarge:
+		return because(Failed, "the store, or a proxy before it, must accept requests of 64 MiB")
+	case r.code == "":
+		return because(Failed, notS3)
+	}
+	return because(Failed, fmt.Sprintf("the store answers %.200q", r.message))
+}
+
+func (r *refusal) describeClock() string {
+	minutes := int(r.clockOffset.Abs().Minutes())
+	switch {
+	case r.clockOffset > 0:
+		return fmt.Sprintf("this machine's clock is %d minutes ahead of the store's", minutes)
+	case r.clockOffset < 0:
+		return fmt.Sprintf("this machine's clock is %d minutes behind the store's", minutes)
+	}
+	return "this machine's clock differs from the store's"
+}
+
+// statusOf returns the HTTP status of a refusal, and 0 for any other error.
+func statusOf(err error) int {
+	if r, ok := errors.AsType[*refusal](err); ok {
+		return r.status
+	}
+	return 0
+}
+
+// isTransient reports whether a quick retry may succeed. After a timeout, the caller has waited
+// long enough.
+func isTransient(err error) bool {
+	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() || errors.Is(err, errStalled) {
+		return false
+	}
+	return CauseOf(err) == Unreachable || CauseOf(err) == Throttled
+}
+
+func isWebPage(response *http.Response) bool {
+	return response.ContentLength != 0 && strings.HasPrefix(response.Header.Get("Content-Type"), "text/html")
+}
