@@ -5,14 +5,11 @@ package blockgzip
 
 import (
 	"bufio"
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
 	"io"
 	"slices"
-
-	"github.com/klauspost/compress/flate"
 )
 
 const (
@@ -54,46 +51,6 @@ func (c *Cutter) Next(buffer []byte) (block []byte, err error) {
 		err = nil
 	}
 	return block, err
-}
-
-// Compress returns a reader of the compressed form of the text in r.
-func Compress(r io.Reader) io.Reader {
-	c := &compressor{blocks: NewCutter(r)}
-	c.deflate, _ = flate.NewWriter(&c.out, flate.DefaultCompression) // only a wrong level fails
-	c.out.WriteString(header)
-	return c
-}
-
-type compressor struct {
-	blocks  *Cutter
-	block   []byte
-	deflate *flate.Writer
-	out     bytes.Buffer
-	sum     checksum
-	atEnd   bool
-}
-
-func (c *compressor) Read(buffer []byte) (n int, err error) {
-	if c.out.Len() > 0 || c.atEnd {
-		return c.out.Read(buffer)
-	}
-	c.block, err = c.blocks.Next(c.block)
-	switch c.atEnd = errors.Is(err, io.EOF); {
-	case c.atEnd:
-		c.out.Write(c.sum.ending())
-	case err != nil:
-		return 0, err
-	default:
-		c.sum.add(c.block)
-		c.deflate.Reset(&c.out) // a block must not refer to earlier text
-		if _, err := c.deflate.Write(c.block); err != nil {
-			return 0, err
-		}
-		if err := c.deflate.Flush(); err != nil {
-			return 0, err
-		}
-	}
-	return c.out.Read(buffer)
 }
 
 // checksum is the content of gzip's trailer.

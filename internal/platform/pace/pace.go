@@ -17,6 +17,8 @@ const (
 	spared = 5
 	// leastShare of the processors always goes to the paced work.
 	leastShare = 0.02
+	// Upkeep grows with the analysis, and would never catch up with these shares.
+	sparedByUpkeep, leastUpkeepShare = 2, 0.125
 
 	// turn is how long a goroutine works between two pauses.
 	turn = 2 * time.Millisecond
@@ -24,10 +26,11 @@ const (
 	window = 100 * time.Millisecond
 )
 
-// Pacer limits searches, indexing and scans to the processor time that the analysis can spare. It is
+// Pacer limits work such as searches and scans to the processor time that the analysis can spare. It is
 // safe for concurrent use.
 type Pacer struct {
 	Analysis func() time.Duration // returns the total time that its workers have worked; may be nil
+	IsUpkeep bool                 // the work must keep up with the alerts, as their compression does
 
 	mu        sync.Mutex
 	watched   time.Time     // the start of the current window
@@ -37,10 +40,10 @@ type Pacer struct {
 }
 
 // Rest is called between steps of work that began at *since. It pauses if the analysis needs the
-// processors, and then updates *since.
+// processors, and then updates *since. p may be nil.
 func (p *Pacer) Rest(ctx context.Context, since *time.Time) {
 	now := time.Now()
-	if now.Sub(*since) < turn || p.Analysis == nil {
+	if now.Sub(*since) < turn || p == nil || p.Analysis == nil {
 		return
 	}
 	if pause := p.pay(now, min(now.Sub(*since), 10*turn)); pause > 0 { // a longer step has mostly waited
@@ -83,6 +86,9 @@ func (p *Pacer) shareLocked(now time.Time, processors float64) float64 {
 		worked := p.Analysis()
 		p.load = max(p.load*0.8, float64(worked-p.worked)/float64(age)/processors) // it rises at once, and falls slowly
 		p.watched, p.worked = now, worked
+	}
+	if p.IsUpkeep {
+		return max(1-sparedByUpkeep*p.load, leastUpkeepShare)
 	}
 	return max(1-spared*p.load, leastShare)
 }
