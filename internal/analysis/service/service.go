@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/alerts/enrich"
 	"testudo/internal/analysis/alerts/output"
 	"testudo/internal/analysis/event"
@@ -67,6 +68,8 @@ type Config struct {
 	SpoolBytes int64
 	// SizeLimit returns retention.max_size. It may be nil.
 	SizeLimit func() config.SizeLimit
+	// Index gets the rows and words of the records that the workers render. It may be nil.
+	Index *alertindex.Indexer
 	// StartsPaused leaves all events in the spool until Resume is called.
 	StartsPaused bool
 	// Stalled is called with true when alerts can no longer be written, and with false when

@@ -89,6 +89,7 @@ func (r *Renderer) ForgetRules() { r.rules.Clear() }
 // moment is one second, formatted in each of the ways that the output files need.
 type moment struct {
 	unix  int64
+	shown int64  // the Unix time that json and zone stand for; zone lacks the seconds of an odd offset
 	epoch string // start of an alert id, such as "1797629619."
 	json  string // start of a JSON timestamp, such as "2026-12-18T21:33:39."
 	zone  string // UTC offset, such as "+0000"
@@ -103,8 +104,10 @@ func (r *Renderer) moment(t time.Time) *moment {
 		return m
 	}
 	t = t.In(r.options.Zone)
+	_, offset := t.Zone()
 	m := &moment{
 		unix:  unix,
+		shown: unix + int64(offset%60),
 		epoch: strconv.FormatInt(unix, 10) + ".",
 		json:  t.Format("2006-01-02T15:04:05."),
 		zone:  t.Format("-0700"),

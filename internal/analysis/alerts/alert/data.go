@@ -6,11 +6,10 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/platform/fold"
-	"testudo/internal/platform/jsontext"
 )
 
 // appendData appends `,"data":{...}`, or nothing if the event has no fields.
-func (r *Renderer) appendData(dst []byte, e *event.Event) []byte {
+func (r *Renderer) appendData(dst []byte, e *event.Event, o *Outline) []byte {
 	start := len(dst)
 	dst = append(dst, `,"data":{`...)
 	members := len(dst)
@@ -22,11 +21,11 @@ func (r *Renderer) appendData(dst []byte, e *event.Event) []byte {
 		if len(dst) > members {
 			dst = append(dst, ',')
 		}
-		dst = append(append(append(dst, '"'), field.Name()...), `":`...)
-		dst = jsontext.AppendValid(dst, value)
+		dst = append(append(dst, '"'), field.Name()...)
+		dst = o.appendMember(dst, `":`, value)
 	}
 	if len(e.Dynamic) > 0 && !e.IsFIM() { // appendSyscheck writes the fields of FIM events
-		dst = r.layouts.of(e.Dynamic, &e.Static).append(dst, e.Dynamic)
+		dst = r.layouts.of(e.Dynamic, &e.Static).append(dst, e.Dynamic, o)
 	}
 	if len(dst) == members {
 		return dst[:start]

@@ -27,23 +27,36 @@ const (
 //
 // The object is valid UTF-8, whatever bytes e has (docs/reference/alerts.md#valid-json).
 func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labels *Labels, form Form) (_ []byte, gap int) {
+	return r.AppendOutlined(dst, e, v, labels, form, new(Outline))
+}
+
+// AppendOutlined is like AppendJSON, and also sets o to the outline of the record.
+func (r *Renderer) AppendOutlined(dst []byte, e *event.Event, v *event.Verdict, labels *Labels, form Form, o *Outline) (_ []byte, gap int) {
 	m := r.moment(e.Received)
 	dst = append(append(dst, `{"timestamp":"`...), m.json...)
 	ms := e.Received.Nanosecond() / 1e6
 	dst = append(dst, '0'+byte(ms/100), '0'+byte(ms/10%10), '0'+byte(ms%10))
 	dst = append(append(dst, m.zone...), `",`...)
+	*o = Outline{Time: 1000*m.shown + int64(ms), Agent: e.AgentID, Parts: o.Parts[:0], next: len(dst)}
 
 	hasRule := v.Rule != nil && (form != Archive || v.Rule.Level > 0 || v.IsParent)
 	if hasRule {
-		dst = r.appendRule(dst, e, v, form)
+		dst = r.appendRule(dst, e, v, form, o)
 	}
 	script, user, host, agentless := agentlessDevice(e)
-	if !agentless {
-		dst = r.appendAgent(dst, e, labels)
+	if agentless {
+		o.Name = host
+	} else {
+		dst = r.appendAgent(dst, e, labels, o)
 	}
-	dst = append(append(dst, r.manager...), m.epoch...)
+	dst = append(dst, r.manager...)
+	o.cut(dst)
+	dst = append(dst, m.epoch...)
 	gap = len(dst)
-	dst = append(append(dst, '"'), r.cluster...)
+	dst = append(dst, '"')
+	o.skip(dst)
+	dst = append(dst, r.cluster...)
+	o.cut(dst)
 
 	if hasRule {
 		dst = appendEarlier(dst, v)
@@ -58,6 +71,7 @@ func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labe
 	if e.IsFIM() {
 		dst = r.appendSyscheck(dst, e)
 	}
+	o.cut(dst)
 	sender, hasSender := e.Sender, e.Sender != ""
 	if !e.Reparsed {
 		sender, hasSender = stampedHost(e.Full)
@@ -66,11 +80,13 @@ func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labe
 	if early {
 		dst = appendPredecoder(dst, e, sender, hasSender)
 	}
+	o.cut(dst)
 	dst = appendDecoder(dst, e.Decoder)
 	if v.HasPrevious {
 		dst = appendMember(dst, `,"previous_log":`, v.Previous)
 	}
-	dst = r.appendData(dst, e)
+	o.cut(dst)
+	dst = r.appendData(dst, e, o)
 	if hasSender && !early {
 		dst = appendPredecoder(dst, e, sender, hasSender)
 	}
@@ -78,7 +94,9 @@ func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labe
 		dst = appendMember(dst, `,"location":`, place)
 	}
 	if e.IsLate {
+		o.cut(dst)
 		dst = append(r.appendWritten(append(dst, `,"event_timestamp":"`...), e), '"')
+		o.skip(dst)
 	}
 	if form != Archive {
 		dst = appendPlace(dst, e.SrcPlace())
@@ -88,6 +106,7 @@ func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labe
 		dst = appendMember(dst, `,"user":`, user)
 		dst = append(appendMember(dst, `,"host":`, host), '}')
 	}
+	o.cut(dst)
 	return append(dst, '}'), gap
 }
 
@@ -113,35 +132,43 @@ func appendMember(dst []byte, name, value string) []byte {
 	return jsontext.AppendValid(append(dst, name...), value)
 }
 
-func (r *Renderer) appendRule(dst []byte, e *event.Event, v *event.Verdict, form Form) []byte {
+func (r *Renderer) appendRule(dst []byte, e *event.Event, v *event.Verdict, form Form, o *Outline) []byte {
 	t := r.rule(v.Rule)
+	o.HasRule, o.Rule, o.Level = true, v.Rule.ID, v.Rule.Level
 	if v.Description == t.description {
 		dst = append(dst, t.described...)
 	} else {
 		dst = jsontext.AppendValidContent(append(dst, t.open...), v.Description)
 	}
 	dst = append(dst, t.middle...)
+	o.cut(dst)
 	if t.counter && v.Fired > 0 {
 		dst = strconv.AppendInt(append(dst, `,"firedtimes":`...), int64(v.Fired), 10)
+		o.skip(dst)
 	}
 	dst = append(dst, t.isMail...)
 	dst = appendGroups(dst, t.groups, e, t.rootcheck)
 	if form == Logtest && v.Rule.Level == 0 {
 		dst = append(dst, `,"level":0`...)
 	}
+	o.cut(dst)
 	return append(dst, `},`...)
 }
 
-func (r *Renderer) appendAgent(dst []byte, e *event.Event, labels *Labels) []byte {
-	dst = appendMember(dst, `"agent":{"id":`, e.AgentID)
+func (r *Renderer) appendAgent(dst []byte, e *event.Event, labels *Labels, o *Outline) []byte {
+	dst = o.appendMember(dst, `"agent":{"id":`, e.AgentID)
 	remote := strings.HasPrefix(e.Location, "(")
 	switch {
 	case remote:
-		dst = appendMember(dst, `,"name":`, e.Hostname)
+		dst = o.appendMember(dst, `,"name":`, e.Hostname)
+		o.Name = e.Hostname
 	case e.AgentID == "000":
 		dst = append(append(dst, `,"name":`...), r.name...)
+		o.Name = r.options.Manager
+		o.cut(dst)
 		if device := e.Device(); device != "" {
-			dst = appendMember(dst, `,"device":`, device)
+			dst = o.appendMember(dst, `,"device":`, device)
+			o.Name = device
 		}
 	}
 	ip := labels.address()
@@ -149,7 +176,7 @@ func (r *Renderer) appendAgent(dst []byte, e *event.Event, labels *Labels) []byt
 		ip = locationAddress(e.Location)
 	}
 	if ip != "" && ip != "any" {
-		dst = appendMember(dst, `,"ip":`, ip)
+		dst = o.appendMember(dst, `,"ip":`, ip)
 	}
 	return append(append(dst, labels.members()...), `},`...)
 }

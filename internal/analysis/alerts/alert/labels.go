@@ -48,7 +48,7 @@ func NewLabels(labels []Label, showHidden bool) *Labels {
 		l.text = append(l.text, '\n')
 	}
 	if member {
-		l.json = append(newLayout(shown, nil).append([]byte(`,"labels":{`), shown), '}')
+		l.json = append(newLayout(shown, nil).append([]byte(`,"labels":{`), shown, new(Outline)), '}')
 	}
 	return l
 }

@@ -57,13 +57,17 @@ func (l *layout) addMembers(t tree, object int32) {
 }
 
 // append appends the fields as members of the unclosed JSON object at the end of dst.
-func (l *layout) append(dst []byte, fields []event.DynamicField) []byte {
+func (l *layout) append(dst []byte, fields []event.DynamicField, o *Outline) []byte {
 	if len(l.text) > 0 && dst[len(dst)-1] != '{' {
 		dst = append(dst, ',')
 	}
 	from := int32(0)
 	for _, h := range l.holes {
-		dst, from = appendValue(append(dst, l.text[from:h.at]...), fields[h.field].Value), h.at
+		dst = append(dst, l.text[from:h.at]...)
+		o.skip(dst)
+		dst = appendValue(dst, fields[h.field].Value)
+		o.cut(dst)
+		from = h.at
 	}
 	return append(dst, l.text[from:]...)
 }

@@ -27,7 +27,7 @@ func TestLayouts_FitOnlyTheirOwnFields(t *testing.T) {
 			if tc.user != "" {
 				e.Static.Set(event.DstUser, tc.user)
 			}
-			if got := string(r.appendData(nil, e)); got != `,"data":`+tc.want {
+			if got := string(r.appendData(nil, e, new(Outline))); got != `,"data":`+tc.want {
 				t.Errorf("%+v: got %s", tc, got)
 			}
 		}

@@ -25,18 +25,23 @@ func (r *Reader) buildWhole(e *Extent) *Block { return r.build(e, r.builder.addW
 func (r *Reader) build(e *Extent, visit func(path, value []byte)) *Block {
 	b := &r.builder
 	b.reset()
-	e.Oldest, e.Newest = math.MaxInt64, math.MinInt64
 	offset := 0
 	for line := range bytes.Lines(r.text) {
 		if isRecord := b.record.Read(&b.walker, line, visit); isRecord {
-			e.Oldest, e.Newest = min(e.Oldest, b.record.Time), max(e.Newest, b.record.Time)
-			b.addRow(uint64(b.record.Time), b.kindOf(&b.record), b.sourceOf(&b.record), offset)
+			b.addRecord(&b.record, offset)
 		} else if len(bytes.Trim(line, " \t\r\n")) > 0 && (len(b.kind) == 0 || b.kind[len(b.kind)-1] != Damaged) { // a run of damaged lines is one row
 			b.addRow(0, Damaged, 0, offset)
 		}
 		offset += len(line)
 	}
-	b.offset = append(b.offset, uint64(offset))
+	return r.finishBlock(e, offset)
+}
+
+// finishBlock makes the table of the rows that r.builder has for a text of this size, and sets the times of e.
+func (r *Reader) finishBlock(e *Extent, size int) *Block {
+	b := &r.builder
+	e.Oldest, e.Newest = b.oldest, b.newest
+	b.offset = append(b.offset, uint64(size))
 	for row, kind := range b.kind {
 		if kind != Damaged {
 			b.time[row] -= uint64(e.Oldest)
@@ -52,6 +57,7 @@ type builder struct {
 	time, kind, source, offset  []uint64
 	rule, level, agent, nameEnd []uint64
 	names                       []byte
+	oldest, newest              int64
 
 	kinds   map[[2]int]uint64
 	sources map[string]uint64 // by ID and name
@@ -68,6 +74,7 @@ func (b *builder) reset() {
 	b.time, b.kind, b.source, b.offset = b.time[:0], b.kind[:0], b.source[:0], b.offset[:0]
 	b.rule, b.level = append(b.rule[:0], 0), append(b.level[:0], 0)                                // for Damaged
 	b.agent, b.nameEnd, b.names = append(b.agent[:0], 0), append(b.nameEnd[:0], 0, 0), b.names[:0] // likewise
+	b.oldest, b.newest = math.MaxInt64, math.MinInt64
 	if b.kinds == nil {
 		b.kinds, b.sources = map[[2]int]uint64{}, map[string]uint64{}
 	}
@@ -75,6 +82,11 @@ func (b *builder) reset() {
 	clear(b.sources)
 	b.words.reset()
 	b.values.reset()
+}
+
+func (b *builder) addRecord(rec *Record, offset int) {
+	b.oldest, b.newest = min(b.oldest, rec.Time), max(b.newest, rec.Time)
+	b.addRow(uint64(rec.Time), b.kindOf(rec), b.sourceOf(rec), offset)
 }
 
 func (b *builder) addRow(time, kind, source uint64, offset int) {
@@ -128,8 +140,7 @@ func (b *builder) appendBody(body []byte) []byte {
 
 // These random numbers keep the author of a log from choosing collisions. A collision of two
 // values would leave words out of the filter, and many collisions of slots would take quadratic time.
-// The index
-// doesn't depend on them.
+// The index doesn't depend on them.
 var (
 	seed       = maphash.MakeSeed()
 	multiplier = maphash.Bytes(seed, []byte("slots")) | 1

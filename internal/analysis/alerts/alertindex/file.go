@@ -37,6 +37,11 @@ type Extent struct {
 // End returns the offset after the block, in the uncompressed file.
 func (e *Extent) End() int64 { return e.Start + int64(e.Size) }
 
+// describe sets the size and the checksums of e.
+func (e *Extent) describe(text []byte) {
+	e.Size, e.textSum, e.endSum = len(text), sum(text), sum(text[max(len(text)-endBytes, 0):])
+}
+
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 func sum(data []byte) uint32 { return crc32.Checksum(data, castagnoli) }
@@ -59,6 +64,7 @@ type File struct {
 	identity identity
 	index    *os.File // nil if there are no Blocks
 	indexEnd int64    // the offset after the last whole record
+	cache    *Cache   // has the Blocks too; may be nil
 }
 
 // identity ties an index to its file: the inode of a plain file, which may grow, or the size and
@@ -136,9 +142,11 @@ func (f *File) From(offset int64, isGrowing bool) *Stream {
 	return &Stream{file: f, plain: blockgzip.NewCutter(text), at: offset, isGrowing: isGrowing}
 }
 
+// usualRatio is about how much larger than a compressed file its text is.
+const usualRatio = 12
+
 // Left returns about how much text s has yet to read.
 func (s *Stream) Left() int64 {
-	const usualRatio = 12
 	switch {
 	case s.err != nil:
 		return 0
@@ -166,7 +174,7 @@ func (s *Stream) Next(r *Reader) (Extent, error) {
 	if len(r.text) == 0 {
 		return e, s.err
 	}
-	e.Size, e.textSum, e.endSum = len(r.text), sum(r.text), sum(r.text[max(len(r.text)-endBytes, 0):])
+	e.describe(r.text)
 	s.at += int64(e.Size)
 	return e, nil
 }

@@ -73,8 +73,11 @@ func parseRecordHead(head *[recordHead]byte) (e Extent, ok bool) {
 
 // ReadIndex fills in f.Blocks. They stay empty if the index is missing or belongs to another
 // file, and end early if the rest of it is damaged.
-func (f *File) ReadIndex() {
-	head, isWhole := f.readIndex(f.dir.indexPath(f.ID, f.Compressed))
+func (f *File) ReadIndex() { f.readIndexAfter(nil) }
+
+// readIndexAfter is like ReadIndex, but skips the known blocks if the index still has the last of them.
+func (f *File) readIndexAfter(known []Extent) {
+	head, isWhole := f.readIndex(f.dir.indexPath(f.ID, f.Compressed), known)
 	switch {
 	case !bytes.Equal(head, f.head()), f.Compressed && !isWhole, !f.Compressed && !f.endsAsIndexed():
 		f.Blocks, f.indexEnd = nil, 0
@@ -85,7 +88,7 @@ func (f *File) ReadIndex() {
 const endMark = "end\n"
 
 // readIndex reads the index at path, whatever file it belongs to.
-func (f *File) readIndex(path string) (head []byte, isWhole bool) {
+func (f *File) readIndex(path string, known []Extent) (head []byte, isWhole bool) {
 	index, info, err := openfile.Regular(os.OpenFile, path)
 	if err != nil {
 		return nil, false
@@ -96,15 +99,30 @@ func (f *File) readIndex(path string) (head []byte, isWhole bool) {
 		return nil, false
 	}
 	f.index, f.indexEnd = index, int64(len(head))
-	for fields := new([recordHead]byte); ; {
-		n, _ := index.ReadAt(fields[:], f.indexEnd) // an error ends the index
-		e, ok := parseRecordHead(fields)
-		if e.bodyAt = f.indexEnd + recordHead; n < recordHead || !ok || e.Start != f.Indexed() || e.bodyAt+int64(e.bodySize) > info.Size() {
-			return head, string(fields[:n]) == endMark
+	var fields [recordHead]byte
+	read := func(at int64) (e Extent, ok bool) {
+		n, _ := index.ReadAt(fields[:], at) // an error ends the index
+		isWhole = string(fields[:n]) == endMark
+		e, ok = parseRecordHead(&fields)
+		e.bodyAt = at + recordHead
+		return e, ok && n == recordHead && e.bodyEnd() <= info.Size()
+	}
+	if len(known) > 0 {
+		last := known[len(known)-1]
+		if e, ok := read(last.bodyAt - recordHead); ok && e == last {
+			f.Blocks, f.indexEnd = known, last.bodyEnd()
 		}
-		f.Blocks, f.indexEnd = append(f.Blocks, e), e.bodyAt+int64(e.bodySize)
+	}
+	for {
+		e, ok := read(f.indexEnd)
+		if !ok || e.Start != f.Indexed() {
+			return head, isWhole
+		}
+		f.Blocks, f.indexEnd = append(f.Blocks, e), e.bodyEnd()
 	}
 }
+
+func (e *Extent) bodyEnd() int64 { return e.bodyAt + int64(e.bodySize) }
 
 // endsAsIndexed reports whether a plain file still has the end of its last indexed block. After
 // a power cut it may be shorter, or may have other records there.
@@ -119,6 +137,7 @@ func (f *File) endsAsIndexed() bool {
 }
 
 func (f *File) dropIndex() {
+	f.cache.forget(f.dir)
 	_ = os.Remove(f.dir.indexPath(f.ID, f.Compressed)) // if this fails, the next reader notices the damage again
 }
 

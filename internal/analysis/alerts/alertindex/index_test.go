@@ -243,7 +243,7 @@ func TestIndexer_RaisesAConditionWhileItCannotWrite(t *testing.T) {
 			t.Error("no condition is raised")
 		}
 		check.Must(t, os.Remove(obstacle))
-		time.Sleep(recheckInterval)
+		time.Sleep(2 * time.Minute)
 		f.expect(today, "[0 1]")
 		if len(f.indexer.Health.All()) != 0 {
 			t.Error("the condition stays")

@@ -29,6 +29,7 @@ func (c *commit) reset() { *c = commit{finished: c.finished[:0], changes: emptie
 // stage moves all waiting data to the files' write buffers. The caller holds j.io and j.mu,
 // and must commit before it writes.
 func (j *Journal) stage() {
+	j.copying.Wait()
 	for _, f := range j.files {
 		if f.written == len(f.writing) {
 			f.writing, f.waiting, f.written = f.waiting, emptied(f.writing), 0

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/platform/owned"
 	"testudo/internal/platform/wakeup"
@@ -59,7 +60,8 @@ type file struct {
 	// Guarded by Journal.mu.
 	size    int64 // file size in bytes, including data that is still buffered
 	waiting []byte
-	queued  records // summary of the records in f.waiting
+	queued  records           // summary of the records in f.waiting
+	notes   *alertindex.Notes // nil if the file has no index
 	// cutBytes is the size of the day's files that were cut for Options.SizeLimit. Positions go on
 	// counting across such cuts, because the alerts of one second can fill several files.
 	cutBytes int64
@@ -79,22 +81,6 @@ func (r *records) noteArrival(received time.Time) {
 	if !received.IsZero() && (r.oldest.IsZero() || received.Before(r.oldest)) {
 		r.oldest = received
 	}
-}
-
-// append buffers text for writing.
-func (f *file) append(text string) {
-	f.waiting = append(f.waiting, text...)
-	f.added(len(text))
-}
-
-// added updates the sizes of the file and its folder after n bytes have been appended
-// to f.waiting.
-func (f *file) added(n int) {
-	if f.folder.waiting == 0 {
-		f.folder.progress = time.Now()
-	}
-	f.folder.waiting += n
-	f.size += int64(n)
 }
 
 // arrange returns the files to open. These are the files in use, plus every .log file,
@@ -142,7 +128,7 @@ func (j *Journal) openDay(f *file, now time.Time) error {
 
 // lastNumber returns the highest number among a day's files. A retention may have deleted the first ones.
 func (j *Journal) lastNumber(f *file, now time.Time) (number int) {
-	today := dayfile.ID{Day: dayfile.DayOf(now.In(j.o.Zone))}
+	today := j.idOf(now, 0)
 	month := filepath.Dir(f.series.Name(today))
 	entries, _ := os.ReadDir(filepath.Dir(j.path(f, now, 0))) // opening the file reports the error
 	for _, entry := range entries {
@@ -159,7 +145,11 @@ func exists(path string) bool {
 }
 
 func (j *Journal) path(f *file, now time.Time, number int) string {
-	return filepath.Join(j.o.Dir, f.folder.name, f.series.Name(dayfile.ID{Day: dayfile.DayOf(now.In(j.o.Zone)), Number: number}))
+	return filepath.Join(j.o.Dir, f.folder.name, f.series.Name(j.idOf(now, number)))
+}
+
+func (j *Journal) idOf(now time.Time, number int) dayfile.ID {
+	return dayfile.ID{Day: dayfile.DayOf(now.In(j.o.Zone)), Number: number}
 }
 
 // openFile opens a file for appending, makes it f's current file and points the link at
@@ -193,8 +183,9 @@ func (j *Journal) openFile(f *file, now time.Time, number int) error {
 		}
 	}
 	f.open, f.id, f.path, f.opened, f.number, f.size = open, id, path, now, number, size
+	f.notes = j.o.Index.NoteOpened(f.series, j.idOf(now, number))
 	if missing != "" { // buffer the newlines that end a partial record; a direct write could fail on a full disk
-		f.append(missing)
+		copy(j.extend(f, len(missing)), missing)
 		wakeup.Notify(j.wake)
 	}
 	return nil

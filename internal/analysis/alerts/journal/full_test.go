@@ -53,7 +53,7 @@ func TestRotate_CutsAFileAtTheReserve(t *testing.T) {
 	j := open(t, o, evening)
 	write := func(text string) {
 		var b Batch
-		alert(&b, text)
+		addAlert(&b, text)
 		j.Append(&b)
 		j.flush()
 	}

@@ -2,8 +2,8 @@
 // firewall log. It names and rotates them as a Wazuh 4.7.5 manager does. It also fills
 // in each alert's position, the file offset that is part of the alert's id.
 //
-// Workers render records into their own batches and append these to the journal. One
-// goroutine writes the buffered records a few milliseconds later.
+// Workers render records into their own batches and append these to the journal. A few
+// milliseconds later it commits the buffered records, and then writes all files at once.
 //
 // If a folder can't be written, for instance on a full disk, records are buffered in
 // memory, and Append blocks once the buffer is full. Alerts are never dropped. Records of
@@ -16,10 +16,10 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/spool"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/reserve"
@@ -51,7 +51,8 @@ type Options struct {
 	// the same batches; see spool.Spool.Commit. It may be nil.
 	Commit func(finished []spool.Ticket, changes []byte, outputs []spool.Output) error
 
-	Log *slog.Logger // nil disables logging
+	Index *alertindex.Indexer // gets the drafts of the JSON records; may be nil
+	Log   *slog.Logger        // nil disables logging
 
 	// Report is called with an error when writes to a folder start failing, again when
 	// records start being dropped, and with nil on recovery. It may be nil.
@@ -81,6 +82,7 @@ type Journal struct {
 	staged commit // the events of the staged data that isn't committed yet
 
 	mu       sync.Mutex       // guards the buffers and position
+	copying  sync.WaitGroup   // the workers that are filling their places; wait for them before a buffer moves
 	position int64            // file offset of the last alert
 	room     wakeup.Broadcast // notified when a full buffer has space again
 
@@ -180,135 +182,8 @@ func (j *Journal) Use(o Options, now time.Time) error {
 	return nil
 }
 
-// Append buffers the records of b for writing and empties b. It blocks only while the
-// buffer of one of their folders is full, or commits fail.
-func (j *Journal) Append(b *Batch) {
-	if b.IsEmpty() {
-		return
-	}
-	j.mu.Lock()
-	var files Files
-	for _, r := range b.records {
-		files |= r.files
-	}
-	full := j.waitForRoom(files)
-	start := 0
-	for _, r := range b.records {
-		j.take(b.Text, start, r, full)
-		start = r.end
-		if r.files == 0 {
-			b.Marked = append(b.Marked, j.position)
-		}
-	}
-	b.Position = j.position
-	j.queued.add(commit{true, b.Finished, b.Changes})
-	much := false
-	var lossy []*folder
-	for _, f := range j.files {
-		folder := f.folder
-		much = much || folder.waiting >= flushSize && folder.failing == nil
-		if f.givesPosition && full&f.kind == 0 {
-			f.queued.noteArrival(b.OldestAlert)
-		}
-		if full&f.kind != 0 && !folder.dropping {
-			folder.dropping, lossy = true, append(lossy, folder)
-		}
-	}
-	j.mu.Unlock()
-	for _, folder := range lossy {
-		j.reportLoss(folder)
-	}
-	b.reset()
-	wakeup.Notify(j.wake)
-	if much {
-		wakeup.Notify(j.hurry)
-	}
-}
-
 // NoteIdle says that no further Append is about to follow, so the buffered records needn't wait.
 func (j *Journal) NoteIdle() { wakeup.Notify(j.idle) }
-
-// reportLoss logs and reports that a folder has started dropping records.
-func (j *Journal) reportLoss(f *folder) {
-	j.mu.Lock()
-	cause := f.err
-	j.mu.Unlock()
-	if cause == nil { // writing has just recovered
-		return
-	}
-	j.o.Log.Error("Log files have been unwritable for too long; dropping new records until writing works again.",
-		"folder", f.name, "err", cause)
-	j.o.Report(f.name, fmt.Errorf("records are lost: %w", cause))
-}
-
-// take appends a record to the buffers of its files. The parameter full names the files
-// whose buffers have no room; for those, take counts the record as dropped instead.
-func (j *Journal) take(text []byte, start int, r record, full Files) {
-	for _, f := range j.files {
-		if r.files&f.kind == 0 {
-			continue
-		}
-		if full&f.kind != 0 {
-			if f.counts {
-				f.folder.dropped++
-			}
-			continue
-		}
-		f.queued.count++
-		if f.givesPosition {
-			j.position = f.cutBytes + f.size
-		}
-		before := len(f.waiting)
-		if r.gap < 0 {
-			f.waiting = append(f.waiting, text[start:r.end]...)
-		} else {
-			f.waiting = append(f.waiting, text[start:r.gap]...)
-			f.waiting = strconv.AppendInt(f.waiting, j.position, 10)
-			f.waiting = append(f.waiting, text[r.gap:r.end]...)
-		}
-		f.added(len(f.waiting) - before)
-	}
-}
-
-// waitForRoom blocks until the given files have buffer space. It stops waiting for a folder
-// that may drop records, once no write has succeeded for Options.DropAfter. It returns the
-// files whose records must be dropped.
-func (j *Journal) waitForRoom(files Files) (full Files) {
-	for {
-		full = 0
-		mustWait := j.commitErr != nil
-		for _, f := range j.files {
-			switch {
-			case files&f.kind == 0 || !f.folder.full(j.o.Buffer):
-			case f.folder.mayDrop && time.Since(f.folder.progress) >= j.o.DropAfter:
-				full |= f.kind
-			default:
-				mustWait = true
-			}
-		}
-		if !mustWait || j.isInterrupted {
-			return full
-		}
-		room := j.room.Next()
-		j.mu.Unlock()
-		j.sleep(retryInterval, room)
-		j.mu.Lock()
-	}
-}
-
-// sleep waits until room is signalled or the limit has passed.
-func (j *Journal) sleep(limit time.Duration, room <-chan struct{}) {
-	if j.o.Blocked != nil {
-		j.o.Blocked.Start()
-		defer j.o.Blocked.Stop()
-	}
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	select {
-	case <-room:
-	case <-timer.C:
-	}
-}
 
 // Stats returns the counters.
 func (j *Journal) Stats() Stats {

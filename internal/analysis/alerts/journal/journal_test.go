@@ -40,9 +40,9 @@ func closeJournal(t *testing.T, j *Journal) {
 	}
 }
 
-// alert appends an alert to b: "<POSITION>text" in alerts.log, "{POSITION}" in
+// addAlert appends an alert to b: "<POSITION>text" in alerts.log, "{POSITION}" in
 // alerts.json.
-func alert(b *Batch, text string) {
+func addAlert(b *Batch, text string) {
 	b.Text = append(b.Text, '<')
 	gap := len(b.Text)
 	b.Text = append(b.Text, '>')
@@ -68,11 +68,11 @@ func TestJournal_Positions(t *testing.T) {
 	dir := t.TempDir()
 	j := open(t, Options{Dir: dir, Use: allFiles}, evening)
 	var b Batch
-	alert(&b, "one")
+	addAlert(&b, "one")
 	b.Text = append(b.Text, "line\n"...)
 	b.End(ArchivesLog, -1)
 	j.Append(&b)
-	alert(&b, "two")
+	addAlert(&b, "two")
 	b.Text = append(b.Text, "{}\n"...) // an archived event without alert
 	b.End(ArchivesJSON, len(b.Text)-2)
 	j.Append(&b)
@@ -135,7 +135,7 @@ func TestOpen_Continues(t *testing.T) {
 			write(t, filepath.Join(dir, c.file), c.before)
 			j := open(t, Options{Dir: dir, Use: allFiles}, evening)
 			var b Batch
-			alert(&b, "next")
+			addAlert(&b, "next")
 			j.Append(&b)
 			closeJournal(t, j)
 			checkFiles(t, dir, map[string]string{c.file: c.after, "alerts/alerts.log": "<0>unfinished rec\n\n<19>next\n\n"})
@@ -185,7 +185,7 @@ func TestRotate(t *testing.T) {
 			for _, s := range c.steps {
 				var b Batch
 				for range s.alerts {
-					alert(&b, "x")
+					addAlert(&b, "x")
 				}
 				j.Append(&b)
 				j.Rotate(evening.Add(s.after))
@@ -208,10 +208,10 @@ func TestRotate_DayChange(t *testing.T) {
 	dir := t.TempDir()
 	j := open(t, Options{Dir: dir, Use: allFiles}, evening)
 	var b Batch
-	alert(&b, "old")
+	addAlert(&b, "old")
 	j.Append(&b)
 	j.Rotate(evening.Add(time.Minute))
-	alert(&b, "new")
+	addAlert(&b, "new")
 	j.Append(&b)
 	closeJournal(t, j)
 	checkFiles(t, dir, map[string]string{
@@ -232,7 +232,7 @@ func TestFlush_DeletedFiles(t *testing.T) {
 	j := open(t, Options{Dir: dir, Use: AlertsLog | AlertsJSON}, evening)
 	var b Batch
 	record := func(text string) {
-		alert(&b, text)
+		addAlert(&b, text)
 		j.Append(&b)
 		if waiting, ok := j.flush(); waiting || !ok {
 			t.Error("records wait")
@@ -259,16 +259,16 @@ func TestRotate_Refused(t *testing.T) {
 	write(t, filepath.Join(dir, "alerts/2027"), "a file in the place of a directory")
 	newYear := evening.AddDate(0, 0, 14)
 	var b Batch
-	alert(&b, "one")
+	addAlert(&b, "one")
 	j.Append(&b)
 	j.Rotate(newYear)
-	alert(&b, "two")
+	addAlert(&b, "two")
 	j.Append(&b)
 	if err := os.Remove(filepath.Join(dir, "alerts/2027")); err != nil {
 		t.Fatal(err)
 	}
 	j.Rotate(newYear)
-	alert(&b, "three")
+	addAlert(&b, "three")
 	j.Append(&b)
 	closeJournal(t, j)
 	checkFiles(t, dir, map[string]string{
@@ -283,7 +283,7 @@ func TestAppend_ReadableSoon(t *testing.T) {
 		j := open(t, Options{Dir: dir, Use: allFiles}, evening)
 		var b Batch
 		for i := range 20 {
-			alert(&b, "x")
+			addAlert(&b, "x")
 			j.Append(&b)
 			time.Sleep(flushInterval + time.Millisecond)
 			synctest.Wait()
@@ -342,7 +342,7 @@ func TestAppend_DropsArchives(t *testing.T) {
 		begin := time.Now()
 		var b Batch
 		for range 7 { // 5 archived events fill the buffer
-			alert(&b, "0123456789")
+			addAlert(&b, "0123456789")
 			j.Append(&b)
 		}
 		if wait := time.Since(begin); wait < 30*time.Second || wait > 35*time.Second || j.Failure() != nil {
@@ -374,7 +374,7 @@ func TestAppend_DiskFull(t *testing.T) {
 			})
 			var b Batch
 			for range 20 {
-				alert(&b, "x")
+				addAlert(&b, "x")
 				j.Append(&b)
 			}
 			closeJournal(t, j)
@@ -406,7 +406,7 @@ func TestCommit_PrecedesWrites(t *testing.T) {
 		}}, evening)
 		failing.Store(true)
 		b := Batch{Changes: []byte("1")}
-		alert(&b, "one")
+		addAlert(&b, "one")
 		j.Append(&b)
 		synctest.Wait()
 		j.Rotate(evening.Add(time.Minute))
@@ -417,10 +417,10 @@ func TestCommit_PrecedesWrites(t *testing.T) {
 		}
 		failing.Store(false)
 		b.Changes = []byte("2")
-		alert(&b, "two")
+		addAlert(&b, "two")
 		j.Append(&b)
 		j.Rotate(evening.Add(time.Minute))
-		alert(&b, "three")
+		addAlert(&b, "three")
 		j.Append(&b)
 		closeJournal(t, j)
 		want := map[string]string{"changes": "12", "ossec-alerts-18.log": "<0>one\n\n<8>two\n\n", "ossec-alerts-19.log": "<0>three\n\n"}
@@ -440,8 +440,8 @@ func TestAppend_ResumesWhenWritable(t *testing.T) {
 		time.AfterFunc(5*time.Second, free)
 		var b Batch
 		for range 5 {
-			alert(&b, "x")
-			alert(&b, "y")
+			addAlert(&b, "x")
+			addAlert(&b, "y")
 			j.Append(&b)
 		}
 		closeJournal(t, j)
@@ -464,7 +464,7 @@ func TestNoteIdle_WritesAtOnceUnlessItJustHas(t *testing.T) {
 		}{{0, 1}, {0, 1}, {2 * flushInterval, 3}} {
 			time.Sleep(step.pause)
 			var b Batch
-			alert(&b, "text")
+			addAlert(&b, "text")
 			j.Append(&b)
 			j.NoteIdle()
 			synctest.Wait()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"testudo/internal/platform/wakeup"
@@ -62,18 +63,7 @@ func (j *Journal) flush() (waiting, ok bool) {
 	if err != nil {
 		return true, false
 	}
-	ok = true
-	for _, f := range j.files {
-		if f.written == len(f.writing) {
-			continue
-		}
-		n, err := j.write(f)
-		j.mu.Lock()
-		report := j.account(f, n, err)
-		j.mu.Unlock()
-		report()
-		ok = ok && err == nil
-	}
+	ok = j.writeAll()
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	waiting = j.queued.isDue
@@ -81,6 +71,42 @@ func (j *Journal) flush() (waiting, ok bool) {
 		waiting = waiting || folder.waiting > 0
 	}
 	return waiting, ok
+}
+
+// writeAll writes the committed data, and reports whether that has succeeded. The kernel appends to one
+// file on one processor, so files with much data are written side by side. The caller holds j.io.
+func (j *Journal) writeAll() (ok bool) {
+	type outcome struct {
+		file *file
+		n    int
+		err  error
+	}
+	outcomes := make([]outcome, 0, len(j.files))
+	for _, f := range j.files {
+		if f.written < len(f.writing) {
+			outcomes = append(outcomes, outcome{file: f})
+		}
+	}
+	var writing sync.WaitGroup
+	for i := range outcomes {
+		o := &outcomes[i]
+		write := func() { o.n, o.err = j.write(o.file) }
+		if j.o.Commit != nil && len(o.file.writing) >= flushSize && i < len(outcomes)-1 {
+			writing.Go(write)
+		} else {
+			write()
+		}
+	}
+	writing.Wait()
+	ok = true
+	for _, o := range outcomes {
+		j.mu.Lock()
+		report := j.account(o.file, o.n, o.err)
+		j.mu.Unlock()
+		report()
+		ok = ok && o.err == nil
+	}
+	return ok
 }
 
 // write is like file.write, but spares the reserve of a disk that the commit hasn't checked.

@@ -13,7 +13,7 @@ import (
 
 const (
 	// maxBatch is the batch size in bytes at which a worker flushes.
-	maxBatch = 64 << 10
+	maxBatch = 128 << 10
 	// maxAge is the maximum time between the first and the last event of a batch.
 	maxAge = 10 * time.Millisecond
 )
@@ -24,11 +24,12 @@ type Worker struct {
 	// rotated. Events from a backlog would turn that clock back.
 	Clock time.Time
 
-	out   *Output
-	batch journal.Batch
-	first time.Time    // arrival of the first event since the last Flush
-	seen  time.Time    // arrival of the last event
-	last  atomic.Int64 // copy of seen, updated by Flush; Output.Run uses it as its clock
+	out     *Output
+	batch   journal.Batch
+	outline alert.Outline
+	first   time.Time    // arrival of the first event since the last Flush
+	seen    time.Time    // arrival of the last event
+	last    atomic.Int64 // copy of seen, updated by Flush; Output.Run uses it as its clock
 }
 
 // Worker returns a new worker.
@@ -125,8 +126,8 @@ func (w *Worker) alert(e *event.Event, v *event.Verdict, labels *alert.Labels, a
 	if w.batch.OldestAlert.IsZero() {
 		w.batch.OldestAlert = e.Received
 	}
-	var gap int
 	if o.use&journal.AlertsLog != 0 {
+		var gap int
 		w.batch.Text, gap = o.renderer.AppendText(w.batch.Text, e, v, labels)
 		w.batch.End(journal.AlertsLog, gap)
 	}
@@ -136,10 +137,14 @@ func (w *Worker) alert(e *event.Event, v *event.Verdict, labels *alert.Labels, a
 	if v.Rule.NoFullLog {
 		also = 0
 	}
-	w.batch.Text, gap = o.renderer.AppendJSON(w.batch.Text, e, v, labels, alert.Alert)
-	w.batch.Text = append(w.batch.Text, '\n')
-	w.batch.End(journal.AlertsJSON|also, gap)
+	w.addJSON(e, v, labels, alert.Alert, journal.AlertsJSON|also)
 	return also
+}
+
+func (w *Worker) addJSON(e *event.Event, v *event.Verdict, labels *alert.Labels, form alert.Form, files journal.Files) {
+	text, gap := w.out.renderer.AppendOutlined(w.batch.Text, e, v, labels, form, &w.outline)
+	w.batch.Text = append(text, '\n')
+	w.batch.EndJSON(files, gap, &w.outline)
 }
 
 // Cut discards the partial record left by a Write that panicked.
@@ -152,10 +157,7 @@ func (w *Worker) archive(e *event.Event, v *event.Verdict, labels *alert.Labels,
 		w.batch.End(journal.ArchivesLog, -1)
 	}
 	if files&journal.ArchivesJSON != 0 {
-		var gap int
-		w.batch.Text, gap = r.AppendJSON(w.batch.Text, e, v, labels, alert.Archive)
-		w.batch.Text = append(w.batch.Text, '\n')
-		w.batch.End(journal.ArchivesJSON, gap)
+		w.addJSON(e, v, labels, alert.Archive, journal.ArchivesJSON)
 	}
 }
 

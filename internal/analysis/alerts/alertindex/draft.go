@@ -1,0 +1,139 @@
+package alertindex
+
+import (
+	"bytes"
+	"hash/maphash"
+	"math/rand/v2"
+	"strconv"
+	"unicode/utf8"
+
+	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/jsontext"
+)
+
+// Draft collects the rows and words of the records that a worker renders for one file, until
+// Notes.Add takes them. Its zero value is ready.
+type Draft struct {
+	piece
+	isUnusable bool // a record must be parsed, so the Indexer reads its block
+	seen       *seenHashes
+}
+
+// seenHashes holds what a Draft has the words of. Most parts and texts of records repeat.
+type seenHashes struct {
+	parts, texts, words recent
+}
+
+// recent remembers the last hash of each slot. A forgotten hash only costs time.
+type recent struct {
+	salt  uint64 // another one empties the slots
+	slots [1 << recentBits]uint64
+}
+
+const recentBits = 11
+
+// add reports whether hash is new.
+func (r *recent) add(hash uint64) bool {
+	slot := &r.slots[hash*multiplier>>(64-recentBits)]
+	isNew := *slot != hash^r.salt
+	*slot = hash ^ r.salt
+	return isNew
+}
+
+// Reset empties d.
+func (d *Draft) Reset() {
+	const maxKeptWords = 1 << 16
+	if cap(d.words) > maxKeptWords {
+		d.words = nil
+	}
+	d.piece = piece{rows: d.rows[:0], names: d.names[:0], words: d.words[:0]}
+	d.isUnusable = false
+}
+
+// Add adds a record. text is the buffer to which it was rendered.
+func (d *Draft) Add(text []byte, o *alert.Outline) {
+	if len(d.rows) == 0 {
+		d.forgetHashes()
+	}
+	for _, p := range o.Parts {
+		if part := text[p.Start:p.End]; d.seen.parts.add(maphash.Bytes(seed, part)) {
+			d.addPart(part)
+		}
+	}
+	id, err := strconv.ParseUint(o.Agent, 10, 31)
+	d.names = append(d.names, o.Name...)
+	r := row{time: o.Time, rule: Absent, level: Absent, agent: agent.ID(id), nameEnd: int32(len(d.names)), wordEnd: int32(len(d.words))}
+	if o.HasRule {
+		r.rule = int32(o.Rule)
+	}
+	if o.Level > 0 {
+		r.level = int32(o.Level)
+	}
+	d.rows = append(d.rows, r)
+	if err != nil || !utf8.ValidString(o.Name) {
+		d.isUnusable = true
+	}
+}
+
+func (d *Draft) forgetHashes() {
+	if d.seen == nil {
+		d.seen = new(seenHashes)
+	}
+	salt := rand.Uint64() //nolint:gosec // it only has to differ from the earlier ones
+	d.seen.parts.salt, d.seen.texts.salt, d.seen.words.salt = salt, salt, salt
+}
+
+// addPart adds the words of the values in some JSON. It needn't decode an escape, because the
+// renderer only escapes characters that end a word.
+func (d *Draft) addPart(json []byte) {
+	const unitLength = len(`\u0000`)
+	for isInString := false; len(json) > 0; {
+		n := jsontext.PlainPrefix(json)
+		text, rest := json[:n], json[n:]
+		isKey := isInString && len(rest) > 1 && rest[0] == '"' && rest[1] == ':'
+		if n > 0 && !isKey {
+			d.addLine(text)
+		}
+		switch {
+		case len(rest) < 2:
+			return
+		case rest[0] == '"':
+			isInString = !isInString
+			json = rest[1:]
+		case rest[1] == 'u':
+			json = rest[min(unitLength, len(rest)):]
+		default:
+			json = rest[2:]
+		}
+	}
+}
+
+// addLine adds the words of a text without escapes. The message of a Windows event repeats the lines
+// of its fields with another beginning, so the first word of a long line is taken apart.
+func (d *Draft) addLine(line []byte) {
+	const long = 32
+	if len(line) > long {
+		head := bytes.IndexByte(line, ' ') + 1
+		d.addText(line[:head])
+		line = line[head:]
+	}
+	d.addText(line)
+}
+
+func (d *Draft) addText(text []byte) {
+	const short = 3 // hashing its words costs no more than looking it up
+	if len(text) > short && !d.seen.texts.add(maphash.Bytes(seed, text)) {
+		return
+	}
+	kept := len(d.words)
+	words, seen := alertquery.AppendWords(d.words, text), &d.seen.words
+	for _, word := range words[kept:] {
+		words[kept] = word
+		if seen.add(word) {
+			kept++
+		}
+	}
+	d.words = words[:kept]
+}
