@@ -77,7 +77,7 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 		Watch: rules.Watch, Replacing: func() bool { return files.tree.IsApplying() || files.settings.IsReplacing() }, Held: files.settings.CheckLoss, ConfFile: cfg.ConfFile,
 		Reload: reloads.read, Loaded: reloads.prepare, MemoryBytes: correlationBytes(cfg),
 		SpoolBytes: int64(cfg.Testudo.Spool.Bytes), Stalled: stalled, StartsPaused: b.isWorker() && !b.isAlone(),
-		SizeLimit: b.sizeLimit, Logins: logins, EventTime: cfg.Testudo.Correlation.EventTime,
+		SizeLimit: b.sizeLimit, Index: b.alertIndex, Logins: logins, EventTime: cfg.Testudo.Correlation.EventTime,
 	}
 	if sightings != nil {
 		c.Share, c.IsShared, c.CountsCluster = sightings.share, sightings.isCounted, true

@@ -8,6 +8,7 @@ import (
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/agents/vulnerability/accepted"
 	"testudo/internal/agents/vulnerability/finding"
+	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/daily"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/config"
@@ -49,9 +50,11 @@ type base struct {
 
 	balancers export.Checks
 
-	pacer    pace.Pacer      // shared by searches, indexing and scans
-	scanning finding.Current // the feeds of vulnerabilities that are in use
-	accepted *accepted.File
+	pacer       pace.Pacer          // shared by searches and scans
+	upkeepPacer pace.Pacer          // shared by indexing and the daily work
+	alertIndex  *alertindex.Indexer // set by addAlertStore
+	scanning    finding.Current     // the feeds of vulnerabilities that are in use
+	accepted    *accepted.File
 
 	isMaster atomic.Bool    // whether the current role, or the one being built, is the master
 	tag      logging.TagVar // the tag in the lines of log; setMaster updates it

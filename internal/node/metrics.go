@@ -12,6 +12,7 @@ import (
 	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/agents/groups"
+	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/alerts/journal"
 	"testudo/internal/analysis/daily"
 	"testudo/internal/analysis/input/agentless"
@@ -62,7 +63,7 @@ var metricsUnserved = status.Declaration{
 // alike. A service that isn't listed here declares its metrics in its builder.
 func NewRegistry(name, role string) *status.Registry {
 	r := status.NewRegistry("testudo")
-	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, keysync.Metrics, dapi.Metrics, auth.Metrics, localsock.Metrics, journal.Metrics, daily.Metrics, agentless.Metrics,
+	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, keysync.Metrics, dapi.Metrics, auth.Metrics, localsock.Metrics, journal.Metrics, alertindex.Metrics, daily.Metrics, agentless.Metrics,
 		agentdb.Metrics, wdb.Metrics, census.Metrics, reconcile.Metrics, groups.Metrics, registrar.Metrics, enrolport.Metrics, httpapi.Metrics,
 		replica.Metrics, masterport.Metrics, haproxy.Metrics, localfile.Metrics, proxy.Metrics, dropped.Metrics)
 	r.Set(nodeInfo, 1, name, role)

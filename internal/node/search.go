@@ -47,8 +47,9 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 		Settings: func() *config.Indexer { return &b.current().Indexer }, Store: s.alerts, Cluster: b.cfg.Cluster.Name, Host: host,
 	})
 	s.onClose(s.indexed.Close)
-	indexer := &alertindex.Indexer{Home: b.cfg.Home, Pacer: pacer, Log: b.log.With(logging.Task("Search")), Health: b.health}
-	s.run("index of alerts", indexer.Run)
+	b.upkeepPacer.Analysis, b.upkeepPacer.IsUpkeep = pacer.Analysis, true
+	b.alertIndex = &alertindex.Indexer{Home: b.cfg.Home, Pacer: &b.upkeepPacer, Metrics: b.metrics, Log: b.log.With(logging.Task("Search")), Health: b.health}
+	s.run("index of alerts", b.alertIndex.Run)
 }
 
 // analyser returns the embedded analysis.

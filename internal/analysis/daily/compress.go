@@ -14,6 +14,8 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/reserve"
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/openfile"
@@ -25,29 +27,54 @@ func (w *worker) compressDay(ctx context.Context, d *day) error {
 		if !p.plain {
 			continue
 		}
-		name := d.name(d.date, p.number)
-		if err := w.compress(ctx, d.series, name); err != nil {
-			return fmt.Errorf("compress %s: %w", name, err)
+		packed, err := w.compress(ctx, d, p)
+		if err == nil {
+			err = w.dropPlain(d, &d.parts[i], packed)
 		}
-		d.parts[i] = part{number: p.number, compressed: true}
-		w.Metrics.Add(filesTotal, 1, "compressed")
+		if err != nil {
+			return fmt.Errorf("compress %s: %w", d.name(d.date, p.number), err)
+		}
 	}
 	return nil
 }
 
-var errChanged = errors.New("another program is writing to the file")
-
-// compress replaces the named file with NAME.gz. It deletes the original only after NAME.gz
-// is on disk.
-func (w *worker) compress(ctx context.Context, s series, name string) error {
-	file, before, err := openfile.Regular(os.OpenFile, w.path(name))
+// signAndCompress finishes a day of one file, which it reads only once. The plain file stays until
+// the day is signed.
+func (w *worker) signAndCompress(ctx context.Context, d, previous *day) error {
+	digest := NewDigest()
+	packed, err := w.compress(ctx, d, d.parts[0], digest.stages()...)
 	if err != nil {
 		return err
 	}
-	defer file.Close()
-	if err := w.write(name+".gz", sparing(file, blockgzip.Compress(w.pacer.reader(ctx, file)))); err != nil {
-		return err
+	if err := w.writeSums(ctx, d, previous, digest.sums()); err != nil {
+		return errors.Join(err, w.remove(d.names()[0]+".gz"))
 	}
+	return w.dropPlain(d, &d.parts[0], packed)
+}
+
+var errChanged = errors.New("another program is writing to the file")
+
+// compressed describes a file whose compressed form is on disk.
+type compressed struct {
+	plain  fs.FileInfo // before the compression
+	blocks *alertindex.Packing
+}
+
+// compress writes NAME.gz beside a file. Its text also passes further stages.
+func (w *worker) compress(ctx context.Context, d *day, p part, stages ...stage) (compressed, error) {
+	name := d.name(d.date, p.number)
+	file, info, err := openfile.Regular(os.OpenFile, w.path(name))
+	if err != nil {
+		return compressed{}, err
+	}
+	defer file.Close()
+	blocks, err := w.pack(ctx, w.pacer(), name+".gz", file, file, append(stages, stage{Do: w.noteProgress})...)
+	return compressed{info, blocks}, err
+}
+
+// dropPlain deletes a file that is compressed, unless it has changed meanwhile.
+func (w *worker) dropPlain(d *day, p *part, c compressed) error {
+	name, before := d.name(d.date, p.number), c.plain
 	after, err := os.Stat(w.path(name))
 	if err != nil {
 		return err
@@ -55,10 +82,17 @@ func (w *worker) compress(ctx context.Context, s series, name string) error {
 	if !os.SameFile(before, after) || before.Size() != after.Size() {
 		return errChanged // keep the original; the next round compresses it again
 	}
-	if os.SameFile(after, w.linked(s)) { // the analysis has reopened the file, because the clock was set back
+	if os.SameFile(after, w.linked(d.series)) { // the analysis has reopened the file, because the clock was set back
 		return errStillOpen
 	}
-	return w.remove(name)
+	w.Index.NoteCompressed(dayfile.Series(d.series), d.id(*p), c.blocks)
+	if err := w.remove(name); err != nil {
+		return err
+	}
+	*p = part{number: p.number, compressed: true}
+	w.Index.NoteChange()
+	w.Metrics.Add(filesTotal, 1, "compressed")
+	return nil
 }
 
 // sparing wraps r in a reader that fails before its content takes the reserve of a file's disk.
@@ -106,9 +140,10 @@ func (w *worker) recompress(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := w.write(name, sparing(file, blockgzip.Compress(w.pacer.reader(ctx, text)))); err != nil {
+	if _, err := w.pack(ctx, w.pacer(), name, file, text); err != nil {
 		return err
 	}
+	w.Index.NoteChange()
 	return errors.Join(os.Chmod(w.path(name), info.Mode()), os.Chtimes(w.path(name), time.Time{}, info.ModTime()))
 }
 
@@ -142,8 +177,12 @@ func (w *worker) resolveConflicts(ctx context.Context, d *day) error {
 // isCopy reports whether the uncompressed content of NAME.gz is a prefix, or all, of the
 // named file.
 func (w *worker) isCopy(ctx context.Context, name string) (bool, error) {
-	compressed, plain := sha256.New(), sha256.New()
-	size, err := copyCompressed(ctx, &w.pacer, compressed, w.path(name)+".gz")
+	inflated, plain := sha256.New(), sha256.New()
+	var size int64
+	err := readCompressed(w.path(name)+".gz", func(text io.Reader) (err error) {
+		size, err = io.Copy(inflated, w.paced(ctx, text))
+		return err
+	})
 	if _, isIO := errors.AsType[*fs.PathError](err); isIO || ctx.Err() != nil {
 		return false, err
 	}
@@ -155,35 +194,33 @@ func (w *worker) isCopy(ctx context.Context, name string) (bool, error) {
 		return false, err
 	}
 	defer file.Close()
-	_, err = io.Copy(plain, w.pacer.reader(ctx, io.LimitReader(file, size)))
-	return bytes.Equal(compressed.Sum(nil), plain.Sum(nil)), err
+	_, err = io.Copy(plain, w.paced(ctx, io.LimitReader(file, size)))
+	return bytes.Equal(inflated.Sum(nil), plain.Sum(nil)), err
 }
 
-// copyContent writes the content of the file at path to dst. If that file doesn't exist, it
+// readContent calls read with the content of the file at path. If that file doesn't exist, it
 // decompresses PATH.gz instead.
-func copyContent(ctx context.Context, p *pacer, dst io.Writer, path string) error {
+func readContent(path string, read func(text io.Reader) error) error {
 	file, _, err := openfile.Regular(os.OpenFile, path)
 	if errors.Is(err, fs.ErrNotExist) {
-		_, err = copyCompressed(ctx, p, dst, path+".gz")
-		return err
+		return readCompressed(path+".gz", read)
 	}
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	_, err = io.Copy(dst, p.reader(ctx, file))
-	return err
+	return read(file)
 }
 
-func copyCompressed(ctx context.Context, p *pacer, dst io.Writer, path string) (int64, error) {
+func readCompressed(path string, read func(text io.Reader) error) error {
 	file, _, err := openfile.Regular(os.OpenFile, path)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer file.Close()
-	z, err := gzip.NewReader(file)
+	text, err := gzip.NewReader(file)
 	if err != nil {
-		return 0, err
+		return err
 	}
-	return io.Copy(dst, p.reader(ctx, z))
+	return read(text)
 }

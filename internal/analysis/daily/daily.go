@@ -13,9 +13,11 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/pace"
 	"testudo/internal/platform/status"
 )
 
@@ -44,6 +46,8 @@ type Options struct {
 	Reports []config.Report
 	Mail    func(ctx context.Context, to, subject, body string) error // sends a report
 
+	Pacer   *pace.Pacer         // may be nil
+	Index   *alertindex.Indexer // is told of compressed files; may be nil
 	Log     *slog.Logger
 	Health  *status.Board    // may be nil
 	Metrics *status.Registry // may be nil
@@ -76,11 +80,12 @@ const (
 // worker holds the state of one job.
 type worker struct {
 	Options
-	pacer     pacer
-	retention retention
-	turns     turns
-	blocksCut time.Time // the last day on which cutIntoBlocks has run
-	openState []int64   // see hasGrown
+	isOverLimit bool // of size
+	lag         lag
+	retention   retention
+	turns       turns
+	blocksCut   time.Time // the last day on which cutIntoBlocks has run
+	openState   []int64   // see hasGrown
 }
 
 // job is work that is due once a day.

@@ -17,7 +17,6 @@ import (
 	"testudo/internal/installation/grace"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/owned"
 	"testudo/internal/platform/statefile"
 )
@@ -176,39 +175,3 @@ func (w *worker) removePart(d *day, p part) error {
 type failures struct{ first error }
 
 func (f *failures) add(err error) { f.first = cmp.Or(f.first, err) }
-
-const (
-	workSlice = 25 * time.Millisecond
-	restSlice = 75 * time.Millisecond
-)
-
-// pacer limits the work on files to about a quarter of one processor.
-type pacer struct {
-	rested time.Time
-	isOff  bool // the files exceed their limit
-}
-
-// reader wraps r in a reader that pauses regularly, and fails when ctx ends. A nil pacer
-// never pauses.
-func (p *pacer) reader(ctx context.Context, r io.Reader) io.Reader {
-	return readerFunc(func(buffer []byte) (int, error) {
-		if p != nil && !p.isOff {
-			p.rest(ctx)
-		}
-		if err := ctx.Err(); err != nil {
-			return 0, err
-		}
-		return r.Read(buffer)
-	})
-}
-
-func (p *pacer) rest(ctx context.Context) {
-	if time.Since(p.rested) >= workSlice {
-		lifecycle.Sleep(ctx, restSlice)
-		p.rested = time.Now()
-	}
-}
-
-type readerFunc func([]byte) (int, error)
-
-func (f readerFunc) Read(buffer []byte) (int, error) { return f(buffer) }

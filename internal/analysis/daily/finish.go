@@ -97,6 +97,10 @@ func (w *worker) finishSeries(ctx context.Context, days []*day) error {
 	compress := w.Settings.Compress
 	for _, d := range days {
 		err := w.resolveConflicts(ctx, d)
+		isUsual := w.Settings.Sign && compress && !d.signed && len(d.parts) == 1 && d.hasPlain()
+		if err == nil && isUsual {
+			_ = w.signAndCompress(ctx, d, previous) // the next steps do what is left, and report why they can't
+		}
 		// Don't sign a day that was already compressed without a checksum: a late checksum
 		// would hide any change made in the meantime.
 		if err == nil && w.Settings.Sign && !d.signed && (d.hasPlain() || len(d.parts) == 0) {

@@ -23,14 +23,16 @@ func (w *worker) finishAndFit(ctx context.Context, today time.Time) (stock, erro
 		var failed failures
 		st, err := w.takeStock(today)
 		failed.add(err)
-		w.pacer.isOff = w.oversize(st, limit, nil) != nil
+		w.isOverLimit = w.oversize(st, limit, nil) != nil
+		w.measureLag(st)
 		isFull := false
 		for _, sh := range st {
 			err := w.finishShelf(ctx, sh)
 			failed.add(err)
 			isFull = isFull || isDiskFull(err)
 		}
-		w.pacer.isOff = false
+		w.isOverLimit = false
+		w.measureLag(st)
 		if !limit.IsSet() {
 			return st, failed.first
 		}

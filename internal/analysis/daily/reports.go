@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"slices"
 	"strings"
@@ -161,7 +162,11 @@ func (w *worker) reportText(ctx context.Context, c *config.Report, d *day) (stri
 	}
 	for _, name := range d.names() {
 		alerts := alertWriter{add: r.Add}
-		if err := copyContent(ctx, &w.pacer, &alerts, w.path(name)); err != nil {
+		err := readContent(w.path(name), func(text io.Reader) error {
+			_, err := io.Copy(&alerts, w.paced(ctx, text))
+			return err
+		})
+		if err != nil {
 			return "", err
 		}
 		alerts.parse(bytes.TrimRight(alerts.rest, "\n"))

@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/analysis/dayfile"
-	"testudo/internal/platform/blockgzip"
 )
 
 // A node without a limit of size can fill its disk with one file. This file saves most of its records.
@@ -92,7 +91,6 @@ func (w *worker) compressFrom(ctx context.Context, d *day, file *os.File, start 
 	if markErr != nil { // the next attempt may have room for it
 		return markErr
 	}
-	var unpaced *pacer
-	rest := unpaced.reader(ctx, io.NewSectionReader(file, start, 1<<62))
-	return w.write(d.names()[0]+".gz", sparing(file, blockgzip.Compress(rest)))
+	_, err := w.pack(ctx, nil, d.names()[0]+".gz", file, io.NewSectionReader(file, start, 1<<62))
+	return err
 }

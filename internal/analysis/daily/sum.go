@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"strings"
 
 	"testudo/internal/platform/lazyregexp"
+	"testudo/internal/platform/pace"
 )
 
 // sums holds the MD5, SHA-1 and SHA-256 checksums of some files, in hexadecimal.
@@ -19,10 +21,11 @@ var (
 )
 
 // sumFiles returns the checksums of the concatenated, uncompressed content of files.
-func sumFiles(ctx context.Context, p *pacer, home string, names ...string) (s sums, err error) {
+func sumFiles(ctx context.Context, p *pace.Pacer, home string, names ...string) (s sums, err error) {
 	digest := NewDigest()
+	add := func(text io.Reader) error { return pass(ctx, p, text, digest.stages()...) }
 	for _, name := range names {
-		if err := copyContent(ctx, p, digest, filepath.Join(home, name)); err != nil {
+		if err := readContent(filepath.Join(home, name), add); err != nil {
 			return s, fmt.Errorf("read %s: %w", name, err)
 		}
 	}
@@ -102,18 +105,25 @@ func (s section) matches(actual sums) bool {
 	return true
 }
 
-// sign writes the checksum file of d. The file also holds the checksums of the previous
-// day's checksum file, which chains the days together. previous may be nil.
-func (w *worker) sign(ctx context.Context, d, previous *day) (err error) {
-	f := sumFile{section{strings.TrimSuffix(d.name(d.date, 0), "."+d.Ext), noSums}, section{d.sumName(d.date.AddDate(0, 0, -1)), noSums}}
-	if len(d.parts) > 0 {
-		if f.current.sums, err = sumFiles(ctx, &w.pacer, w.Home, d.names()...); err != nil {
-			return err
-		}
+// sign reads the files of d, and writes their checksum file.
+func (w *worker) sign(ctx context.Context, d, previous *day) error {
+	if len(d.parts) == 0 {
+		return w.writeSums(ctx, d, previous, noSums)
 	}
+	own, err := sumFiles(ctx, w.pacer(), w.Home, d.names()...)
+	if err != nil {
+		return err
+	}
+	return w.writeSums(ctx, d, previous, own)
+}
+
+// writeSums writes the checksum file of d. The file also holds the checksums of the previous
+// day's checksum file, which chains the days together. previous may be nil.
+func (w *worker) writeSums(ctx context.Context, d, previous *day, own sums) (err error) {
+	f := sumFile{section{strings.TrimSuffix(d.name(d.date, 0), "."+d.Ext), own}, section{d.sumName(d.date.AddDate(0, 0, -1)), noSums}}
 	if previous != nil {
 		f.chained.name = d.sumName(previous.date)
-		if f.chained.sums, err = sumFiles(ctx, &w.pacer, w.Home, f.chained.name); err != nil {
+		if f.chained.sums, err = sumFiles(ctx, nil, w.Home, f.chained.name); err != nil {
 			return err
 		}
 	} else {

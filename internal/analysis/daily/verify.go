@@ -75,7 +75,8 @@ func (c *Chain) verifyCompressed(ctx context.Context, home string, d *day) {
 			continue
 		}
 		name := d.name(d.date, p.number) + ".gz"
-		if _, err := copyCompressed(ctx, nil, io.Discard, filepath.Join(home, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		err := readCompressed(filepath.Join(home, name), func(text io.Reader) error { return pass(ctx, nil, text) })
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			c.fail("%s is truncated, damaged or unreadable: %v", name, err)
 		}
 	}
