@@ -66,7 +66,11 @@ func (r *Renderer) AppendOutlined(dst []byte, e *event.Event, v *event.Verdict, 
 	}
 	if form == Archive || !hasRule || !v.Rule.NoFullLog {
 		e.BuildText()
-		dst = appendMember(dst, `,"full_log":`, e.Full)
+		o.cut(dst)
+		dst = append(dst, `,"full_log":`...)
+		o.skip(dst)
+		dst = jsontext.AppendValid(dst, e.Full)
+		o.cutLog(dst)
 	}
 	if e.IsFIM() {
 		dst = r.appendSyscheck(dst, e)

@@ -1,6 +1,10 @@
 package alert
 
-import "testudo/internal/platform/jsontext"
+import (
+	"bytes"
+
+	"testudo/internal/platform/jsontext"
+)
 
 // Outline describes a JSON record as it is rendered, so that the search index needn't parse it.
 type Outline struct {
@@ -10,8 +14,8 @@ type Outline struct {
 	Agent       string // its id
 	Name        string // of the agent or the device
 
-	// Parts cover every value that searches look at. A part begins outside of any string, and is
-	// cut so that many records have the same one.
+	// Parts cover every value that searches look at. They are cut so that many records have the
+	// same ones. A part that begins within a string ends with it at the latest.
 	Parts []Part
 
 	next int // where the next part begins
@@ -26,6 +30,21 @@ func (o *Outline) cut(text []byte) {
 		o.Parts = append(o.Parts, Part{o.next, len(text)})
 	}
 	o.next = len(text)
+}
+
+// cutLog is like cut for a single string. If that holds JSON, each member becomes a part.
+func (o *Outline) cutLog(text []byte) {
+	for at := o.next; ; {
+		comma := bytes.IndexByte(text[at:], ',')
+		if comma < 0 {
+			break
+		}
+		at += comma + 1
+		if text[at] == '\\' {
+			o.cut(text[:at])
+		}
+	}
+	o.cut(text)
 }
 
 // skip leaves the text since the last cut out of the parts.

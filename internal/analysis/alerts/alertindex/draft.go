@@ -42,6 +42,20 @@ func (r *recent) add(hash uint64) bool {
 	return isNew
 }
 
+// keepNew adds hashes, moves the new ones to the front, and returns their number.
+func (r *recent) keepNew(hashes []uint64) (count int) {
+	salt, multiplier := r.salt, multiplier
+	for _, hash := range hashes {
+		slot := &r.slots[hash*multiplier>>(64-recentBits)]
+		hashes[count] = hash
+		if *slot != hash^salt {
+			count++
+		}
+		*slot = hash ^ salt
+	}
+	return count
+}
+
 // Reset empties d.
 func (d *Draft) Reset() {
 	const maxKeptWords = 1 << 16
@@ -57,11 +71,13 @@ func (d *Draft) Add(text []byte, o *alert.Outline) {
 	if len(d.rows) == 0 {
 		d.forgetHashes()
 	}
+	known := len(d.words)
 	for _, p := range o.Parts {
 		if part := text[p.Start:p.End]; d.seen.parts.add(maphash.Bytes(seed, part)) {
 			d.addPart(part)
 		}
 	}
+	d.words = d.words[:known+d.seen.words.keepNew(d.words[known:])]
 	id, err := strconv.ParseUint(o.Agent, 10, 31)
 	d.names = append(d.names, o.Name...)
 	r := row{time: o.Time, rule: Absent, level: Absent, agent: agent.ID(id), nameEnd: int32(len(d.names)), wordEnd: int32(len(d.words))}
@@ -93,7 +109,8 @@ func (d *Draft) addPart(json []byte) {
 		n := jsontext.PlainPrefix(json)
 		text, rest := json[:n], json[n:]
 		isKey := isInString && len(rest) > 1 && rest[0] == '"' && rest[1] == ':'
-		if n > 0 && !isKey {
+		isPunctuation := n == 0 || n == 1 && (text[0] == ':' || text[0] == ',')
+		if !isKey && !isPunctuation {
 			d.addLine(text)
 		}
 		switch {
@@ -127,13 +144,5 @@ func (d *Draft) addText(text []byte) {
 	if len(text) > short && !d.seen.texts.add(maphash.Bytes(seed, text)) {
 		return
 	}
-	kept := len(d.words)
-	words, seen := alertquery.AppendWords(d.words, text), &d.seen.words
-	for _, word := range words[kept:] {
-		words[kept] = word
-		if seen.add(word) {
-			kept++
-		}
-	}
-	d.words = words[:kept]
+	d.words = alertquery.AppendWords(d.words, text)
 }

@@ -205,7 +205,7 @@ func (everywhere) Locate(address string) *event.Place {
 // FuzzDraft checks that the draft of any record has the row and the words that parsing it gives.
 func FuzzDraft(f *testing.F) {
 	for flags := range uint8(32) {
-		f.Add("Oct  1 12:00:00 web sshd: a long line from 192.0.2.1\r\nC:\\new\\users \"x\":", "(a) 10.0.0.1->c", "a.b", `[1.5,":x",{"k\"":"\u0041\u0001f"}]`, flags)
+		f.Add("Oct  1 12:00:00 web sshd: a long line from 192.0.2.1\r\nC:\\new\\users \"x\":1,\"y\":,\n", "(a) 10.0.0.1->c", "a.b", `[1.5,":x",{"k\"":"\u0041\u0001f"}]`, flags)
 		f.Add("\x00\xffa\"\\\u2028b 日本", []string{"(s) u@h->", "192.0.2.9", "/var/log/x"}[flags%3], "sca.check.compliance.cis", ":1.2", flags)
 	}
 	f.Fuzz(func(t *testing.T, full, location, name, value string, flags uint8) {

@@ -76,40 +76,72 @@ func isInsideWord(text string, at int) bool {
 //
 // Indexes store these hashes. A change here needs a new version of their format.
 func AppendWords(hashes []uint64, text []byte) []uint64 {
-	const basis, prime = 14695981039346656037, 1099511628211 // FNV-1a
 	previous, previousEnd := uint64(0), -2
 	for i := 0; i < len(text); {
-		start, hash := i, uint64(basis)
-		for i < len(text) {
-			if c := asciiLetters[text[i]]; c != 0 {
-				hash, i = (hash^uint64(c))*prime, i+1
-				continue
-			} else if text[i] < utf8.RuneSelf {
-				break
-			}
-			r, size := utf8.DecodeRune(text[i:])
-			r = lower(r)
-			kind := classOf(r)
-			if kind == letter || kind == ideograph && i == start {
-				hash, i = (hash^uint64(r))*prime, i+size
-			}
-			if kind != letter {
-				break
-			}
+		if isASCIISeparator[text[i]] {
+			i++
+			continue
+		}
+		start := i
+		hash, size := hashASCII(fnvBasis, text[i:])
+		i += size
+		if i < len(text) && text[i] >= utf8.RuneSelf {
+			hash, i = hashWord(text, start)
 		}
 		if i == start {
 			i++ // the further bytes of a separator are invalid by themselves, and so separators too
 			continue
 		}
 		hashes = append(hashes, hash)
-		if start == previousEnd+1 {
-			if c := text[previousEnd]; c == '.' || c == '-' || c == '_' || c == ':' {
-				hashes = append(hashes, previous*0x9e3779b97f4a7c15+hash)
-			}
+		if start == previousEnd+1 && isJoiner[text[previousEnd]] {
+			hashes = append(hashes, previous*0x9e3779b97f4a7c15+hash)
 		}
 		previous, previousEnd = hash, i
 	}
 	return hashes
+}
+
+// A word's hash is FNV-1a of its characters in lower case.
+const fnvBasis, fnvPrime = 14695981039346656037, 1099511628211
+
+var (
+	isJoiner         = [256]bool{'.': true, '-': true, '_': true, ':': true}
+	isASCIISeparator = func() (table [256]bool) {
+		for c := range utf8.RuneSelf {
+			table[c] = asciiLetters[c] == 0
+		}
+		return table
+	}()
+)
+
+// hashASCII adds the ASCII letters at the start of text to a hash, and returns their number.
+func hashASCII(hash uint64, text []byte) (uint64, int) {
+	for i, b := range text {
+		c := asciiLetters[b]
+		if c == 0 {
+			return hash, i
+		}
+		hash = (hash ^ uint64(c)) * fnvPrime
+	}
+	return hash, len(text)
+}
+
+// hashWord returns the hash and the end of the word at an offset, which may be empty.
+func hashWord(text []byte, start int) (hash uint64, end int) {
+	for hash, end = fnvBasis, start; ; {
+		var size int
+		hash, size = hashASCII(hash, text[end:])
+		end += size
+		r, size := utf8.DecodeRune(text[end:])
+		r = lower(r)
+		kind := classOf(r)
+		if kind == letter || kind == ideograph && end == start {
+			hash, end = (hash^uint64(r))*fnvPrime, end+size
+		}
+		if kind != letter {
+			return hash, end
+		}
+	}
 }
 
 // RequiredWords returns hashes that AppendWords gives for every value that satisfies the
