@@ -81,7 +81,11 @@ func newMetrics(ctx context.Context, b *base, files *files, election *election, 
 	s.show(snapshotOf("descriptors", b.budget.Status))
 	s.show(snapshotOf("conditions", b.health.All))
 	s.show(snapshotOf("", func() report.Vitals { return report.Vitals{Home: b.cfg.Home, Ready: ready, Identity: b.identity} }))
-	s.applies("profiles", func(c *config.Config) []any { return []any{&c.Testudo.Metrics.Profiles} }, nil)
+	export.SampleLocks(b.cfg.Testudo.Metrics.Profiles)
+	s.applies("profiles", func(c *config.Config) []any { return []any{&c.Testudo.Metrics.Profiles} }, func(_ context.Context, next *config.Config) error {
+		export.SampleLocks(next.Testudo.Metrics.Profiles)
+		return nil
+	})
 	address := b.cfg.Testudo.Metrics.Address // no check here: package config warns if this isn't a loopback address
 	if address == "" {
 		return s

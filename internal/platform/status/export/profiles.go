@@ -5,8 +5,20 @@ import (
 	"net/http"
 	"net/http/pprof"
 	"net/netip"
+	"runtime"
 	"strings"
 )
+
+// SampleLocks starts or stops recording the waits for locks, which /debug/pprof/mutex shows. It
+// applies to the whole process.
+func SampleLocks(isOn bool) {
+	const oneIn = 10
+	if isOn {
+		runtime.SetMutexProfileFraction(oneIn)
+	} else {
+		runtime.SetMutexProfileFraction(0)
+	}
+}
 
 // serveProfile serves Go's profiles. They slow the process down and show its call stacks, and
 // the port has no password, so only clients on this machine get them. The command line may

@@ -4,7 +4,13 @@ import (
 	"context"
 	"net"
 	"net/http"
+	"runtime"
+	"runtime/pprof"
+	"strings"
+	"sync"
 	"testing"
+
+	"testudo/internal/testkit/check"
 )
 
 func TestServer_Profiles(t *testing.T) {
@@ -33,4 +39,24 @@ func TestServer_Profiles(t *testing.T) {
 			t.Errorf("%s: status %d, want %d", c.name, w.Code, c.want)
 		}
 	}
+}
+
+func TestSampleLocks(t *testing.T) {
+	SampleLocks(true)
+	defer SampleLocks(false)
+	var mu sync.Mutex
+	check.Eventually(t, "a wait in the profile", func() bool {
+		var rivals sync.WaitGroup
+		for range 100 {
+			rivals.Go(func() {
+				mu.Lock()
+				defer mu.Unlock()
+				runtime.Gosched()
+			})
+		}
+		rivals.Wait()
+		var profile strings.Builder
+		check.Must(t, pprof.Lookup("mutex").WriteTo(&profile, 1))
+		return strings.Contains(profile.String(), "TestSampleLocks")
+	})
 }
