@@ -23,10 +23,9 @@ func (s *Spool) putBack(events []Event) *sender {
 	for _, e := range events {
 		at := entry{e.Ticket.segment, e.Ticket.offset, uint32(recordHeader + len(e.Message)), uint32(e.Received / int64(time.Second))}
 		message = append(message[:0], e.Message...)
-		name := s.o.Sender(message)
-		from := s.senders[string(name)]
-		if from == nil {
-			from = s.addSender(name, at.second)
+		from := s.senderNamed(s.o.Sender(message))
+		if from.isIdle() && entries[from] == nil {
+			from.since = at.second
 		}
 		if entries[from] == nil {
 			senders = append(senders, from)

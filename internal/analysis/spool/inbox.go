@@ -183,19 +183,3 @@ type origin struct {
 	sequence *uint64 // the fields of a slot in the inbox
 	size     *uint32
 }
-
-// storeFrom is like store. If the records come from the inbox, it frees their slot. A crash in
-// between leaves their sequence number in the slot, and loadInbox frees it.
-func (s *Spool) storeFrom(from *origin, lane int, records []record) bool {
-	if from.sequence == nil {
-		return s.store(lane, records)
-	}
-	// A killed process has made its stores in the order of the program, so they needn't be atomic.
-	*from.sequence = s.next
-	ok := s.store(lane, records)
-	if ok {
-		*from.size = isFree
-	}
-	*from.sequence = 0
-	return ok
-}

@@ -105,7 +105,7 @@ func (m *Memo) store(question, answer string) bool {
 	records := []record{newRecord(answerRecord, m.event, noteText(question, []byte(answer)))}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if sizeOf(records) > maxRecord || !s.store(mainLane, records) {
+	if sizeOf(records) > maxRecord || !s.store(&origin{}, mainLane, records) {
 		return false
 	}
 	m.tickets = append(m.tickets, records[0].ticket)

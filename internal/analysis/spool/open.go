@@ -38,6 +38,7 @@ func Open(o Options) (*Spool, error) {
 		losses: status.Losses{Health: o.Health, Condition: partSkipped},
 	}
 	s.commits.spool = s
+	s.written.L = &s.mu
 	for i := range s.queues {
 		s.queues[i].arrived = make(chan struct{}, 1)
 	}
@@ -119,8 +120,7 @@ func (l *loader) queue(s *Spool) {
 	slices.SortFunc(l.events, func(x, y found) int { return cmp.Compare(x.sequence, y.sequence) })
 	slices.SortFunc(l.notes, func(x, y record) int { return cmp.Compare(x.ticket.sequence, y.ticket.sequence) })
 	for _, e := range l.events {
-		name := l.names[e.sender]
-		s.enqueue(s.senders[name], []byte(name), e.entry)
+		s.enqueue([]byte(l.names[e.sender]), e.entry)
 	}
 	for _, r := range l.notes {
 		switch {

@@ -96,6 +96,9 @@ func (s *Spool) wait(ctx context.Context, resumed <-chan struct{}) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	if s.isClosed {
+		return ErrClosed
+	}
 	s.wakeWorkers()
 	room := s.room.Next()
 	s.mu.Unlock()

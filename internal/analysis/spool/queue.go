@@ -2,6 +2,7 @@ package spool
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -20,8 +21,8 @@ func (r *record) entry() entry {
 	return entry{r.ticket.segment, r.ticket.offset, uint32(r.size()), uint32(r.stamp / uint64(time.Second))}
 }
 
-// sender holds the waiting events of one agent or device, oldest first. It exists only while
-// it has any.
+// sender holds the waiting events of one agent or device, oldest first. Without any it is
+// idle, and is soon forgotten.
 type sender struct {
 	name    string
 	queue   *queue
@@ -49,11 +50,12 @@ type queue struct {
 	isRunning, hasTaken bool // set by each Take; see Unthrottle and unthrottleStalled
 }
 
-// enqueue adds an event to the queue of its sender, and returns the sender. from is nil if that
-// has no waiting events.
-func (s *Spool) enqueue(from *sender, name []byte, e entry) *sender {
-	if from == nil {
-		from = s.addSender(name, e.second)
+// enqueue adds an event to the queue of its sender, and returns the sender.
+func (s *Spool) enqueue(name []byte, e entry) *sender {
+	from := s.senderNamed(name)
+	if from.isIdle() {
+		from.since = e.second
+		from.queue.turns = append(from.queue.turns, from)
 	}
 	isFull := len(from.entries) == cap(from.entries)
 	from.entries = append(from.entries, e)
@@ -69,18 +71,18 @@ func (s *Spool) enqueue(from *sender, name []byte, e entry) *sender {
 	return from
 }
 
-// addSender returns a new sender, which has the last turn.
-func (s *Spool) addSender(name []byte, since uint32) (from *sender) {
-	if last := len(s.spareSenders) - 1; last >= 0 {
-		from, s.spareSenders = s.spareSenders[last], s.spareSenders[:last]
-	} else {
-		from = new(sender)
+// senderNamed returns a sender, which may be new.
+func (s *Spool) senderNamed(name []byte) *sender {
+	from := s.senders[string(name)]
+	if from == nil {
+		from = &sender{name: string(name), queue: &s.queues[s.o.Worker(name)]}
+		from.entries, from.storage = from.few[:0], from.few[:0]
+		s.senders[from.name] = from
 	}
-	*from = sender{name: string(name), queue: &s.queues[s.o.Worker(name)], since: since, entries: from.few[:0], storage: from.few[:0]}
-	s.senders[from.name] = from
-	from.queue.turns = append(from.queue.turns, from)
 	return from
 }
+
+func (from *sender) isIdle() bool { return len(from.entries) == 0 }
 
 // Waiting returns the number of events that a worker can take.
 func (s *Spool) Waiting(worker int) int {
@@ -108,8 +110,11 @@ type Event struct {
 // waiting, only the events of each sender are in order.
 type Batch struct {
 	Events []Event
-	taken  []taken
-	text   []byte // of all events; a new one for each batch would keep the garbage collector busy
+	// HasBusySender is set if one of their senders has as many events again waiting.
+	HasBusySender bool
+
+	taken []taken
+	text  []byte // of all events; a new one for each batch would keep the garbage collector busy
 }
 
 // taken is an entry with the data of its segment.
@@ -163,6 +168,7 @@ func (s *Spool) pick(q *queue, limit int, b *Batch) (bytes int, isAll bool) {
 	b.taken = b.taken[:0]
 	q.isRunning = true
 	q.hasTaken = true
+	longest := 0
 	turn := max(1, limit/max(1, len(q.turns)))
 	for len(q.turns) > 0 && len(b.taken) < limit && bytes < maxBatchBytes {
 		from := q.turns[0]
@@ -172,10 +178,12 @@ func (s *Spool) pick(q *queue, limit int, b *Batch) (bytes int, isAll bool) {
 			b.taken = append(b.taken, taken{e, s.segments[e.segment].data})
 			bytes += int(e.size)
 		}
+		longest = max(longest, len(from.entries))
 		q.turns[0] = nil
 		q.turns = q.turns[1:]
 		s.endTurn(from)
 	}
+	b.HasBusySender = longest >= len(b.taken)
 	return bytes - len(b.taken)*recordHeader, q.waiting == 0
 }
 
@@ -188,7 +196,7 @@ func (from *sender) pop() entry {
 	return e
 }
 
-// endTurn gives a sender the last turn, or removes it if it has no more events.
+// endTurn gives a sender the last turn, or makes it idle if it has no more events.
 func (s *Spool) endTurn(from *sender) {
 	if from.hasWaited && !s.mustWait(from) {
 		from.resumed.Notify()
@@ -196,19 +204,29 @@ func (s *Spool) endTurn(from *sender) {
 	if len(from.entries) > 0 {
 		from.queue.turns = append(from.queue.turns, from)
 	} else {
-		s.removeSender(from)
+		s.makeIdle(from)
 	}
 }
 
-// maxSpareSenders bounds the senders that are kept for reuse. Most exist for a few events only.
-const maxSpareSenders = 1024
+// An idle sender stays until the next Maintain, because most have their next event before then.
+const (
+	maxIdleSenders = 16384
+	maxIdleName    = 128 // bytes
+	maxIdleEntries = 32  // in its storage
+)
 
-func (s *Spool) removeSender(from *sender) {
-	delete(s.senders, from.name)
-	if len(s.spareSenders) < maxSpareSenders {
-		from.entries, from.storage = nil, nil
-		s.spareSenders = append(s.spareSenders, from)
+func (s *Spool) makeIdle(from *sender) {
+	if len(s.senders) > maxIdleSenders || len(from.name) > maxIdleName || cap(from.storage) > maxIdleEntries {
+		delete(s.senders, from.name)
+		return
 	}
+	from.entries = from.storage[:0]
+	from.due = 0
+	from.hasWaited = false
+}
+
+func (s *Spool) forgetIdleSenders() {
+	maps.DeleteFunc(s.senders, func(_ string, from *sender) bool { return from.isIdle() })
 }
 
 // skipDamaged gives up an event that was damaged while it waited.
@@ -234,6 +252,9 @@ func (s *Spool) Backlogs(now time.Time) (floods []Backlog, oldest time.Time) {
 	s.mu.Lock()
 	first := now.Unix()
 	for _, from := range s.senders {
+		if from.isIdle() {
+			continue
+		}
 		first = min(first, int64(from.entries[0].second))
 		if from.isFlooding() || from.hasWaited {
 			floods = append(floods, Backlog{from.name, len(from.entries), time.Unix(int64(from.since), 0)})
@@ -250,7 +271,7 @@ func (s *Spool) Overdue(since, until, due time.Time) (senders []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, from := range s.senders {
-		if int64(from.entries[0].second) >= due.Unix() {
+		if from.isIdle() || int64(from.entries[0].second) >= due.Unix() {
 			continue
 		}
 		i, _ := slices.BinarySearchFunc(from.entries, since.Unix(), func(e entry, second int64) int { return cmp.Compare(int64(e.second), second) })

@@ -109,6 +109,7 @@ type segment struct {
 	end       int  // where the last record ends
 	live      int  // records that aren't finished
 	isDirty   bool // changed since the last sync
+	isWriting bool // a writer appends to it without Spool.mu
 	isRetired bool // gets no more records, and is deleted once live is 0
 }
 
@@ -120,27 +121,22 @@ func (g *segment) room() int { return len(g.data) - g.end }
 // written with one store, which makes an append atomic.
 func endField(end int) uint64 { return uint64(uint32(end)) | uint64(^uint32(end))<<32 }
 
-// append writes records, whose tickets have their sequence numbers, and completes the tickets.
-func (g *segment) append(records []record) error {
+// write stores records from an offset on, and completes their tickets, which have the sequence
+// numbers. It changes no field of g, so it needs no lock.
+func (g *segment) write(offset int, records []record) error {
 	return guard(func() {
-		end := g.end
 		for i := range records {
 			r := &records[i]
 			r.ticket.segment = g.number
-			r.ticket.offset = uint32(end)
+			r.ticket.offset = uint32(offset)
 			r.put(g.data)
-			end += r.size()
+			offset += r.size()
 		}
-		g.setEnd(end)
-		g.live += len(records)
+		g.writeEnd(offset)
 	})
 }
 
-func (g *segment) setEnd(end int) {
-	order.PutUint64(g.data[len(segmentMagic):], endField(end))
-	g.end = end
-	g.isDirty = true
-}
+func (g *segment) writeEnd(end int) { order.PutUint64(g.data[len(segmentMagic):], endField(end)) }
 
 var zeros [64 << 10]byte
 

@@ -33,44 +33,6 @@ var notWritten = status.Declaration{
 	StopsAlerts: true,
 }
 
-// store appends records to one segment, and reports whether there was room. The caller holds s.mu.
-func (s *Spool) store(lane int, records []record) bool {
-	for i := range records {
-		records[i].ticket.sequence = s.next + uint64(i)
-	}
-	size := sizeOf(records)
-	g := s.headFor(lane, size)
-	if g == nil {
-		return false
-	}
-	if err := g.append(records); err != nil {
-		s.retire(g)
-		s.fail(err)
-		return false
-	}
-	s.next += uint64(len(records))
-	s.used += int64(size)
-	return true
-}
-
-// headFor returns the lane's segment if it has size bytes of room, or else switches the lane
-// to an empty segment. It returns nil if the spool is full.
-func (s *Spool) headFor(lane, size int) *segment {
-	if g := s.heads[lane]; g != nil && g.room() >= size {
-		return g
-	}
-	if at := slices.IndexFunc(s.segments, func(g *segment) bool { return s.isSpare(g) && g.room() >= size }); at >= 0 {
-		s.heads[lane] = s.segments[at]
-	} else if g := s.grow(size); g != nil {
-		s.heads[lane] = g
-	} else if other := s.heads[lanes-1-lane]; other != nil && other.room() >= size {
-		return other
-	} else {
-		return nil
-	}
-	return s.heads[lane]
-}
-
 func (s *Spool) isSpare(g *segment) bool {
 	return g != nil && g.live == 0 && !g.isRetired && !slices.Contains(s.heads[:], g)
 }
@@ -124,8 +86,8 @@ func (s *Spool) recovered() {
 // retire ends the use of a segment for new records.
 func (s *Spool) retire(g *segment) {
 	g.isRetired = true
-	if lane := slices.Index(s.heads[:], g); lane >= 0 {
-		s.heads[lane] = nil
+	if at := slices.Index(s.heads[:], g); at >= 0 {
+		s.heads[at] = nil
 	}
 }
 
@@ -156,7 +118,8 @@ func (s *Spool) finish(tickets ...Ticket) {
 func (s *Spool) empty(g *segment) {
 	s.used -= int64(g.end - segmentHeader)
 	g.end = segmentHeader
-	if !g.isRetired && guard(func() { g.setEnd(segmentHeader) }) != nil {
+	g.isDirty = true
+	if !g.isRetired && guard(func() { g.writeEnd(segmentHeader) }) != nil {
 		s.retire(g)
 	}
 	// Don't wake all waiting senders whenever a lane has caught up: that happens at every commit.
@@ -211,6 +174,8 @@ func (s *Spool) trim(isDeleted bool) (deleted []*segment) {
 	defer s.maintaining.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.dropExtraHeads()
+	s.forgetIdleSenders()
 	spare := int64(0)
 	for i, g := range s.segments {
 		if g != nil && isDeleted {

@@ -58,15 +58,14 @@ type Spool struct {
 
 	mu        sync.Mutex
 	isClosed  bool
-	segments  []*segment      // indexed by segment.number; nil for an unused number
-	heads     [lanes]*segment // the segments that get new records; may be nil
-	total     int64           // size of all segments
-	used      int64           // bytes from the start to the last record of each segment
-	limit     int64           // Options.MaxBytes, or less if the disk is short of space
-	failure   error           // why the last segment couldn't be created; nil after a success
-	next      uint64          // sequence number of the next record
-	first     uint64          // value of next after Open
-	stored    uint64          // events stored since Open
+	segments  []*segment // indexed by segment.number; nil for an unused number
+	total     int64      // size of all segments
+	used      int64      // bytes from the start to the last record of each segment
+	limit     int64      // Options.MaxBytes, or less if the disk is short of space
+	failure   error      // why the last segment couldn't be created; nil after a success
+	next      uint64     // sequence number of the next record
+	first     uint64     // value of next after Open
+	stored    uint64     // events stored since Open
 	senders   map[string]*sender
 	queues    []queue           // one for each worker
 	positions map[string]note   // by source; see AddAt
@@ -76,21 +75,16 @@ type Spool struct {
 	damagedAt time.Time
 	missing   int // segments whose files were gone at Open
 
-	waker        waker
-	spareSenders []*sender
-	hasNewFiles  bool // the directory has changed since the last sync
+	heads   [lanes * headsPerLane]*segment // each may be nil
+	writers int                            // segments with isWriting
+	written sync.Cond                      // signalled when a writer ends
+
+	waker       waker
+	hasNewFiles bool // the directory has changed since the last sync
 
 	failures, damages, syncFailures logging.Recurring
 	losses                          status.Losses
 }
-
-// A flood goes into segments of its own. Otherwise its long backlog would keep the
-// finished events of all other senders on disk.
-const (
-	mainLane = iota
-	floodLane
-	lanes
-)
 
 // Add stores a message. It blocks while the spool is full. It tries at least once, even if
 // ctx has ended.
@@ -122,14 +116,13 @@ func (s *Spool) add(ctx context.Context, message []byte, o origin) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for !s.isClosed {
-		from := s.senders[string(name)]
 		lane := mainLane
-		if from.isFlooding() {
+		if s.senders[string(name)].isFlooding() {
 			lane = floodLane
 		}
-		if s.storeFrom(&o, lane, records) {
+		if s.store(&o, lane, records) {
 			s.stored++
-			from = s.enqueue(from, name, records[0].entry())
+			from := s.enqueue(name, records[0].entry())
 			from.charge(now)
 			if !from.isHeld {
 				s.announce(from.queue, len(message), now)
@@ -233,6 +226,9 @@ func (s *Spool) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.isClosed = true
+	for s.writers > 0 {
+		s.written.Wait()
+	}
 	if s.waker.isArmed {
 		s.waker.timer.Stop()
 	}

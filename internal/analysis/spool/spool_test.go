@@ -123,7 +123,7 @@ func TestPace_Flood(t *testing.T) {
 	for r.Pace(expired(), []byte(flood)) == nil {
 		r.add(flood, quiet)
 		var tickets []Ticket
-		for r.senders["b"] != nil {
+		for r.HasEventsOf("b") {
 			_, more := r.take(1)
 			tickets = append(tickets, more...)
 		}

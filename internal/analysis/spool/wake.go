@@ -17,7 +17,7 @@ const (
 	spareWakeUps = 10
 
 	// A worker doesn't wait once it has enoughWork. An event counts as its size plus eventWork.
-	enoughWork, eventWork = 128 << 10, 1 << 10
+	enoughWork, eventWork = 256 << 10, 1 << 10
 )
 
 // waker is the state of the wake-ups. Spool.mu guards it.
