@@ -2,6 +2,7 @@ package match
 
 import (
 	"slices"
+	"strings"
 
 	"testudo/internal/platform/fold"
 )
@@ -33,6 +34,35 @@ func (r *osRegex) Needs() [][]string {
 		}
 	}
 	return needs[:min(count, maxNeeds)]
+}
+
+// maxCompared bounds the texts that requiredText looks for in all alternatives.
+const maxCompared = 4
+
+// requiredText returns a rare text that every match contains, or "". It is for patterns that begin
+// with classes, as time stamps do, because these get far in many logs before they fail.
+func (r *osRegex) requiredText() string {
+	first := &r.alternatives[0]
+	if first.prefix != "" || len(r.alternatives) == 1 && !first.start { // alternative.possible has a needle
+		return ""
+	}
+	common := first.texts()
+	common = common[:min(len(common), maxCompared)]
+	for i := 1; i < len(r.alternatives) && len(common) > 0; i++ {
+		texts := r.alternatives[i].texts()
+		common = slices.DeleteFunc(common, func(wanted string) bool {
+			return !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, wanted) })
+		})
+	}
+	if len(common) == 0 || fold.Rarity(common[0]) < fold.Rarity("%") {
+		return ""
+	}
+	return common[0]
+}
+
+// isFixed reports whether the alternative is a fixed string, which is then its prefix.
+func (a *alternative) isFixed() bool {
+	return len(a.prefix) == len(a.items) && a.kind(0) == letterItem
 }
 
 // literal returns a fixed string that every matching text contains, or "". If there are

@@ -1,10 +1,13 @@
 package match
 
+import "testudo/internal/platform/fold"
+
 // osRegex is a compiled OS_Regex pattern. The first alternative that matches anywhere
 // in the text wins.
 type osRegex struct {
 	alternatives []alternative
 	list         shortlist
+	required     fold.Needle // see requiredText
 	hasGroups    bool
 	maxMarks     int // maximum number of parentheses in one alternative
 }
@@ -26,6 +29,7 @@ func compileOSRegex(pattern string) (*osRegex, error) {
 		r.maxMarks = max(r.maxMarks, a.marks)
 	}
 	r.list.prepare(literals, unanchored)
+	r.required = fold.NewNeedle(r.requiredText())
 	r.hasGroups = r.maxMarks > 0
 	return r, nil
 }
@@ -38,6 +42,9 @@ func (r *osRegex) Match(text string) bool {
 
 // End implements program.
 func (r *osRegex) End(text string, meter *Meter) (end int, ok bool) {
+	if r.lacksRequired(text) {
+		return 0, false
+	}
 	if !r.list.pays(text) {
 		return r.end(text, r.list.all, meter)
 	}
@@ -46,13 +53,27 @@ func (r *osRegex) End(text string, meter *Meter) (end int, ok bool) {
 	return r.end(text, candidates.members, meter)
 }
 
+// maxSearched is the length of a text beyond which a search for osRegex.required can take longer
+// than an anchored pattern takes to fail.
+const maxSearched = 1 << 10
+
+func (r *osRegex) lacksRequired(text string) bool {
+	return r.required.String() != "" && len(text) <= maxSearched && !r.required.In(text)
+}
+
 // end is End for some of the alternatives.
 func (r *osRegex) end(text string, alternatives []int32, meter *Meter) (end int, ok bool) {
 	missed := 0
 	for _, i := range alternatives {
 		a := &r.alternatives[i]
-		if !a.possible(text) {
+		if len(text) < len(a.prefix) || !a.possible(text) {
 			continue
+		}
+		if a.start && a.isFixed() { // possible has compared it
+			if a.end && len(text) > len(a.prefix) {
+				continue
+			}
+			return len(a.prefix) - 1, true
 		}
 		meter.Add(len(text), 0)
 		h := history{meter: meter}

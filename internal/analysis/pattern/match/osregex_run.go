@@ -82,7 +82,8 @@ func (a *alternative) run(text string, capturing bool, marks []int32, h *history
 			if restart == unset {
 				restart = s
 			}
-			p, last, s = p+1, s, s+1
+			p, s = a.skipSingles(p+1, text, s+1)
+			last = s - 1
 			continue
 		case accepts && st.kind == stepPlus && !repeating:
 			st.setFirst(marks, s, len(text))
@@ -97,6 +98,9 @@ func (a *alternative) run(text string, capturing bool, marks []int32, h *history
 					last = end - 1
 				}
 				repeating, s = true, end
+				if s < len(text) && !st.open { // the class has refused text[s], so the next item gets it
+					p, repeating = p+2, false
+				}
 				continue
 			}
 			if backs < maxBacktracks {
@@ -140,9 +144,22 @@ func (a *alternative) run(text string, capturing bool, marks []int32, h *history
 	return last, ok && last != unset && a.finish(p, len(text), repeating, capturing, marks)
 }
 
+// skipSingles advances from step p and position s for as long as the steps match one character each.
+func (a *alternative) skipSingles(p int, text string, s int) (step, position int) {
+	for ; s < len(text); p, s = p+1, s+1 {
+		if st := &a.steps[p]; st.kind != stepLetter && st.kind != stepOne || !st.accepts(text[s]) {
+			break
+		}
+	}
+	return p, s
+}
+
 // findPrefix returns the first position at or after s where the alternative's prefix
 // occurs, or -1.
 func (a *alternative) findPrefix(text string, s int) int {
+	if a.start && s == 0 { // possible has compared it
+		return 0
+	}
 	i := a.needle.Index(text[s:])
 	if i < 0 {
 		return i
@@ -182,6 +199,9 @@ func (st *step) setFirst(marks []int32, s, length int) {
 // first character outside the class.
 func (st *step) repeat(text string, s int, marks []int32) (end int, next bool) {
 	if st.open {
+		if st.class == anything {
+			s = len(text)
+		}
 		for s < len(text) && st.class.accepts(text[s]) {
 			s++
 		}

@@ -28,7 +28,7 @@ func (l *shortlist) prepare(literals []string, unanchored int) {
 // pays reports whether scanning text is likely to be faster than trying each alternative.
 // The costs are in nanoseconds.
 func (l *shortlist) pays(text string) bool {
-	return l.scanner != nil && 4*len(l.all)+l.unanchored*(12+len(text)/4) > 40+len(text)/2
+	return l.scanner != nil && 4*len(l.all)+l.unanchored*(12+len(text)/4) > 120+len(text)/2
 }
 
 // scan returns the alternatives whose literal is in text, in order. The caller passes the

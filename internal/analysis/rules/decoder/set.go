@@ -149,7 +149,7 @@ func (n *node) noteMiss(e *event.Event, end int) {
 // afterPrematch returns the part of a text of e that follows the match of n's prematch.
 // It returns ok == false if there is no match.
 func (n *node) afterPrematch(e *event.Event, text string, meter *match.Meter) (rest string, ok bool) {
-	if !strings.Contains(text, n.prematch.sign) {
+	if sign := n.prematch.sign; sign != "" && strings.IndexByte(text, sign[0]) < 0 {
 		return "", false
 	}
 	end, ok := n.prematch.End(text, meter)

@@ -36,12 +36,13 @@ type index struct {
 
 // subjectIndex holds an index's keys for one event field.
 type subjectIndex struct {
-	subject  rule.Subject
-	present  positions
-	values   map[string]positions // keyed by the field's value in lower case
-	literals map[int32]positions
-	networks map[netip.Prefix]positions
-	lengths  []int // distinct prefix lengths in networks
+	subject    rule.Subject
+	present    positions
+	values     map[string]positions // keyed by the field's value in lower case
+	literals   map[int32]positions
+	hasLiteral [16]uint64 // a bit for each key of literals, modulo 1024, to spare most look-ups
+	networks   map[netip.Prefix]positions
+	lengths    []int // distinct prefix lengths in networks
 }
 
 // positions is a list of indexes into a node's children.
@@ -106,6 +107,7 @@ func (s *subjectIndex) add(k key, child int32) {
 		addPosition(&s.values, k.text, child)
 	case hasLiteral:
 		addPosition(&s.literals, k.literal, child)
+		s.hasLiteral[k.literal>>6&15] |= 1 << (k.literal & 63)
 	case inNetwork:
 		addPosition(&s.networks, k.network, child)
 		if !slices.Contains(s.lengths, k.network.Bits()) {
@@ -190,7 +192,9 @@ func (w *Worker) findByText(s *subjectIndex, text string, candidates bitmap) {
 		}
 	} else if s.literals != nil {
 		for _, literal := range w.literals(s.subject).Members() {
-			candidates.add(s.literals[literal]...)
+			if s.hasLiteral[literal>>6&15]&(1<<(literal&63)) != 0 {
+				candidates.add(s.literals[literal]...)
+			}
 		}
 	}
 	if s.networks != nil {
