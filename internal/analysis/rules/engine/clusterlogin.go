@@ -109,6 +109,7 @@ func (c *Correlator) CountLogin(record []byte, skew time.Duration) (e *event.Eve
 // answerLogin returns a record about the reported attack to which the current failure belongs, or nil.
 func (w *Worker) answerLogin(skew time.Duration) []byte {
 	l := &w.login
+	w.lockGlobal()
 	here, elsewhere := w.engine.memories.logins.Client(l.Client).Reported(&l.Note)
 	report := cmp.Or(here, elsewhere)
 	address, _ := w.event.Static.Get(event.SrcIP)

@@ -137,11 +137,15 @@ func (w *Worker) markEvent(e *frequency.Event, level int) {
 	w.progress.marks = append(w.progress.marks, markChanged{e.Mark, e.ID, before, level})
 }
 
-// notRemembered is the result of remember for an event that no frequency rule counts.
+// notRemembered is the result of rememberShared for an event that no frequency rule counts.
 var notRemembered frequency.Event
 
-// remember stores the current event for the frequency rules that count matches of r, and returns it.
-func (w *Worker) remember(r *rule.Rule) frequency.Event {
+// remember stores the current event for the frequency rules that count matches of r.
+func (w *Worker) remember(r *rule.Rule) { w.rememberOwn(w.rememberShared(r)) }
+
+// rememberShared is the part of remember that needs the shared memory. It returns the event, which the
+// caller must pass to rememberOwn.
+func (w *Worker) rememberShared(r *rule.Rule) frequency.Event {
 	k := &w.counter
 	k.own, k.global, k.values = k.own[:0], k.global[:0], k.values[:0]
 	for _, by := range r.CountedBy {
@@ -176,13 +180,18 @@ func (w *Worker) remember(r *rule.Rule) frequency.Event {
 		w.lockGlobal() // before the id is drawn, so that ids follow the order in the shared store
 	}
 	e := w.newRemembered()
-	w.memory.Add(e, k.own)
-	w.changes.event(w.store(), e, k.own)
 	if len(k.global) > 0 {
 		w.lockGlobal().Add(e, k.global)
 		w.changes.event(sharedStore, e, k.global)
 	}
 	return e
+}
+
+func (w *Worker) rememberOwn(e frequency.Event) {
+	if e.Mark != nil {
+		w.memory.Add(e, w.counter.own)
+		w.changes.event(w.store(), e, w.counter.own)
+	}
 }
 
 // newRemembered returns the current event in the form in which it is stored, with a new id.
@@ -203,7 +212,7 @@ func (w *Worker) isShared(c *rule.Counts) bool {
 }
 
 // lockGlobal locks and returns the store of recent events that all workers share. The
-// lock is held until endCounting. If it were released between counting an event and
+// lock is held until the event is stored. If it were released between counting an event and
 // storing it, two workers could each miss the other's event.
 func (w *Worker) lockGlobal() *frequency.Memory {
 	if !w.counter.locked {

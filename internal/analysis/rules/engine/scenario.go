@@ -90,8 +90,8 @@ var noteKinds = [...]scenario.Kind{
 	rule.FailedLogin: scenario.Failure, rule.GoodLogin: scenario.Success, rule.Guessing: scenario.Report, rule.ExcusedGuessing: scenario.Excuse,
 }
 
-// beginLogin fills in w.login, and locks the shared memory. It returns false if the event is an echo,
-// or has neither an address nor an account.
+// beginLogin fills in w.login, and locks the shared memory if the login can change it. It returns false
+// if the event is an echo, or has neither an address nor an account.
 func (w *Worker) beginLogin(fired *rule.Rule) bool {
 	l, e := &w.login, w.event
 	l.IsEcho = e.Refinement == rule.Echo
@@ -107,6 +107,7 @@ func (w *Worker) beginLogin(fired *rule.Rule) bool {
 	l.Kind = noteKinds[fired.Login]
 	if l.Kind == scenario.Failure {
 		l.Products = w.product()
+		e.BuildText() // it will be remembered, and takes too long for the lock
 	}
 	l.Time = w.now
 	l.Delay = w.moment().Delay
@@ -114,9 +115,13 @@ func (w *Worker) beginLogin(fired *rule.Rule) bool {
 	l.Host = w.host()
 	l.Pause = cmp.Or(l.productTimeframe, min(w.rules.scenarios.shortest, w.rules.scenarios.limits.Timeframe))
 	w.progress.hasCounted = true
+	wasLocked := w.counter.locked
 	w.lockGlobal()
 	l.known = w.engine.memories.logins.Client(l.Client)
 	l.here, l.elsewhere = l.known.Reported(&l.Note)
+	if l.Kind == scenario.Success && l.known == nil && !wasLocked { // the usual login, which changes nothing
+		w.unlockGlobal()
+	}
 	return true
 }
 

@@ -36,6 +36,7 @@ func (w *Worker) conclude(r *rule.Rule, hits uint32) event.Verdict {
 			w.earlier = w.earlier[:0]
 		}
 	}
+	w.keep(r, remember)
 	v.Rule = &r.Rule
 	v.Description = w.describe(r)
 	if len(w.earlier) > 0 {
@@ -44,16 +45,27 @@ func (w *Worker) conclude(r *rule.Rule, hits uint32) event.Verdict {
 			v.Origins = slices.Clone(w.origins[:len(w.earlier)])
 		}
 	}
-	remembered := notRemembered
 	if remember {
-		remembered = w.remember(r)
 		w.timeAlert(v.Rule)
 	}
+	return v
+}
+
+// keep stores the current event for the scenarios, and if isCounted for the rules that count r. It
+// unlocks the shared memory as early as it can, because all workers need that for logins.
+func (w *Worker) keep(r *rule.Rule, isCounted bool) {
+	remembered := notRemembered
+	if isCounted {
+		remembered = w.rememberShared(r)
+	}
+	last := remembered
 	if w.login.staysCounted && r != w.login.rule {
-		w.remember(w.login.rule)
+		w.rememberOwn(remembered)
+		last = w.rememberShared(w.login.rule)
 	}
 	w.noteLogin(remembered)
-	return v
+	w.unlockGlobal()
+	w.rememberOwn(last)
 }
 
 // ignored reports whether the rule's "ignore" attribute still suppresses it after it

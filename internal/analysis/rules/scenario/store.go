@@ -50,6 +50,8 @@ func (s *Store) Add(n *Note) {
 	c.touched = max(c.touched, n.Time)
 	if len(c.failures) > 0 || len(c.attacks) > 0 {
 		s.put(c)
+	} else {
+		delete(s.clients, c.key)
 	}
 	for first := s.ring.newer; first != &s.ring; first = s.ring.newer {
 		if first.touched >= oldest {
@@ -60,25 +62,26 @@ func (s *Store) Add(n *Note) {
 			s.evictedFrom.Store(int64(s.Limits.Rule))
 		}
 		s.take(first.key)
+		delete(s.clients, first.key)
 	}
 }
 
-// take removes a client and returns it, or returns a new one.
+// take returns a client, which may be new. It is then in s.clients, but neither in the ring nor counted.
 func (s *Store) take(key uint64) *Client {
 	c := s.clients[key]
 	if c == nil {
-		return &Client{key: key}
+		c = &Client{key: key}
+		s.clients[key] = c
+		return c
 	}
-	delete(s.clients, key)
 	c.older.newer = c.newer
 	c.newer.older = c.older
 	s.bytes.Add(-c.size())
 	return c
 }
 
-// put stores a client as the most recently used.
+// put makes a taken client the most recently used.
 func (s *Store) put(c *Client) {
-	s.clients[c.key] = c
 	c.older = s.ring.older
 	c.newer = &s.ring
 	c.older.newer = c
