@@ -252,3 +252,33 @@ func TestServices(t *testing.T) {
 		}
 	}
 }
+
+// The events of a relay keep their order across its hosts, although several workers analyse them.
+func TestSyslog_RelayKeepsItsOrder(t *testing.T) {
+	t.Parallel()
+	const events = 10000
+	c := eventHome(t, goodRules)
+	c.Analysis.Options.EventThreads = 4
+	n := run(t, c)
+	awaitReady(t, n)
+	relay, err := net.Dial("tcp", n.syslog.ports.servers()[0].Addr().String())
+	check.Must(t, err)
+	defer relay.Close()
+	var lines []byte
+	for i := range events {
+		lines = fmt.Appendf(lines, "<13>Dec 18 21:00:00 host%d app: alarm #%d#\n", i%50, i)
+	}
+	_, err = relay.Write(lines)
+	check.Must(t, err)
+	var alerts []string
+	check.Eventually(t, "all alerts", func() bool {
+		data, _ := os.ReadFile(filepath.Join(c.Home, "logs/alerts/alerts.json"))
+		alerts = strings.Split(string(data), "alarm #")[1:]
+		return len(alerts) >= events && strings.HasSuffix(alerts[len(alerts)-1], "\n")
+	})
+	for i, alert := range alerts {
+		if !strings.HasPrefix(alert, fmt.Sprint(i, "#")) {
+			t.Fatalf("alert %d is about event %.10q", i, alert)
+		}
+	}
+}

@@ -26,10 +26,12 @@ type analyser struct {
 	event   event.Event
 
 	ticket       spool.Ticket // of the current message
+	job          *job         // of the current message; may be nil
 	isAttempt    bool         // the spool counts a crash against that message; see spool.Spool.BeginReplay
 	hasMoreParts bool         // the message has further events
 
 	events      []spool.Event // the unfinished part of the batch
+	jobs        []*job        // of the events that haven't begun; see prepareBatch
 	isPaused    bool          // within the first of the events
 	searchBytes int           // the memory of the paused search
 
@@ -46,7 +48,7 @@ type forker interface {
 	Fork() module.Decoder
 }
 
-// abandoned is the value of the panic that ends a paused search when the service stops.
+// abandoned is the value of the panic that ends a slow search: in a preparation, or when the service stops.
 type abandoned struct{}
 
 // newAnalyser returns an idle analyser. The caller must call its stop.
@@ -67,7 +69,11 @@ func (a *analyser) analyseBatches(yield func(isPaused bool) bool) {
 	for more := true; more; more = yield(false) {
 		for work := 0; len(a.events) > 0 && work < maxBatchWork && a.analysing.Err() == nil; {
 			a.meter.Work = 0
+			if len(a.jobs) > 0 {
+				a.job, a.jobs = a.jobs[0], a.jobs[1:]
+			}
 			a.analyse(a.storing, a.events[0])
+			a.job = nil
 			a.events = a.events[1:]
 			work += a.meter.Work
 		}
@@ -125,11 +131,9 @@ func (a *analyser) analyse(ctx context.Context, stored spool.Event) {
 		if v == (abandoned{}) {
 			return
 		}
-		if v != nil { // a panic is a bug, but it should cost only this one event
-			a.output.Cut()
+		if v != nil {
+			a.notePanic(v, message)
 			a.counter.refuse(len(message))
-			a.service.noteDropped(slog.LevelError, "panic", "Analysing an event caused a panic; the event is skipped.", message,
-				slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 		}
 		a.hasMoreParts = false
 		a.finish()
@@ -137,10 +141,18 @@ func (a *analyser) analyse(ctx context.Context, stored spool.Event) {
 	switch {
 	case !a.parse(stored):
 	case kinds[a.event.Kind].isModule:
-		a.analyseEvent(ctx, message)
+		a.analyseWhole(ctx, message)
 	default:
 		a.analyseLog(ctx, stored)
 	}
+}
+
+// notePanic reports a panic, and discards its partial output. A panic is a bug, but it should cost
+// only one event.
+func (w *worker) notePanic(value any, message string) {
+	w.output.Cut()
+	w.service.noteDropped(slog.LevelError, "panic", "Analysing an event caused a panic; the event is skipped.", message,
+		slog.Any("panic", value), slog.String("stack", string(debug.Stack())))
 }
 
 // parse fills a.event from the current message, and reports whether it may be analysed.
@@ -161,52 +173,70 @@ func (a *analyser) parse(stored spool.Event) bool {
 	return true
 }
 
+// result is an event with the answers of the rules.
+type result struct {
+	event    *event.Event
+	message  string
+	verdict  event.Verdict
+	findings []engine.Finding
+	outcome
+}
+
 // analyseEvent applies the decoders and rules to a.event, and writes the results.
 func (a *analyser) analyseEvent(ctx context.Context, message string) {
 	e := &a.event
-	defer func() {
-		if e.Cut != 0 {
-			a.service.noteCuts(e, message)
-		}
-	}()
-	o := outcome{from: componentOf(e.Kind, e.Location)}
-	var v event.Verdict
-	var findings []engine.Finding
+	r := result{event: e, message: message, outcome: outcome{from: componentOf(e.Kind, e.Location)}}
 	switch {
 	case !kinds[e.Kind].isModule:
-		v, findings = a.engine.Analyse(e, false)
-		o.processed = !v.Dropped
-		if v.Dropped {
-			a.service.noteFirewall(message)
-		}
+		r.verdict, r.findings = a.engine.Analyse(e, false)
+		r.processed = !r.verdict.Dropped
 	case a.modules != nil:
 		toRules, err := a.modules.Decode(ctx, e)
-		if o.failed = err != nil; o.failed {
-			a.service.noteUndecoded(e, o.from, err)
+		if r.failed = err != nil; r.failed {
+			a.service.noteUndecoded(e, r.from, err)
 		}
 		if !toRules {
 			a.service.output.CountConsumed(e.Kind)
-			a.counter.count(e, len(message), o)
+			a.service.noteCuts(e, message)
+			a.counter.count(e, len(message), r.outcome)
 			return
 		}
-		v, findings = a.engine.Analyse(e, true)
-		o.processed = true
+		r.verdict, r.findings = a.engine.Analyse(e, true)
+		r.processed = true
 	}
-	responds := a.service.prepareResponse(a.ticket, e, &v)
+	a.write(ctx, &r)
+}
+
+// write writes the alerts of the current event, triggers its responses, and counts it.
+func (a *analyser) write(ctx context.Context, r *result) {
+	a.writeJudged() // these events have come earlier
+	e, v := r.event, &r.verdict
+	responds := a.service.prepareResponse(a.ticket, e, v)
 	a.finish()
 	var responding []*engine.Finding
-	o.alerts, responding = a.service.addFindings(a.output, a.ticket, findings)
-	a.output.Write(e, &v)
+	r.alerts, responding = a.service.addFindings(a.output, a.ticket, r.findings)
+	a.output.Write(e, v)
 	if responds {
-		a.service.respond(ctx, a.output, a.output.Position(), e, &v, false)
+		a.service.respond(ctx, a.output, a.output.Position(), e, v, false)
 	}
 	a.service.respondTo(ctx, a.output, responding, false)
 	if e.GaveUp != nil {
 		a.reportGaveUp(e)
 	}
-	a.service.outcome(e, &v, &o)
-	a.countSource(e, o.from, v.Rule, len(findings) > 0)
-	a.counter.count(e, len(message), o)
+	a.service.outcome(e, v, &r.outcome)
+	a.count(r)
+}
+
+// count adds a written event to the counters, and reports its losses.
+func (w *worker) count(r *result) {
+	if r.verdict.Dropped {
+		w.service.noteFirewall(r.message)
+	}
+	if r.event.Cut != 0 {
+		w.service.noteCuts(r.event, r.message)
+	}
+	w.countSource(r.event, r.from, r.verdict.Rule, len(r.findings) > 0)
+	w.counter.count(r.event, len(r.message), r.outcome)
 }
 
 // outcome records in o whether the event goes to the alerts, the archives and the firewall

@@ -88,7 +88,7 @@ func (a *analyser) analyseLog(ctx context.Context, stored spool.Event) {
 	}
 	texts := a.engine.Split(&a.event)
 	if texts == nil {
-		a.analyseEvent(ctx, stored.Message)
+		a.analyseWhole(ctx, stored.Message)
 		return
 	}
 	array := a.event

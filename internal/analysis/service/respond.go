@@ -16,13 +16,17 @@ import (
 // prepareResponse reports whether an event triggers active responses. If so, it notes the event
 // in the spool, so that a crash can't lose them in silence. Call it before the event is written.
 func (s *Service) prepareResponse(ticket spool.Ticket, e *event.Event, v *event.Verdict) bool {
-	if s.c.Responses == nil || v.Dropped || !s.c.Responses.Selects(v.Rule) {
+	if !s.responds(v) {
 		return false
 	}
 	if err := s.spool.NoteResponse(ticket, describeResponse(e, v)); err != nil {
 		s.diskFailures.Fail(s.log, slog.LevelWarn, "Can't note an active response; a crash could lose it without a message.", slog.Any("err", err))
 	}
 	return true
+}
+
+func (s *Service) responds(v *event.Verdict) bool {
+	return s.c.Responses != nil && !v.Dropped && s.c.Responses.Selects(v.Rule)
 }
 
 func describeResponse(e *event.Event, v *event.Verdict) string {

@@ -3,8 +3,8 @@
 // engine, and writes alerts and archives.
 //
 // Every message first goes into the spool. There is one worker per processor. All messages
-// of an agent go to the same worker, in order. If the spool is full, senders block; no
-// event is dropped.
+// of an agent go to the same worker, in order, and idle workers help one that is behind.
+// If the spool is full, senders block; no event is dropped.
 package service
 
 import (
@@ -134,6 +134,7 @@ type Service struct {
 
 	spool     *spool.Spool
 	workers   []*worker
+	jobs      sync.Pool // of *job
 	sources   *source.Table
 	cluster   clusterCounter
 	limit     *limiter

@@ -74,6 +74,9 @@ func (w *worker) nextSlow() (next int) {
 // updateRules switches the idle analysers to the newest ruleset. The caller holds w.busy.
 func (w *worker) updateRules() {
 	w.engine.Update()
+	if w.preparer != nil {
+		w.preparer.Update()
+	}
 	for _, a := range w.spare {
 		a.engine.Update()
 	}

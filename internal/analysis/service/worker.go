@@ -11,6 +11,7 @@ import (
 	"testudo/internal/analysis/alerts/output"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/analysis/pattern/pcre"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/spool"
 	"testudo/internal/platform/wakeup"
@@ -29,13 +30,18 @@ type worker struct {
 	analysing context.Context // the worker goes on with its backlog
 	storing   context.Context // for database requests
 
-	busy    sync.Mutex     // held while an analyser runs
+	busy    sync.Mutex     // held while an analyser runs, or the worker helps another
 	engine  *engine.Worker // each analyser has a fork
 	modules module.Decoder // likewise; nil without Config.Modules
 	output  *output.Worker
 	batch   spool.Batch
 	spare   []*analyser
 	joining joining
+
+	isResting atomic.Bool    // it waits for events, so a team may borrow it
+	preparer  *engine.Worker // nil until it has been in a team
+	preparing pcre.Meter     // of preparer
+	judged    []*job         // events that wait for writeJudged, in their order
 
 	size        int         // events in the next batch; below limit after a batch has ended early
 	slow        []slowEvent // oldest first
@@ -134,6 +140,8 @@ func (w *worker) rest() {
 	if s.spool.Rest(w.index) {
 		s.output.Journal().NoteIdle()
 	}
+	w.isResting.Store(true)
+	defer w.isResting.Store(false)
 	var expiry <-chan time.Time
 	if !w.joining.IsEmpty() {
 		expiry = time.After(expiryInterval)
@@ -158,7 +166,9 @@ func (w *worker) analyseBatch(limit int) int {
 	w.updateRules()
 	a := w.idleAnalyser()
 	a.events = w.batch.Events
+	a.jobs = w.prepareBatch()
 	w.advance(a)
+	a.jobs = nil
 	finished := taken - len(a.events)
 	if len(a.events) == 0 {
 		w.size = min(w.size+taken, w.limit)
@@ -185,6 +195,7 @@ func (w *worker) advance(a *analyser) {
 	start := time.Now()
 	w.output.Clock = start
 	a.isPaused, _ = a.resume()
+	w.writeJudged()
 	w.output.Flush()
 	// The master would count an event twice if it were analysed again after a crash.
 	if a.engine.HasSightings() && w.service.output.Journal().Commit() {

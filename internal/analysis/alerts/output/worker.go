@@ -23,6 +23,8 @@ type Worker struct {
 	// Clock, unless zero, takes the place of the events' arrival times when files are
 	// rotated. Events from a backlog would turn that clock back.
 	Clock time.Time
+	// IsHeld keeps Write from flushing, so that the caller can order the batches of several workers.
+	IsHeld bool
 
 	out     *Output
 	batch   journal.Batch
@@ -73,7 +75,8 @@ func (w *Worker) Write(e *event.Event, v *event.Verdict) {
 		archives &^= w.alert(e, v, labels, archives&journal.ArchivesJSON)
 	}
 	w.archive(e, v, labels, archives)
-	if w.batch.Len() >= maxBatch || w.seen.Sub(w.first) >= maxAge {
+	isDue := w.batch.Len() >= maxBatch || w.seen.Sub(w.first) >= maxAge
+	if isDue && !w.IsHeld {
 		w.Flush()
 	}
 }

@@ -25,7 +25,7 @@ func (w *Worker) beginTiming() {
 	t := &w.timing
 	t.isRead = !w.engine.options.EventTime
 	t.delay = 0
-	if !t.backlogs.IsEmpty() {
+	if w.prepared == nil && !t.backlogs.IsEmpty() {
 		t.backlogs.Arrive(w.logKey(), w.event.Received)
 	}
 }

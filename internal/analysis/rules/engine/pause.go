@@ -103,11 +103,12 @@ func (w *Worker) undoCounting() {
 	w.unlockGlobal()
 }
 
-// decide is like walk, but repeats the walk until no pause has come after its first count.
-func (w *Worker) decide() *rule.Rule {
+// decide applies the scenarios to the result of a walk. It repeats both until no pause has come
+// after their first count.
+func (w *Worker) decide(walked *rule.Rule) *rule.Rule {
 	p := &w.progress
 	for {
-		fired := w.escalate(w.walk())
+		fired := w.escalate(walked)
 		if fired != nil {
 			w.searchAhead(fired)
 		}
@@ -120,6 +121,7 @@ func (w *Worker) decide() *rule.Rule {
 		w.undoCounting()
 		w.beginWalk()
 		p.known = len(p.answers)
+		walked = w.walk()
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 // Prepared holds the part of an event's analysis that doesn't depend on earlier events. A value
 // can be reused for the next event.
 type Prepared struct {
+	rules   *rules
 	found   match.Set
 	scanned bool
 
@@ -18,11 +19,19 @@ type Prepared struct {
 	matches       []sigma.Match
 }
 
+// Preparer returns a worker without a memory, which can only [Worker.Prepare]. It reports its
+// searches to meter.
+func (e *Engine) Preparer(meter *match.Meter) *Worker {
+	w := &Worker{engine: e, meter: meter}
+	w.Update()
+	return w
+}
+
 // Prepare does as much of Process and Sigma as it can without the engine's state. So any number
 // of workers may prepare events in any order, while one worker passes them to Finish in their
-// true order. The ruleset must not change in between. If e has a decoder, Prepare works like
-// Evaluate.
+// true order. If e has a decoder, Prepare works like Evaluate.
 func (w *Worker) Prepare(e *event.Event, p *Prepared) {
+	p.rules = w.rules
 	if w.scanned = e.Decoder == nil; w.scanned {
 		w.decodeLine(e)
 	} else {
@@ -31,8 +40,8 @@ func (w *Worker) Prepare(e *event.Event, p *Prepared) {
 	p.isDecided, p.matches = !accumulates(e) && e.ForwardedRule == 0 && !w.drops(e), p.matches[:0]
 	if p.isDecided {
 		gaveUp := e.GaveUp
-		w.begin(e)
 		w.prepared = p
+		w.begin(e)
 		p.fired = w.walk()
 		w.prepared, p.parent = nil, w.parent
 		if !p.isDecided {
@@ -53,24 +62,33 @@ func (w *Worker) postpones() bool {
 	return w.prepared != nil
 }
 
-// Finish completes the analysis of a prepared event. It returns the results that Process and
-// Sigma would have returned.
+// CanFinish reports whether an event was prepared with the ruleset that w uses.
+func (w *Worker) CanFinish(p *Prepared) bool { return p.rules == w.rules }
+
+// Finish completes the analysis of a prepared event, for which CanFinish must hold. It returns the
+// results of [Worker.Analyse], and may be suspended likewise.
 func (w *Worker) Finish(e *event.Event, p *Prepared) (v event.Verdict, findings []Finding) {
 	p.found, w.found, w.scanned = w.found, p.found, p.scanned
 	w.accumulate(e)
+	matches := p.matches
+	if w.matcher != nil && accumulates(e) {
+		matches = w.matcher.Match(e)
+	}
 	switch {
 	case w.drops(e):
 		v.Dropped = true
 	case p.isDecided:
-		w.begin(e)
-		w.parent = p.parent
-		v = w.settle(w.escalate(p.fired))
-		w.endCounting()
+		v = w.evaluateDecided(e, p)
 	default:
 		v = w.evaluate(e)
 	}
-	if accumulates(e) {
-		return v, w.Sigma(e)
-	}
-	return v, w.findingsOf(e, p.matches)
+	return v, w.findingsOf(e, matches)
+}
+
+// evaluateDecided is like evaluate, but takes the result of the walk from p.
+func (w *Worker) evaluateDecided(e *event.Event, p *Prepared) event.Verdict {
+	w.begin(e)
+	defer w.endCounting()
+	w.parent = p.parent
+	return w.settle(w.decide(p.fired))
 }

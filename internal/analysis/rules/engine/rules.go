@@ -14,16 +14,17 @@ import (
 // rules is a ruleset in the form that the engine's workers use. It is immutable, except
 // for the per-rule counters in the field "tallies".
 type rules struct {
-	decoders *decoder.Set
-	tree     *rule.Tree
-	roots    []*node
-	byID     map[int]*rule.Rule
-	scanners []*match.Scanner // by rule.Subject; they search for the fixed strings in patterns
-	tallies  []*tally         // indexed by rule.Rule.Index
-	removed  []removed
-	sigma    sigmaRules
-	hasOwn   bool          // some XML rule is the user's
-	locator  event.Locator // nil without GeoIP databases
+	decoders   *decoder.Set
+	tree       *rule.Tree
+	roots      []*node
+	byCategory map[string][]*node // the roots
+	byID       map[int]*rule.Rule
+	scanners   []*match.Scanner // by rule.Subject; they search for the fixed strings in patterns
+	tallies    []*tally         // indexed by rule.Rule.Index
+	removed    []removed
+	sigma      sigmaRules
+	hasOwn     bool          // some XML rule is the user's
+	locator    event.Locator // nil without GeoIP databases
 
 	scenarios   scenarios
 	frequencies frequencies
@@ -74,6 +75,10 @@ func compile(from *ruleset.Ruleset) *rules {
 		tallies:  make([]*tally, len(from.Rules.All)),
 		sigma:    newSigmaRules(from.Sigma),
 		hasOwn:   slices.ContainsFunc(from.Rules.Rules, isOwn),
+	}
+	r.byCategory = map[string][]*node{}
+	for _, root := range r.roots {
+		r.byCategory[root.rule.Category] = append(r.byCategory[root.rule.Category], root)
 	}
 	if len(from.GeoIP) > 0 {
 		r.locator = from.GeoIP

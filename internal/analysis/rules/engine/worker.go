@@ -19,11 +19,11 @@ type Worker struct {
 	rules       *rules
 	decoders    *decoder.Worker
 	accumulator *decoder.Accumulator
-	memory      *frequency.Memory // recent events of the worker's agents
+	memory      *frequency.Memory // recent events of the worker's agents; nil in a Preparer
 	forCluster  bool              // set in a Correlator's worker, which stores the events of all agents
 	matcher     *sigma.Matcher    // nil without Sigma rules
 	changes     *changes          // nil unless the worker is a part of a Memory
-	meter       *match.Meter      // nil unless the worker is a fork
+	meter       *match.Meter      // nil unless the worker is a fork or a Preparer
 
 	// Trace, if set, receives a line for each step through the rules: "Trying rule: ID
 	// - TEXT", "*Rule ID matched", "*Trying child rules".
@@ -79,7 +79,9 @@ func (w *Worker) Update() {
 	w.rules, w.decoders, w.texts = newest, newest.decoders.Worker(), texts{}
 	w.decoders.HasRule = newest.isForwardable
 	w.decoders.Meter = w.meter
-	newest.frequencies.update(w.memory)
+	if w.memory != nil {
+		newest.frequencies.update(w.memory)
+	}
 	w.matcher, w.findings = nil, nil
 	if newest.sigma.Rules != nil {
 		w.matcher = newest.sigma.Matcher()
@@ -175,16 +177,12 @@ func (w *Worker) evaluate(e *event.Event) event.Verdict {
 			return w.conclude(r, 0)
 		}
 	}
-	return w.settle(w.decide())
+	return w.settle(w.decide(w.walk()))
 }
 
 // walk returns the rule that fires for the current event, or nil.
 func (w *Worker) walk() *rule.Rule {
-	category := w.category()
-	for _, root := range w.rules.roots {
-		if root.rule.Category != category {
-			continue
-		}
+	for _, root := range w.rules.byCategory[w.category()] {
 		if fired := w.try(root); fired != nil {
 			return fired
 		}
