@@ -51,6 +51,10 @@ type Spool struct {
 	o   Options
 	dir string
 
+	// Only Open changes these. Workers read them for every event, so they stay out of the cache lines of mu.
+	first   uint64            // value of next after Open
+	answers map[uint64][]note // by the event's sequence number
+
 	maintaining sync.Mutex // held while segments are synced or unmapped; lock it before mu
 	commits     commitLog
 	mark        mark
@@ -64,12 +68,10 @@ type Spool struct {
 	limit     int64      // Options.MaxBytes, or less if the disk is short of space
 	failure   error      // why the last segment couldn't be created; nil after a success
 	next      uint64     // sequence number of the next record
-	first     uint64     // value of next after Open
 	stored    uint64     // events stored since Open
 	senders   map[string]*sender
-	queues    []queue           // one for each worker
-	positions map[string]note   // by source; see AddAt
-	answers   map[uint64][]note // by the event's sequence number; only Open changes it
+	queues    []queue         // one for each worker
+	positions map[string]note // by source; see AddAt
 	room      wakeup.Broadcast
 	damaged   uint64 // bytes that were skipped because of damage
 	damagedAt time.Time
