@@ -3,6 +3,10 @@ package labcmd
 import (
 	"errors"
 	"fmt"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"testudo/internal/cli/command"
@@ -18,6 +22,7 @@ type Bench struct {
 	DAPI      benchDAPICmd      `cmd:"" name:"dapi" help:"Measure the local sockets and the distributed API."`
 	API       benchAPICmd       `cmd:"" name:"api" help:"Measure the HTTP API over TLS."`
 	Events    benchEventsCmd    `cmd:"" help:"Measure how fast the analysis turns events into alerts."`
+	Wazuh     benchWazuhCmd     `cmd:"" help:"Compare the CPU time for an event with Wazuh's, by day and with the nightly work."`
 	Enrol     benchEnrolCmd     `cmd:"" help:"Measure enrolment at the master and through a worker."`
 	Line      benchLineCmd      `cmd:"" name:"agents-line" help:"Measure the whole path from connected agents to alerts. Also measure the cost of idle agents."`
 	Inventory benchInventoryCmd `cmd:"" help:"Measure many agents that synchronise their whole inventory at once."`
@@ -75,6 +80,28 @@ func (c *benchIntegrityCmd) Run(e *command.Env) error {
 	report, err := bench.Integrity(e.Ctx, o)
 	bar.Done()
 	return endBench(e, "integrity", report, err, c.JSON)
+}
+
+// checkRowNames checks the values of --rows.
+func checkRowNames(rows, known []string) error {
+	for _, row := range rows {
+		if !slices.Contains(known, row) {
+			return fmt.Errorf("--rows has no row %q; choose from %s", row, strings.Join(known, ", "))
+		}
+	}
+	return nil
+}
+
+// findProgram returns the absolute path for a value of --program.
+func findProgram(name string) (string, error) {
+	path, err := exec.LookPath(name)
+	if err == nil {
+		path, err = filepath.Abs(path) // a node runs in its home
+	}
+	if err != nil {
+		return "", command.UsageError{Text: "--program: " + err.Error()}
+	}
+	return path, nil
 }
 
 // benchProgress returns a function that prints a benchmark's steps to standard error.

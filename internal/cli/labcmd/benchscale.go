@@ -2,11 +2,7 @@ package labcmd
 
 import (
 	"errors"
-	"fmt"
-	"os/exec"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"testudo/internal/cli/command"
@@ -29,10 +25,8 @@ type benchScaleCmd struct {
 
 // Validate checks the ranges of the flags.
 func (c *benchScaleCmd) Validate() error {
-	for _, row := range c.Rows {
-		if !slices.Contains(bench.ScaleRows(), row) {
-			return fmt.Errorf("--rows has no row %q; choose from %s", row, strings.Join(bench.ScaleRows(), ", "))
-		}
+	if err := checkRowNames(c.Rows, bench.ScaleRows()); err != nil {
+		return err
 	}
 	switch {
 	case len(c.Agents) == 0 || slices.Min(c.Agents) < 100:
@@ -57,12 +51,9 @@ func (c *benchScaleCmd) Run(e *command.Env) error {
 		o.Rows = bench.ScaleRows()
 	}
 	for _, name := range c.Program {
-		path, err := exec.LookPath(name)
-		if err == nil {
-			path, err = filepath.Abs(path) // a node runs in its home
-		}
+		path, err := findProgram(name)
 		if err != nil {
-			return command.UsageError{Text: "--program: " + err.Error()}
+			return err
 		}
 		if slices.Contains(o.Programs, path) {
 			return command.UsageError{Text: "--program names " + path + " twice"}

@@ -63,6 +63,7 @@ type Source struct {
 	drawn  []*kind // the kinds of events to pick from at random; a kind with weight N appears N times
 	count  int
 	text   []byte
+	marks  []int // positions in text; see mark
 	clock  clock
 }
 
@@ -109,8 +110,9 @@ func (s *Source) Next() Event {
 	}
 	s.count++
 	k := s.drawn[s.random.IntN(len(s.drawn))]
-	s.text = s.text[:0]
-	for _, p := range k.templates[s.random.IntN(len(k.templates))] {
+	s.text, s.marks = s.text[:0], s.marks[:0]
+	templates := k.templates()
+	for _, p := range templates[s.random.IntN(len(templates))] {
 		s.text = append(s.text, p.literal...)
 		if p.fill != nil {
 			s.text = p.fill(s, s.text)

@@ -51,6 +51,30 @@ func TestSource_MakesEventsOfEachKind(t *testing.T) {
 	}
 }
 
+func TestKinds_AllFillTheirTemplates(t *testing.T) {
+	for _, kind := range Kinds() {
+		s := source(t, kind+":1")
+		for range 50 {
+			text := s.Next().Text
+			if strings.Contains(string(text), "{{") || text[0] == '{' && !json.Valid(text) {
+				t.Fatalf("%s: %s", kind, text)
+			}
+		}
+	}
+}
+
+func TestSource_MessageRepeatsTheScript(t *testing.T) {
+	var e struct{ Message, Event string }
+	if err := json.Unmarshal(source(t, "powershell:1").Next().Text, &e); err != nil {
+		t.Fatal(err)
+	}
+	_, script, _ := strings.Cut(e.Event, "'ScriptBlockText'>")
+	script, _, _ = strings.Cut(script, "</Data>")
+	if len(script) < 8000 || len(script) > 8300 || !strings.Contains(e.Message, "ScriptBlockText: "+script) {
+		t.Errorf("a script of %d bytes, and the message %q", len(script), e.Message)
+	}
+}
+
 func TestSource_RespectsShares(t *testing.T) {
 	s := source(t, "sshd:3,web:1")
 	web := 0

@@ -2,6 +2,7 @@ package eventmix
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -36,6 +37,32 @@ var fillers = map[string]filler{
 	"status":  oneOf("200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "200", "302", "404", "404", "500"),
 	"inside":  privateAddress,
 	"outside": publicAddress,
+
+	"idstype":   oneOf("alert", "http", "dns", "tls"),
+	"extension": oneOf("tmp", "tmp", "log", "dat", "ps1"),
+	"guid":      guid,
+	"begin":     mark,
+	"end":       mark,
+	"again":     again,
+}
+
+// mark notes where a value begins or ends that the event has twice.
+func mark(s *Source, dst []byte) []byte {
+	s.marks = append(s.marks, len(dst))
+	return dst
+}
+
+// again appends the first marked value that it hasn't yet repeated.
+func again(s *Source, dst []byte) []byte {
+	dst = append(dst, dst[s.marks[0]:s.marks[1]]...)
+	s.marks = slices.Delete(s.marks, 0, 2)
+	return dst
+}
+
+func guid(s *Source, dst []byte) []byte {
+	dst = appendHex(s, append(dst, '{'), 8)
+	dst = appendHex(s, append(dst, "-1111-2222-3333-"...), 12)
+	return append(dst, '}')
 }
 
 func oneOf(texts ...string) filler {
@@ -68,8 +95,8 @@ func publicAddress(s *Source, dst []byte) []byte {
 	return strconv.AppendUint(dst, uint64(r>>8&255), 10)
 }
 
-// parse splits a template at its placeholders. An unknown placeholder panics, which
-// happens during package initialisation and so can't go unnoticed.
+// parse splits a template at its placeholders. An unknown placeholder panics; a test
+// parses all templates.
 func parse(text string) template {
 	var t template
 	for text != "" {

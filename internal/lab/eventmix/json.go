@@ -23,6 +23,12 @@ const (
 	containerStarted = `{"integration":"docker","docker":{"status":"start","id":"{{hex64}}","from":"nginx:1.27","Type":"container","Action":"start",` +
 		`"Actor":{"ID":"{{hex64}}","Attributes":{"image":"nginx:1.27","name":"site{{100}}"}},"scope":"local","time":{{epoch}},"timeNano":{{epoch}}123456789}}`
 
+	idsRecord = `{"timestamp":"{{utctime}}","flow_id":1{{9999999}}{{9999999}},"in_iface":"eth0","event_type":"{{idstype}}","src_ip":"{{outside}}",` +
+		`"src_port":{{port}},"dest_ip":"{{inside}}","dest_port":443,"proto":"TCP","alert":{"action":"allowed","gid":1,"signature_id":2000{{999}},"rev":3,` +
+		`"signature":"Site policy {{99}}","category":"Misc","severity":2},"flow":{"pkts_toserver":4,"pkts_toclient":3,"bytes_toserver":412,"bytes_toclient":1500}}`
+
+	requestDone = `{"time":"{{utctime}}","level":"info","service":"shop","msg":"request done",` +
+		`"http":{"method":"GET","path":"/api/items/{{9999}}","status":200,"ms":{{900}}},"client":"{{outside}}","trace":"{{hex32}}"}`
 	requestServed = `{"time":"{{utctime}}","level":"info","service":"shop{{20}}","message":"served \"{{page}}{{9999}}\"","trace_id":"{{hex32}}",` +
 		`"client":{"ip":"{{outside}}","user":"{{user}}"},"response":{"code":{{status}},"bytes":{{90000}},"seconds":0.{{999}}},"tags":["production","eu"]}`
 )

@@ -1,13 +1,13 @@
 package eventmix
 
-import "strings"
+import "sync"
 
 // kind is a category of events, such as "sshd".
 type kind struct {
 	name      string
 	queue     byte
 	location  string
-	templates []template // each event uses one of these, chosen at random
+	templates func() []template // each event uses one of these, chosen at random
 }
 
 // kinds lists all categories of events. In a template, {{...}} is a placeholder (see
@@ -41,20 +41,32 @@ var kinds = []kind{
 	newKind("cloudtrail", '1', "Wazuh-AWS", cloudTrailStart, cloudTrailWrite, cloudTrailRead),
 	newKind("docker", '1', "Wazuh-Docker", "", containerStarted),
 	newKind("app", '1', "/var/log/shop/requests.json", "", requestServed),
-	newKind("windows", 'f', "EventChannel", "",
-		logon, logon, logon, logon, failedLogon, failedLogon, process, process, process, process),
+	newKind("ids", '1', "/var/log/suricata/eve.json", "", idsRecord),
+	newKind("request", '1', "/var/log/app.json", "", requestDone),
+	windowsKind("windows", securityEvents),
+	windowsKind("security", func() []string { return withoutDetails(securityEvents()) }),
+	windowsKind("sysmon", sysmonEvents),
+	windowsKind("powershell", func() []string { return []string{scriptBlock()} }),
 	newKind("syscheck", '8', "syscheck", "",
 		`{"type":"event","data":{"path":"/etc/app/{{500}}.d/{{20}}.conf","version":2,"mode":"realtime","type":"added","timestamp":{{epoch}},"attributes":`+attributes+`}}`,
 		changedFile, changedFile),
 }
 
-// newKind parses the templates of a kind, each prefixed with start.
+// newKind returns a kind whose templates are each prefixed with start.
 func newKind(name string, queue byte, location, start string, templates ...string) kind {
-	k := kind{name: name, queue: queue, location: location}
-	for _, t := range templates {
-		k.templates = append(k.templates, parse(start+t))
+	return kind{name, queue, location, sync.OnceValue(func() []template { return parseAll(start, templates) })}
+}
+
+func windowsKind(name string, templates func() []string) kind {
+	return kind{name, 'f', "EventChannel", sync.OnceValue(func() []template { return parseAll("", templates()) })}
+}
+
+func parseAll(start string, texts []string) []template {
+	templates := make([]template, len(texts))
+	for i, text := range texts {
+		templates[i] = parse(start + text)
 	}
-	return k
+	return templates
 }
 
 // attributes is the file metadata in a file integrity (syscheck) event.
@@ -63,40 +75,3 @@ const attributes = `{"type":"file","size":{{90000}},"perm":"rw-r--r--","uid":"0"
 
 const changedFile = `{"type":"event","data":{"path":"/etc/app/{{500}}.d/{{20}}.conf","version":2,"mode":"realtime","type":"modified","timestamp":{{epoch}},` +
 	`"attributes":` + attributes + `,"changed_attributes":["size","mtime","md5","sha1","sha256"],"old_attributes":` + attributes + `}}`
-
-var (
-	logon = windowsEvent("4624", "12544", "0x8020000000000000", "An account was successfully logged on.",
-		"SubjectUserSid", "S-1-5-18", "SubjectUserName", "PC{{300}}$", "SubjectDomainName", "EXAMPLE", "SubjectLogonId", "0x3e7",
-		"TargetUserSid", "S-1-5-21-1-2-3-{{1500}}", "TargetUserName", "{{user}}", "TargetDomainName", "EXAMPLE", "TargetLogonId", "0x{{hex6}}",
-		"LogonType", "3", "LogonProcessName", "NtLmSsp ", "AuthenticationPackageName", "NTLM", "WorkstationName", "PC{{300}}",
-		"ProcessId", "0x0", "ProcessName", "-", "IpAddress", "{{inside}}", "IpPort", "{{port}}")
-	failedLogon = windowsEvent("4625", "12544", "0x8010000000000000", "An account failed to log on.",
-		"SubjectUserSid", "S-1-0-0", "SubjectUserName", "-", "SubjectDomainName", "-", "SubjectLogonId", "0x0",
-		"TargetUserSid", "S-1-0-0", "TargetUserName", "{{user}}", "TargetDomainName", "EXAMPLE", "Status", "0xc000006d",
-		"FailureReason", "%%2313", "SubStatus", "0xc000006a", "LogonType", "3", "LogonProcessName", "NtLmSsp ",
-		"IpAddress", "{{inside}}", "IpPort", "{{port}}")
-	process = windowsEvent("4688", "13312", "0x8020000000000000", "A new process has been created.",
-		"SubjectUserSid", "S-1-5-18", "SubjectUserName", "PC{{300}}$", "SubjectDomainName", "EXAMPLE", "SubjectLogonId", "0x3e7",
-		"NewProcessId", "0x{{hex4}}", "NewProcessName", `C:\\Windows\\System32\\svchost.exe`, "TokenElevationType", "%%1936",
-		"ProcessId", "0x{{hex3}}", "CommandLine", "svchost.exe -k netsvcs -p -s {{hex8}}", "ParentProcessName", `C:\\Windows\\System32\\services.exe`)
-)
-
-// windowsEvent returns the template of a Windows security log event in the format that
-// agents send. data holds alternating names and values.
-func windowsEvent(id, task, keywords, message string, data ...string) string {
-	var b strings.Builder
-	b.WriteString(`{"Message":"` + message + `\r\n`)
-	for i := 0; i+1 < len(data); i += 2 { // Windows repeats the values in the message
-		b.WriteString(`\r\n\t` + data[i] + `:\t\t` + data[i+1])
-	}
-	b.WriteString(`","Event":"<Event xmlns='http://schemas.microsoft.com/win/2004/08/events/event'><System>` +
-		`<Provider Name='Microsoft-Windows-Security-Auditing' Guid='{54849625-5478-4994-a5ba-3e3b0328c30d}'/><EventID>` + id +
-		`</EventID><Version>2</Version><Level>0</Level><Task>` + task + `</Task><Opcode>0</Opcode><Keywords>` + keywords +
-		`</Keywords><TimeCreated SystemTime='{{utctime}}'/><EventRecordID>{{count}}</EventRecordID><Correlation/>` +
-		`<Execution ProcessID='624' ThreadID='712'/><Channel>Security</Channel><Computer>PC{{300}}.example.com</Computer><Security/></System><EventData>`)
-	for i := 0; i+1 < len(data); i += 2 {
-		b.WriteString("<Data Name='" + data[i] + "'>" + data[i+1] + "</Data>")
-	}
-	b.WriteString(`</EventData></Event>"}`)
-	return b.String()
-}

@@ -1,0 +1,164 @@
+package bench
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/platform/screen"
+)
+
+// CompareReport is the result of Compare.
+type CompareReport struct {
+	Machine     Machine      `json:"machine"`
+	SocketQueue string       `json:"max_dgram_qlen,omitempty"`
+	Wazuh       string       `json:"wazuh,omitempty"` // its version; empty if Testudo was measured alone
+	Agents      int          `json:"agents"`
+	Rows        []CompareRow `json:"rows"`
+	Weakest     string       `json:"weakest,omitempty"` // the name of the row with the lowest ratio
+	Problems    []string     `json:"problems,omitempty"`
+}
+
+// CompareRow is the result for one load. The ratios are Wazuh's CPU time divided by Testudo's.
+type CompareRow struct {
+	Name      string         `json:"name"`
+	Title     string         `json:"title"`
+	Events    int            `json:"events"` // in each run
+	Wazuh     *CompareResult `json:"wazuh,omitempty"`
+	Testudo   *CompareResult `json:"testudo"`
+	ByDay     float64        `json:"ratio_by_day,omitempty"`
+	WithNight float64        `json:"ratio_with_night,omitempty"`
+}
+
+// CompareResult is the result of one manager. CPU times are for an event, or for an idle second.
+// The counts cover the whole day, with its warm-up.
+type CompareResult struct {
+	Day     float64 `json:"day_us"`   // the median of Runs
+	Night   float64 `json:"night_us"` // in addition to Day
+	Runs    Samples `json:"runs_us"`
+	Seconds Samples `json:"runs_seconds"` // until the rules had seen a run's events
+
+	FellBehind bool `json:"fell_behind,omitempty"` // it didn't keep up with a steady rate
+
+	Sent     int   `json:"sent"`
+	Analysed int   `json:"analysed"`
+	Alerts   int   `json:"alerts"`
+	Bytes    int64 `json:"bytes"` // of alerts.json and alerts.log
+}
+
+func (r *CompareResult) addRun(us float64, took time.Duration) {
+	r.Runs = append(r.Runs, us)
+	r.Seconds.Add(took)
+	r.Day = r.Runs.Median()
+}
+
+func (r *CompareResult) total() float64 { return r.Day + r.Night }
+
+func (r CompareRow) lowerRatio() float64 { return min(r.ByDay, r.WithNight) }
+
+// add computes a row's ratios, and checks that the managers have done the same work.
+func (r *CompareReport) add(row CompareRow) {
+	r.checkAnalysed(row.Title, "Testudo", row.Testudo)
+	w, t := row.Wazuh, row.Testudo
+	if w != nil {
+		r.checkAnalysed(row.Title, "Wazuh", w)
+		if w.Alerts != t.Alerts {
+			r.Problems = append(r.Problems, fmt.Sprintf("%s: Wazuh raised %d alerts, and Testudo %d.", row.Title, w.Alerts, t.Alerts))
+		}
+		row.ByDay, row.WithNight = w.Day/t.Day, w.total()/t.total()
+		if !slices.ContainsFunc(r.Rows, func(other CompareRow) bool { return other.lowerRatio() < row.lowerRatio() }) {
+			r.Weakest = row.Name
+		}
+	}
+	r.Rows = append(r.Rows, row)
+}
+
+func (r *CompareReport) checkAnalysed(title, manager string, result *CompareResult) {
+	if result.Analysed != result.Sent {
+		r.Problems = append(r.Problems, fmt.Sprintf("%s: %s analysed only %d of %d events.", title, manager, result.Analysed, result.Sent))
+	}
+}
+
+// OK reports whether the managers have analysed every event and raised the same number of alerts.
+func (r *CompareReport) OK() bool { return len(r.Problems) == 0 }
+
+// Table formats the report as text: the costs, the runs behind them, and the checks.
+func (r *CompareReport) Table(width int) string {
+	columns := tableColumns(1, "CPU us an event", "day: Wazuh", "Testudo", "ratio", "with night: Wazuh", "Testudo", "ratio")
+	if r.Wazuh == "" {
+		columns = tableColumns(1, "CPU us an event", "by day", "with the night")
+	}
+	var costs, runs [][]string
+	for _, row := range r.Rows {
+		costs = append(costs, row.costCells())
+		if row.Wazuh != nil {
+			runs = append(runs, row.runCells("Wazuh", row.Wazuh))
+		}
+		runs = append(runs, row.runCells("Testudo", row.Testudo))
+	}
+	runColumns := tableColumns(2, "row", "manager", "runs x events", "a run", "us by day", "analysed", "alerts", "files")
+	return screen.Table(columns, costs, width) + "\n" + screen.Table(runColumns, runs, width) + "\n" + strings.Join(r.notes(), "\n") + "\n"
+}
+
+func (r CompareRow) costCells() []string {
+	day, night := []float64{r.Testudo.Day}, []float64{r.Testudo.total()}
+	if r.Wazuh != nil {
+		day, night = []float64{r.Wazuh.Day, r.Testudo.Day, r.ByDay}, []float64{r.Wazuh.total(), r.Testudo.total(), r.WithNight}
+	}
+	if r.Events == 0 {
+		night = nil
+	}
+	cells := make([]string, 0, 1+len(day)+len(night))
+	cells = append(cells, r.Title)
+	for _, value := range slices.Concat(day, night) {
+		cells = append(cells, rounded(value))
+	}
+	return cells
+}
+
+func (r CompareRow) runCells(manager string, m *CompareResult) []string {
+	cells := []string{
+		r.Name, manager, fmt.Sprintf("%d x %d", len(m.Runs), r.Events), rounded(m.Seconds.Median()) + "s",
+		strings.Join(slices.Compact([]string{rounded(slices.Min(m.Runs)), rounded(slices.Max(m.Runs))}), "-"),
+	}
+	if r.Events == 0 {
+		return cells
+	}
+	return append(cells, fmt.Sprint(m.Analysed), fmt.Sprint(m.Alerts), screen.Size(m.Bytes))
+}
+
+func rounded(value float64) string {
+	switch {
+	case value < 1:
+		return fmt.Sprintf("%.2f", value)
+	case value < 100:
+		return fmt.Sprintf("%.1f", value)
+	default:
+		return fmt.Sprintf("%.0f", value)
+	}
+}
+
+func (r *CompareReport) notes() []string {
+	setting := fmt.Sprintf("%d cores, %d agents", r.Machine.CPUs, r.Agents)
+	if r.SocketQueue != "" {
+		setting += ", net.unix.max_dgram_qlen = " + r.SocketQueue
+	}
+	notes, verdict := []string{setting + "."}, "Testudo analysed every event. With --home, Wazuh is measured beside it."
+	if r.Wazuh != "" {
+		notes = append(notes, "Wazuh "+r.Wazuh+" ran without its API, enrolment, modules and indexer.")
+		verdict = "Both analysed every event, and raised the same number of alerts."
+	}
+	for _, row := range r.Rows {
+		if row.Testudo.FellBehind || row.Wazuh != nil && row.Wazuh.FellBehind {
+			notes = append(notes, fmt.Sprintf("In the row %q a manager fell behind, so its figure is that of a flood.", row.Title))
+		}
+		if row.Name == r.Weakest {
+			notes = append(notes, fmt.Sprintf("The weakest row is %q, with a ratio of %s.", row.Title, rounded(row.lowerRatio())))
+		}
+	}
+	if r.OK() {
+		return append(notes, verdict)
+	}
+	return append(notes, r.Problems...)
+}
