@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/md5" //nolint:gosec // S3's checksum
+	"crypto/tls"
 	"encoding/base64"
 	"encoding/xml"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -65,6 +67,7 @@ func newClient(config Config, bucket string) (*client, error) {
 	if err := storeconfig.CheckRegion(config.Region); err != nil {
 		return nil, err
 	}
+	config.Endpoint = cmp.Or(config.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
 	c := &client{config: config, bucket: bucket, keys: newKeyring(config), stallTime: stallTime}
 	region := config.Region
 	if config.Endpoint != "" {
@@ -97,13 +100,9 @@ func (c *client) connections() (*http.Transport, error) {
 	if c.transport != nil {
 		return c.transport, nil
 	}
-	var files credential.TLS
-	if c.config.CAFile != "" {
-		files.CAFiles = []string{c.config.CAFile}
-	}
-	trust, err := files.Config()
+	trust, err := trustOf(c.config)
 	if err != nil {
-		return nil, &Error{Cause: Untrusted, err: err}
+		return nil, err
 	}
 	c.transport = &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: dial,
@@ -113,6 +112,18 @@ func (c *client) connections() (*http.Transport, error) {
 		DisableCompression:     true, // ranges refer to the stored bytes
 	}
 	return c.transport, nil
+}
+
+func trustOf(c Config) (*tls.Config, error) {
+	var files credential.TLS
+	if c.CAFile != "" {
+		files.CAFiles = []string{c.CAFile}
+	}
+	trust, err := files.Config()
+	if err != nil {
+		return nil, failure(Untrusted, "%s", err.Error()) // not wrapped, like a missing file of keys
+	}
+	return trust, nil
 }
 
 // send returns the successful response to a request. The caller must close its body.
@@ -147,7 +158,8 @@ func ask[T any](ctx context.Context, c *client, r request) (document T, err erro
 }
 
 // retry repeats an attempt while another one may help.
-func (c *client) retry(ctx context.Context, attempt func() error) error {
+func (c *client) retry(ctx context.Context, attempt func() error) (err error) {
+	defer func() { c.hintAtEndpoint(err) }()
 	pause := retryPause
 	for n := 1; ; n++ {
 		err := attempt()
@@ -166,6 +178,14 @@ func (c *client) retry(ctx context.Context, attempt func() error) error {
 		case <-time.After(pause + rand.N(pause)): //nolint:gosec // jitter
 		}
 		pause *= 3
+	}
+}
+
+// hintAtEndpoint extends the remedy of an error that may come from a forgotten endpoint.
+func (c *client) hintAtEndpoint(err error) {
+	e, ok := errors.AsType[*Error](err)
+	if ok && c.config.Endpoint == "" && (e.Cause == Unreachable || e.Cause == WrongKeys || e.Cause == NoBucket) {
+		e.remedy = Remedy(e) + " No endpoint is set, so the request went to AWS."
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/platform/objectstore/storeconfig"
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/owned"
 )
 
 // chunkBytes is the most that one system call reads or writes.
@@ -22,14 +23,15 @@ const chunkBytes = 1 << 20
 // directory is a Store whose objects are files.
 type directory struct {
 	*share
-	at   storeconfig.Location
-	mode fs.FileMode
+	at     storeconfig.Location
+	mode   fs.FileMode
+	create openfile.Opener
 }
 
 func openDirectory(c Config, at storeconfig.Location) *directory {
-	d := &directory{share: newShare(at.Path), at: at, mode: 0o640}
+	d := &directory{share: newShare(at.Path), at: at, mode: 0o640, create: owned.OpenFile}
 	if c.Private {
-		d.mode = 0o600
+		d.mode, d.create = 0o600, os.OpenFile // root's files don't go to the directory's owner
 	}
 	return d
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"testudo/internal/platform/textfile"
@@ -111,6 +112,7 @@ func (k *keys) readCSV(text string) error {
 		reader.Comma = rune(text[at])
 	}
 	rows, err := reader.ReadAll()
+	rows = slices.DeleteFunc(rows, func(row []string) bool { return strings.Join(row, "") == "" })
 	if err != nil || len(rows) != 2 {
 		return errors.New("a table must have a header and one row of keys")
 	}

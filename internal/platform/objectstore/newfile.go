@@ -85,7 +85,7 @@ func (f *newFile) create() (err error) {
 	if err := f.makeFolder(folder); err != nil {
 		return err
 	}
-	f.file, err = owned.OpenFile(path.Join(folder, unfinishedPrefix+rand.Text()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.dir.mode)
+	f.file, err = f.dir.create(path.Join(folder, unfinishedPrefix+rand.Text()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.dir.mode)
 	return err
 }
 
