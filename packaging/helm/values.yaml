@@ -11,6 +11,8 @@ masters:
   resources:
     requests: {cpu: 250m, memory: 1Gi}
     limits: {memory: 1Gi} # the node sizes its heap, queues and caches for this
+  storeSecret: "" # a Secret with bucket.keys and backup.keys, for /run/secrets/stores
+  serviceAccountName: "" # for cloud_role
   podAnnotations: {}
   nodeSelector: {}
   tolerations: []
@@ -22,6 +24,8 @@ workers:
   resources:
     requests: {cpu: 250m, memory: 512Mi}
     limits: {memory: 512Mi}
+  storeSecret: "" # another Secret, with only bucket.keys
+  serviceAccountName: ""
   podAnnotations: {}
   nodeSelector: {}
   tolerations: []
@@ -34,6 +38,9 @@ settings:
   mail: {tls: auto}
   # Without a retention nothing is deleted, and each volume fills in time (docs/disk.md).
   #retention: {max_size: 70%} # of the volume, or a size such as 7GiB; also alert_days: 365
+  # Alerts and a daily backup that outlast the volumes, with the keys of storeSecret.
+  #bucket: {url: "s3://alerts/prod", endpoint: "https://s3.example.org", credentials_file: /run/secrets/stores/bucket.keys}
+  #backup: {url: "s3://backups/prod", endpoint: "https://s3.example.org", credentials_file: /run/secrets/stores/backup.keys}
 # A ConfigMap of your own, in place of files and settings. In its keys, __ stands for a slash.
 existingConfigMap: ""
 

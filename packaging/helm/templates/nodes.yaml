@@ -1,6 +1,9 @@
 {{- if not (has (int .Values.masters.replicas) (list 1 3 5 7)) }}
 {{- fail "masters.replicas must be 1, 3, 5 or 7" }}
 {{- end }}
+{{- if and .Values.settings .Values.settings.backup .Values.workers.storeSecret (eq .Values.workers.storeSecret (.Values.masters.storeSecret | default "")) }}
+{{- fail "workers.storeSecret must differ from masters.storeSecret, which has the keys of the backups" }}
+{{- end }}
 {{- $name := include "testudo.name" . }}
 {{- range $component := list "masters" "workers" }}
 {{- $values := get $.Values $component }}
@@ -30,6 +33,9 @@ spec:
       annotations: {{- toYaml $values.podAnnotations | nindent 8 }}
     spec:
       automountServiceAccountToken: false
+      {{- with $values.serviceAccountName }}
+      serviceAccountName: {{ . | quote }}
+      {{- end }}
       enableServiceLinks: false
       imagePullSecrets: {{ toJson $.Values.imagePullSecrets }}
       nodeSelector: {{ toJson $values.nodeSelector }}
@@ -81,12 +87,18 @@ spec:
           volumeMounts:
             - {name: home, mountPath: /var/ossec}
             - {name: tmp, mountPath: /tmp}
+            {{- if $values.storeSecret }}
+            - {name: stores, mountPath: /run/secrets/stores, readOnly: true}
+            {{- end }}
             - {name: secrets, mountPath: /run/secrets/testudo, readOnly: true}
             {{- if $eligible }}
             - {name: settings, mountPath: /etc/testudo, readOnly: true}
             {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
+        {{- with $values.storeSecret }}
+        - {name: stores, secret: {secretName: {{ . | quote }}, defaultMode: 288}} # 0440
+        {{- end }}
         - name: secrets
           secret:
             secretName: {{ $.Values.existingSecret | default $name }}
