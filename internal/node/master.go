@@ -368,6 +368,7 @@ func (s *roleRunner) masterCluster(ctx context.Context, r *role, lease ledger.Le
 	s.masterAlarms(r, lease)
 	s.masterHAProxy(r)
 	s.masterLists(r)
+	s.addBackups(r)
 	return nil
 }
 

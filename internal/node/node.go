@@ -33,6 +33,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/upkeep"
+	"testudo/internal/node/dailybackup"
 	"testudo/internal/node/mounted"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/platform/handover"
@@ -68,6 +69,8 @@ type Options struct {
 	Guard func(context.Context) firewall.Guard
 	// Doctor returns the report of "testudo doctor" on this node, for users of the API. It may be nil.
 	Doctor func(context.Context, remotectl.DoctorQuery) any
+	// BackUp makes a daily backup of this node. If it is nil, the node makes none.
+	BackUp func(context.Context, config.DailyBackup) (dailybackup.Saved, error)
 	// Mounted names the directories whose files a master takes over, and Standing the invitations
 	// that it accepts besides those in its register.
 	Mounted  mounted.Dirs
@@ -184,8 +187,10 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	n.sightings = newSightingQueue(b, counter)
 	n.logins = newLoginQueue(b, counter)
 	senders := newSenders(b, func() map[string]httpinput.Counts { return n.input.input.Counts() }) // Late: n.input is built later
+	backups := newBackups(b)
+	n.add(backups)
 	n.runner, err = newRoleRunner(ctx, b, roles, roleParts{
-		files: n.files, election: n.election, tokens: n.tokens, audit: n.audit, db: n.db, functions: n.functions, sightings: n.sightings, logins: n.logins, senders: senders, feeds: feeds.store,
+		files: n.files, election: n.election, tokens: n.tokens, audit: n.audit, db: n.db, functions: n.functions, sightings: n.sightings, logins: n.logins, senders: senders, feeds: feeds.store, backups: backups.keeper,
 		whyTurnsAway: func() string { return n.listen.whyTurnsAway() },                                      // Late: n.listen is built later
 		agentPort:    func(o balance.Order) balance.State { return n.drain.apply(o) },                       // Late: n.drain is built later
 		sampleAgents: n.sampleAgents,                                                                        // Late: n.listen is built later

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/node/dailybackup"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/feedsync"
 	"testudo/internal/node/report"
@@ -132,6 +133,7 @@ type roleParts struct {
 	logins    *loginQueue
 	senders   senders.Node
 	feeds     *feedsync.Store
+	backups   *dailybackup.Keeper // may be nil
 
 	isReady      func() bool                                      // see Node.takesAgents
 	whyTurnsAway func() string                                    // see listener.Listener.WhyTurnsAway

@@ -250,6 +250,7 @@ func (s *roleRunner) workerCluster(r *role, exchanges []member.Exchange) {
 	r.group.Add("integrity", w.files.Run)
 	r.group.Add("settings", w.settings.Run)
 	r.group.Add("cluster", w.member.Run)
+	s.addBackups(r)
 }
 
 // noteGreeting learns from the master's answer to a hello whether this node is revoked.

@@ -13,20 +13,25 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/recovery"
+	"testudo/internal/platform/objectstore/storeconfig"
 	"testudo/internal/platform/screen"
 )
 
 // Backup implements "testudo backup".
 type Backup struct {
 	command.NodeFlags
-	File   string `arg:"" optional:"" placeholder:"FILE" help:"The new archive, or a directory for it; - is standard output. Default: testudo-NODE-TIME.tar.gz in the current directory."`
+	File   string `arg:"" optional:"" placeholder:"FILE" help:"The new archive, or a directory for it, also as s3://BUCKET/PREFIX or file:///DIRECTORY; - is standard output. Default: testudo-NODE-TIME.tar.gz in the current directory."`
 	Alerts bool   `default:"true" negatable:"" help:"Include the stored alerts, archived events and logs, which no other node has."`
+	StoreFlags
 }
+
+// Validate checks the URL and its flags.
+func (c *Backup) Validate() error { return c.check(c.File) }
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*Backup) Help() string {
 	return "The archive is a tar.gz file with the node's settings, keys, rules, databases and alerts; on a master-eligible node also with the cluster's replicated state. " +
-		"The command reads it back before it reports success, and never overwrites a file."
+		"The command verifies it before it reports success, and never overwrites a file."
 }
 
 // Run writes and verifies the archive, and says what it holds.
@@ -42,10 +47,13 @@ func (c *Backup) Run(e *command.Env) error {
 	defer source.Close()
 	var report *recovery.Archive
 	out := e.Out
-	if c.File == "-" {
+	switch {
+	case storeconfig.IsURL(c.File):
+		report, err = c.upload(e, source)
+	case c.File == "-":
 		out = e.Err
 		report, err = stream(e, source)
-	} else {
+	default:
 		report, err = source.Save(e.Ctx, c.File)
 	}
 	switch {

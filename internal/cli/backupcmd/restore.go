@@ -17,17 +17,20 @@ import (
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/ops/recovery"
+	"testudo/internal/platform/objectstore/storeconfig"
 	"testudo/internal/platform/screen"
 )
 
 // Restore implements "testudo restore".
 type Restore struct {
 	command.NodeFlags
-	File    string `arg:"" optional:"" placeholder:"FILE" help:"An archive of 'testudo backup', or a daily backup of the agent database; - is standard input, and needs --yes. Default: list the daily backups."`
+	File    string `arg:"" optional:"" placeholder:"FILE" help:"An archive of 'testudo backup', or a daily backup of the agent database; - is standard input, and needs --yes. With s3://BUCKET/PREFIX or file:///DIRECTORY, the newest backup there. Default: list the daily backups."`
+	List    bool   `xor:"mode" help:"Only list the backups at a URL."`
 	Check   bool   `xor:"mode" help:"Only verify the archive, and say what it holds."`
 	Cluster bool   `xor:"mode" help:"Take an elected cluster back: its keys, groups, rules, settings and users. Run it on the master."`
 	Keys    string `xor:"mode" placeholder:"FILE" help:"Give a fixed master this client.keys, such as a worker's, so that newer agents stay; - is standard input."`
 	command.YesFlag
+	StoreFlags
 }
 
 // Help returns the extra paragraph shown by --help and in the man page.
@@ -36,12 +39,23 @@ func (*Restore) Help() string {
 		"It stops a running node and starts it again. It keeps copies of the files that it replaces, and merges the backup's alerts with the home's."
 }
 
-// Validate checks that only one file is standard input.
+// Validate checks that only one file is standard input, and the flags for a URL.
 func (c *Restore) Validate() error {
 	if c.File == "-" && c.Keys == "-" {
 		return errors.New("the archive and --keys can't both be standard input; give a file for one of them")
 	}
-	return nil
+	if c.List && !storeconfig.IsURL(c.File) {
+		return errors.New("--list needs a URL such as s3://backups/prod")
+	}
+	return c.check(c.File)
+}
+
+// open opens the archive, or a copy of it.
+func (c *Restore) open(e *command.Env) (*os.File, error) {
+	if storeconfig.IsURL(c.File) {
+		return c.download(e)
+	}
+	return command.OpenArchive(e, c.File, home.LocateNew(c.Home))
 }
 
 // source names the archive in messages.
@@ -53,7 +67,10 @@ func (c *Restore) Run(e *command.Env) error {
 		fmt.Fprintln(e.Err, "testudo: give the archive to restore, or one of these daily backups of the agent database")
 		return errors.Join((&dbListCmd{c.HomeFlag, c.JSON}).Run(e), command.CodeError(command.ExitUsage))
 	}
-	f, err := command.OpenArchive(e, c.File, home.LocateNew(c.Home))
+	if c.List {
+		return c.list(e)
+	}
+	f, err := c.open(e)
 	name := filepath.Base(c.File)
 	if errors.Is(err, os.ErrNotExist) && name == c.File && agentdb.IsBackupName(name) { // the node's own file
 		return c.restoreDatabase(e, nil)

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/recovery"
+	"testudo/internal/platform/objectstore/storeconfig"
 	"testudo/internal/platform/screen"
 )
 
@@ -65,7 +66,7 @@ func (c *Restore) restoreBareLedger(e *command.Env, f *os.File) error {
 		return err
 	}
 	var made time.Time
-	if !command.IsPipe(c.File) {
+	if !command.IsPipe(c.File) && !storeconfig.IsURL(c.File) {
 		made = info.ModTime()
 	}
 	return c.restoreLedger(e, "", made, recovery.CopyOf(f))

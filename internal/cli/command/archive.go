@@ -74,6 +74,11 @@ func OpenArchive(e *Env, name, home string) (*os.File, error) {
 		return nil, err
 	}
 	defer in.Close()
+	return CopyArchive(in, name, home)
+}
+
+// CopyArchive copies a stream as OpenArchive copies a pipe. name is for messages.
+func CopyArchive(in io.Reader, name, home string) (*os.File, error) {
 	f, err := createUnnamed(os.Getenv("TMPDIR"), home, filepath.Dir(home), "/tmp")
 	if err != nil {
 		return nil, fmt.Errorf("find a place for a copy of %s: %w; set TMPDIR to a writable directory", InputName(name), err)

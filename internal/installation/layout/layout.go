@@ -78,6 +78,7 @@ const (
 	Senders           = DatabaseDir + "/testudo-senders.json" // the hashed tokens of the HTTP input
 	AgentNames        = "queue/db/testudo-names.json"         // the names that renamed agents have had
 	LastRestore       = "queue/db/testudo-restore.json"       // when the home was restored on a new disk, and from which backup
+	DailyBackup       = "queue/db/testudo-backups.json"       // this node's last daily backup
 	RetentionNotices  = "queue/db/testudo-retention.json"     // announced times of deletion, which a restart must not move
 	RetentionWaits    = "queue/db/testudo-grace.json"         // limits of retention that wait for a day
 	Reserve           = "queue/testudo-reserve"               // disk space that the node frees when another program has filled the disk

@@ -140,6 +140,7 @@ var rows = []Row{
 
 	// Other backups.
 	{"backup", LeftOut, Stays},
+	{DailyBackup, LeftOut, ToNode},
 	{DatabaseBackupDir + "/global.db-backup-*", LeftOut, ToNode},
 	{GroupBackupDir, LeftOut, TreeToNode},
 	{UndoneDir, LeftOut, TreeToNode},

@@ -210,3 +210,25 @@ func WithOwn(text []byte, setting, newValue string) ([]byte, error) {
 	}
 	return []byte(apply(normal, append(edits, add))), nil
 }
+
+// WithoutBackup returns the shared form of a testudo.yaml without the daily backup's settings, which
+// only a node that can be the master needs. A comment takes their place, so the file isn't emptied.
+func WithoutBackup(shared []byte) []byte {
+	text := string(shared)
+	root, err := yamlRoot(text)
+	if err != nil {
+		return shared // Share has parsed it
+	}
+	l := splitLines(text)
+	var edits []edit
+	for i := 0; i < len(root.Content); i += 2 {
+		if name, _, _ := strings.Cut(root.Content[i].Value, "."); strings.EqualFold(name, "backup") {
+			exact, _ := l.member(root, i, len(text))
+			edits = append(edits, edit{exact, "# Only nodes that can be the master get the settings of the daily backup.\n"})
+		}
+	}
+	if edits == nil {
+		return shared
+	}
+	return []byte(apply(text, edits))
+}

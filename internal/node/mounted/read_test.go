@@ -45,6 +45,7 @@ func TestRead_Refusals(t *testing.T) {
 		"regular file for":    directory(t, "a__..__..__bin__x", ""),
 		"second mounted file": directory(t, "rules/a", "", "rules__a", ""),
 		"too many levels":     directory(t, "loop", "->."),
+		"another directory":   directory(t, "backup.keys", "a:b", "testudo.yaml", "backup: {credentials_file: etc/backup.keys}"),
 		"each node's own":     directory(t, "client.keys", ""),
 	} {
 		files, err := Dirs{Settings: dir}.Read()

@@ -43,6 +43,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.ruleset()
 		c.notifications()
 		c.indexer()
+		c.stores()
 		c.localLogs()
 		c.httpAPI(time.Now())
 		c.otherFiles()

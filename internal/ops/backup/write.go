@@ -15,6 +15,8 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"golang.org/x/sys/unix"
+
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
@@ -34,12 +36,17 @@ type Source struct {
 	Manifest Manifest
 	Ledger   string // a file in Dir with the replicated state, or ""
 	TempDir  string // has room for a copy of the largest database
+
+	// SkipsUnreadable leaves out files that this account may not read, such as an operator's copies.
+	SkipsUnreadable bool
 }
 
 // Omitted lists the operator's data that an archive lacks.
 type Omitted struct {
 	AlertBytes int64    `json:"alert_bytes"`
 	Links      []string `json:"links,omitempty"` // to directories that a node doesn't follow
+
+	Unreadable []string `json:"unreadable,omitempty"` // the first few; see Source.SkipsUnreadable
 }
 
 type writer struct {
@@ -87,7 +94,7 @@ func (w *writer) addAll(ctx context.Context) error {
 		root:  w.root,
 		visit: func(name string, info fs.FileInfo) error { return w.addEntry(ctx, name, info) },
 		wants: func(name string) bool {
-			return name != last[0] && name != last[1] && w.Manifest.Kind.isContent(name)
+			return name != last[0] && name != last[1] && w.Manifest.Kind.isContent(name) && !w.skips(name)
 		},
 	}
 	if err == nil {
@@ -102,6 +109,21 @@ func (w *writer) addAll(ctx context.Context) error {
 		return err
 	}
 	return w.addText(sumsName, w.sums)
+}
+
+// skips reports whether to leave out an unreadable file or directory, and notes it. A backup
+// without keys or databases would be useless, so those remain errors.
+func (w *writer) skips(name string) bool {
+	const maxNamed = 5
+	isVital := name == layout.Keys || name == layout.Identity || isDatabase(name)
+	if !w.SkipsUnreadable || isVital || !errors.Is(unix.Access(filepath.Join(w.Dir, name), unix.R_OK), fs.ErrPermission) {
+		return false
+	}
+	isUnwanted := !w.Manifest.Alerts && w.Manifest.Kind.classOf(name) == layout.History || backupName.MatchString(filepath.Base(name))
+	if !isUnwanted && len(w.omitted.Unreadable) < maxNamed {
+		w.omitted.Unreadable = append(w.omitted.Unreadable, name)
+	}
+	return true
 }
 
 func (w *writer) addEntry(ctx context.Context, name string, info fs.FileInfo) error {

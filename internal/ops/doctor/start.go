@@ -26,6 +26,7 @@ var checkOfSetting = map[string]string{
 // the same fault, in other words.
 var conditionsOfSetting = map[string][]string{
 	"api.logs": {"api-unserved"}, "api.https": {"api-unserved", "api-certificate-unusable"}, "indexer.inventory": {"inventory-index-off"},
+	"backup.url": {"backup-failing", "backup-unprepared"},
 }
 
 func isMainService(setting string) bool {

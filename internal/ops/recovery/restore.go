@@ -11,6 +11,8 @@ import (
 	"testudo/internal/installation/grace"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node/dailybackup"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/preflight"
 	"testudo/internal/ops/backup"
@@ -54,6 +56,7 @@ func (p *Plan) Apply(ctx context.Context, content io.ReadSeeker) (*Restored, err
 	}
 	report := &Restored{Home: p.Dir, Node: p.archive.Node, Result: result}
 	report.Next = nextSteps(ctx, before, p.archive, p.IsRunning() && p.process.IsRoot())
+	report.Next = append(report.Next, postponeBackup(p.Dir, p.archive.Kind)...)
 	report.AwaitsLedger = p.archive.Ledger && p.target.Extra[failover.AddressPath] != nil
 	if !p.IsRunning() {
 		return report, nil
@@ -106,4 +109,20 @@ func nextSteps(ctx context.Context, before *config.Config, archive *Archive, sta
 		steps = append(steps, "The backup has no alerts. On a new machine, their destinations begin with the next alert.")
 	}
 	return steps
+}
+
+// postponeBackup keeps a restored master from making a daily backup at once, and returns what its
+// operator must know.
+func postponeBackup(dir string, kind backup.Kind) []string {
+	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // nextSteps reports the problems
+	daily := cfg.DailyBackup
+	if !daily.IsUsed() || kind != backup.Master && kind != backup.Eligible {
+		return nil
+	}
+	when := "at " + daily.Time
+	if dailybackup.NoteRestore(dir) != nil {
+		when = "at once"
+	}
+	return []string{fmt.Sprintf("As the master, the node adds a daily backup to %s %s. If this is only a trial, remove the sections backup and bucket from %s.",
+		daily.Store.URL, when, layout.Settings)}
 }

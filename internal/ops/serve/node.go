@@ -18,10 +18,12 @@ import (
 	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/node"
+	"testudo/internal/node/dailybackup"
 	"testudo/internal/node/mounted"
 	"testudo/internal/node/preflight"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/doctor"
+	"testudo/internal/ops/recovery"
 	"testudo/internal/platform/garbage"
 	"testudo/internal/platform/handover"
 	"testudo/internal/platform/lifecycle"
@@ -175,6 +177,9 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 			return doctor.Glance(ctx, dir)
 		}
 		return doctor.Examine(ctx, dir)
+	}
+	o.BackUp = func(ctx context.Context, settings config.DailyBackup) (dailybackup.Saved, error) {
+		return recovery.SaveDaily(ctx, dir, settings)
 	}
 	r.mergeSetAside(process)
 	if r.Failure != nil {

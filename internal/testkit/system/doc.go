@@ -6,6 +6,7 @@
 //	helper_        what the subjects share
 //	agents_        enrolment, load balancers, draining
 //	api_           the HTTP API, and a compromised worker
+//	backup_        backups in a bucket or on a share
 //	badinput_      invalid requests, derived from the contract for every operation
 //	bench_, demo   the commands of the same names
 //	browser_       the page in Chromium; needs the build tag "browser"

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"path"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -74,6 +75,28 @@ func (a *API) installationID(c *dapi.Call, create bool) *string {
 		return nil
 	}
 	return &id
+}
+
+// InstallationID returns the UUID that the node in dir had as the master, or "". With create, it
+// makes one if there is none.
+func InstallationID(dir string, create bool) (string, error) {
+	root, err := home.Open(dir)
+	if err != nil {
+		return "", err
+	}
+	defer root.Close()
+	text, err := readFile(filepath.Join(dir, idFile), maxIDBytes)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", err
+	}
+	if id := strings.TrimSpace(string(text)); id != "" || !create {
+		return id, nil
+	}
+	if err := root.MkdirAll(path.Dir(idFile), 0o750); err != nil {
+		return "", err
+	}
+	id := uuid.NewString()
+	return id, atomicfile.Write(root, idFile, []byte(id), atomicfile.Options{Mode: 0o640, Sync: true})
 }
 
 // mastersID asks the master for its UUID with the caller's permissions. It returns nil if

@@ -41,9 +41,12 @@ var credentialSettings = strings.Fields(`mail.password_file mail.ca_file mail.oa
 	integration.body_file integration.ca_file syslog_output.ca_file syslog_output.certificate syslog_output.key
 	auth.ssl_agent_ca remote.tls_client_ca bucket.ca_file backup.ca_file`)
 
+// storeKeySettings name the files with a store's keys. Each node has its own, so that a worker's can
+// have fewer rights.
+var storeKeySettings = []string{"bucket.credentials_file", "backup.credentials_file"}
+
 // ownCredentialSettings name files that stay on their node, even if another setting names them too.
-var ownCredentialSettings = strings.Fields(`auth.ssl_manager_cert auth.ssl_manager_key remote.tls_certificate remote.tls_key
-	bucket.credentials_file backup.credentials_file`)
+var ownCredentialSettings = append(strings.Fields("auth.ssl_manager_cert auth.ssl_manager_key remote.tls_certificate remote.tls_key"), storeKeySettings...)
 
 // inHome returns a path relative to the home if it is inside the home, and otherwise only cleans
 // it.
@@ -214,7 +217,7 @@ func (h *home) share(file string, content []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	values := splice.ValuesOf(file, shared)
-	for _, setting := range credentialSettings {
+	for _, setting := range slices.Concat(credentialSettings, storeKeySettings) {
 		for _, name := range values[setting] {
 			if relative := h.inHome(name); filepath.IsAbs(name) && !filepath.IsAbs(relative) {
 				shared = bytes.ReplaceAll(shared, []byte(name), []byte(relative))

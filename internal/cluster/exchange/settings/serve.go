@@ -12,6 +12,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/grace"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -65,6 +66,7 @@ func (m *Master) publish(e *edition) {
 	}
 	files := maps.Clone(e.files)
 	files[config.ConfPath] = splice.WithoutHAProxy(files[config.ConfPath])
+	files.put(layout.Settings, splice.WithoutBackup(files[layout.Settings]))
 	plain, _ := pack(files, e) // no larger than e
 	m.offerMu.Lock()
 	defer m.offerMu.Unlock()

@@ -79,6 +79,9 @@ func canFollow(file string) bool {
 // Shared returns the shared form of files that an operator has written. It fails if one of them
 // can't be parsed, or can't follow the master.
 func (s Set) Shared() (_ Set, err error) {
+	if err := s.checkStoreKeys(); err != nil {
+		return nil, err
+	}
 	shared := maps.Clone(s)
 	for _, file := range s.paths() {
 		if !canFollow(file) {
@@ -91,6 +94,19 @@ func (s Set) Shared() (_ Set, err error) {
 		}
 	}
 	return shared, nil
+}
+
+// checkStoreKeys fails if s has the file of a store's keys.
+func (s Set) checkStoreKeys() error {
+	values := splice.ValuesOf(layout.Settings, s[layout.Settings])
+	for _, setting := range storeKeySettings {
+		for _, name := range values[setting] {
+			if file := "etc/" + path.Base(name); s[file] != nil {
+				return fmt.Errorf("%.200q has the keys of %s, which are each node's own; mount it in another directory, and name that path", file, setting)
+			}
+		}
+	}
+	return nil
 }
 
 // part returns the files of s that are inside ruleset/ if ruleset is true, and otherwise the files

@@ -1,0 +1,145 @@
+package backupcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"testudo/internal/cli/command"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/ops/recovery"
+	"testudo/internal/platform/objectstore"
+	"testudo/internal/platform/objectstore/storeconfig"
+	"testudo/internal/platform/screen"
+)
+
+// StoreFlags say how to reach an s3:// URL.
+type StoreFlags struct {
+	Endpoint        string `placeholder:"URL" help:"The server of an s3:// URL. Default: backup.endpoint or bucket.endpoint of the home, AWS_ENDPOINT_URL, or else AWS."`
+	Region          string `placeholder:"NAME" help:"The bucket's region, if the server doesn't tell it."`
+	CredentialsFile string `xor:"keys" placeholder:"FILE" help:"The bucket's keys. Default: backup.credentials_file, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment."`
+	CloudRole       bool   `xor:"keys" help:"Use the AWS role of this machine or pod instead of keys."`
+	CAFile          string `name:"ca-file" placeholder:"FILE" help:"The certificate of the authority that signs the server's."`
+}
+
+// check refuses a malformed URL, and flags that would have no effect on the archive.
+func (f StoreFlags) check(archive string) error {
+	if storeconfig.IsURL(archive) {
+		at, err := storeconfig.Parse(archive)
+		if err != nil || !at.IsDirectory() {
+			return err
+		}
+	}
+	if f != (StoreFlags{}) {
+		return errors.New("--endpoint, --region, --credentials-file, --cloud-role and --ca-file need a URL such as s3://backups/prod")
+	}
+	return nil
+}
+
+// config returns the store at url. The settings fill in what the flags leave out, but the keys of
+// the alerts' bucket are never used.
+func (f StoreFlags) config(url string, settings *config.Config) objectstore.Config {
+	c := settings.DailyBackup.Store
+	if c.URL == "" && c.Endpoint == "" && f.Endpoint == "" {
+		alerts := settings.Bucket.Store
+		c.Endpoint, c.Region, c.CAFile = alerts.Endpoint, cmp.Or(c.Region, alerts.Region), cmp.Or(c.CAFile, alerts.CAFile)
+	}
+	c.URL = url
+	c.Endpoint = cmp.Or(f.Endpoint, c.Endpoint)
+	c.Region = cmp.Or(f.Region, c.Region)
+	c.CAFile = cmp.Or(f.CAFile, c.CAFile)
+	if f.CredentialsFile != "" || f.CloudRole {
+		c.CredentialsFile, c.CloudRole = f.CredentialsFile, f.CloudRole
+	}
+	return c
+}
+
+// settingsOf returns the usable settings of a home, which may be damaged or missing.
+func settingsOf(dir string) *config.Config {
+	settings, _ := config.Load(config.LoadOptions{Home: dir})
+	return settings
+}
+
+// withRemedy says what to do about a store's error. It leaves other errors, and nil, alone.
+func withRemedy(err error) error {
+	e, ok := errors.AsType[*objectstore.Error](err)
+	switch {
+	case !ok:
+		return err
+	case errors.Is(err, objectstore.ErrExists):
+		return fmt.Errorf("%w; give another name", err)
+	case errors.Is(err, objectstore.ErrNotFound):
+		return fmt.Errorf("%w; --list shows the backups", err)
+	case e.Cause == objectstore.NoKeys:
+		return fmt.Errorf("%w. %s Name the file with --credentials-file", err, objectstore.Remedy(err))
+	}
+	return fmt.Errorf("%w. %s", err, objectstore.Remedy(err))
+}
+
+// upload adds the archive to the store at the URL.
+func (c *Backup) upload(e *command.Env, source *recovery.Source) (*recovery.Archive, error) {
+	settings := settingsOf(source.Dir)
+	store := c.config(c.File, settings)
+	if settings.Bucket.Holds(store) {
+		return nil, fmt.Errorf("%s lies inside bucket.url, so whoever may read alerts would get the node's secrets; use another bucket or prefix", c.File)
+	}
+	shelf, name, err := recovery.OpenShelf(store)
+	if err != nil {
+		return nil, err
+	}
+	defer shelf.Close()
+	archive, err := source.Upload(e.Ctx, shelf, name)
+	return archive, withRemedy(err)
+}
+
+func (c *Restore) openShelf() (_ *recovery.Shelf, name string, err error) {
+	return recovery.OpenShelf(c.config(c.File, settingsOf(home.LocateNew(c.Home))))
+}
+
+// list prints the backups at the URL.
+func (c *Restore) list(e *command.Env) error {
+	shelf, _, err := c.openShelf()
+	if err != nil {
+		return err
+	}
+	defer shelf.Close()
+	all, err := shelf.List(e.Ctx)
+	if err != nil {
+		return withRemedy(err)
+	}
+	var text strings.Builder
+	for _, stored := range all {
+		fmt.Fprintln(&text, stored)
+	}
+	return e.Report(c.JSON, all, text.String(), true)
+}
+
+// download copies the archive at the URL, or the newest below it, and makes c.File its URL.
+func (c *Restore) download(e *command.Env) (*os.File, error) {
+	shelf, name, err := c.openShelf()
+	if err != nil {
+		return nil, err
+	}
+	defer shelf.Close()
+	if name == "" {
+		newest, err := shelf.Newest(e.Ctx)
+		if err != nil {
+			return nil, withRemedy(err)
+		}
+		name, c.File = newest.Name, screen.Printable(newest.URL)
+		fmt.Fprintf(e.Err, "The newest backup is %s; --list shows the others.\n", c.File)
+	}
+	content, err := shelf.Open(e.Ctx, name)
+	if err != nil {
+		return nil, withRemedy(err)
+	}
+	defer content.Close()
+	if content.Size == 0 {
+		return nil, fmt.Errorf("%s is empty; --list shows the other backups", c.File)
+	}
+	f, err := command.CopyArchive(content, c.File, home.LocateNew(c.Home))
+	return f, withRemedy(err)
+}

@@ -1,0 +1,178 @@
+// Package dailybackup decides when the master backs itself up to a store, and reports how that goes
+// (docs/reference/backup.md#the-daily-backup). A standby checks that it could go on.
+package dailybackup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/objectstore"
+	"testudo/internal/platform/screen"
+	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
+)
+
+// TimeLimit ends a backup that hangs.
+const TimeLimit = 12 * time.Hour
+
+const (
+	settleTime = 2 * time.Second // a new master first serves its workers and its local socket
+	firstRetry = 5 * time.Second // doubles up to probeTime
+	probeTime  = 10 * time.Minute
+	clockTime  = time.Minute // between looks at the clock, which may jump
+	// restFactor times its own duration is the least pause after a failed backup, up to maxRest.
+	restFactor = 10
+	maxRest    = 6 * time.Hour
+)
+
+// Config holds the arguments of New.
+type Config struct {
+	Home     confine.Dir
+	Settings config.DailyBackup
+	Save     func(context.Context, config.DailyBackup) (Saved, error)
+	Log      *slog.Logger
+}
+
+// Keeper outlives the node's roles. Each role runs RunMaster or RunStandby.
+type Keeper struct {
+	home    confine.Dir
+	save    func(context.Context, config.DailyBackup) (Saved, error)
+	log     *slog.Logger
+	wake    chan struct{}
+	trouble logging.Recurring
+
+	mu       sync.Mutex
+	settings config.DailyBackup
+	record   record
+	isMaster bool
+	failures map[string]uint64 // by cause
+}
+
+// New returns a Keeper that knows this node's last backup.
+func New(c Config) *Keeper {
+	last, _ := recordFile.Load(c.Home) // without it, a backup is due
+	return &Keeper{home: c.Home, save: c.Save, log: c.Log, wake: make(chan struct{}, 1), settings: c.Settings, record: last, failures: map[string]uint64{}}
+}
+
+// Use applies reloaded settings, and retries a failure at once.
+func (k *Keeper) Use(settings config.DailyBackup) {
+	k.update(func() { k.settings = settings })
+	wakeup.Notify(k.wake)
+}
+
+func (k *Keeper) update(change func()) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	change()
+}
+
+func (k *Keeper) state() (config.DailyBackup, record) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.settings, k.record
+}
+
+// RunMaster makes the backups until ctx ends.
+func (k *Keeper) RunMaster(ctx context.Context, health *status.Board) error {
+	k.update(func() { k.isMaster = true })
+	defer k.update(func() { k.isMaster = false })
+	k.repeat(ctx, health, clockTime, func(settings config.DailyBackup, _ int) error {
+		err := k.backUpIfDue(ctx, settings)
+		if ctx.Err() == nil {
+			_, last := k.state()
+			health.Replace(conditions(last.in(settings), err))
+		}
+		return err
+	})
+	return nil
+}
+
+// RunStandby probes the store until ctx ends, while the node can become the master.
+func (k *Keeper) RunStandby(ctx context.Context, health *status.Board, isEligible func() bool) error {
+	k.repeat(ctx, health, probeTime, func(settings config.DailyBackup, failures int) (err error) {
+		if isEligible() {
+			err = probe(ctx, settings.Store)
+		}
+		cause := objectstore.CauseOf(err)
+		mayPass := failures < 5 && (cause == objectstore.Unreachable || cause == objectstore.Throttled)
+		if err == nil {
+			health.ClearOwn()
+		} else if !mayPass && ctx.Err() == nil {
+			health.Raise(condUnprepared, "After a failover, this node couldn't make the daily backup: "+err.Error()+".", objectstore.Remedy(err))
+		}
+		return err
+	})
+	return nil
+}
+
+// repeat runs a round at an interval while the settings name a store, and backs off after errors.
+// The round gets the number of the failures directly before it.
+func (k *Keeper) repeat(ctx context.Context, health *status.Board, interval time.Duration, round func(config.DailyBackup, int) error) {
+	defer health.ClearOwn()
+	wakeup.WaitUntil(ctx, nil, time.After(settleTime))
+	for failures := 0; ctx.Err() == nil; {
+		wakeup.Clear(k.wake)
+		settings, _ := k.state()
+		if !settings.IsUsed() {
+			health.ClearOwn()
+			wakeup.Wait(ctx, k.wake)
+			continue
+		}
+		began, pause := time.Now(), interval
+		if round(settings, failures) == nil {
+			failures = 0
+		} else {
+			backoff := min(firstRetry<<min(failures, 10), probeTime)
+			pause = max(backoff, min(restFactor*time.Since(began), maxRest))
+			failures++
+		}
+		wakeup.WaitUntil(ctx, k.wake, time.After(pause))
+	}
+}
+
+func (k *Keeper) backUpIfDue(ctx context.Context, settings config.DailyBackup) error {
+	if _, last := k.state(); !last.isDue(settings, time.Now()) {
+		return nil
+	}
+	limited, cancel := context.WithTimeout(ctx, TimeLimit)
+	defer cancel()
+	saved, err := k.save(limited, settings)
+	if err == nil {
+		k.remember(record{Store: storeOf(settings), Last: saved})
+		return nil
+	}
+	if ctx.Err() != nil {
+		return err
+	}
+	if errors.Is(limited.Err(), context.DeadlineExceeded) {
+		err = fmt.Errorf("it hasn't finished in %.0f hours", TimeLimit.Hours())
+	}
+	k.update(func() { k.failures[string(objectstore.CauseOf(err))]++ })
+	k.trouble.Fail(k.log, slog.LevelError, "The daily backup has failed, and will be retried. "+remedyFor(err), slog.Any("error", err))
+	return err
+}
+
+func (k *Keeper) remember(r record) {
+	k.update(func() { k.record = r })
+	k.trouble.Recovered(k.log, "The daily backup works again.")
+	k.log.Info(fmt.Sprintf("Wrote and verified the daily backup %s (%s).", r.Last.URL, screen.Size(r.Last.Bytes)))
+	if err := r.save(k.home); err != nil {
+		k.log.Warn("Can't record the daily backup, so a restart will repeat it.", "error", err)
+	}
+}
+
+func probe(ctx context.Context, c objectstore.Config) error {
+	store, err := objectstore.Open(c)
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	return objectstore.Probe(ctx, store, "testudo-probe")
+}

@@ -1,0 +1,66 @@
+package dailybackup
+
+import (
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/statefile"
+)
+
+// Saved describes a backup in a store.
+type Saved struct {
+	URL        string    `json:"url"`
+	Made       time.Time `json:"made"`
+	Bytes      int64     `json:"bytes"`
+	Unreadable []string  `json:"unreadable,omitempty"` // the first files of the home that it lacks
+}
+
+// record keeps a restart from making another backup. It isn't replicated: a new master makes one at
+// once, and so shows that it can.
+type record struct {
+	Version  int       `json:"version"`
+	Store    string    `json:"store,omitempty"` // that has Last
+	Last     Saved     `json:"last,omitzero"`
+	Restored time.Time `json:"restored,omitzero"`
+}
+
+var recordFile = statefile.File[record]{Name: layout.DailyBackup, Mode: 0o640, Version: 1}
+
+func (r record) save(dir confine.Dir) error {
+	r.Version = recordFile.Version
+	return recordFile.Save(dir, r)
+}
+
+func storeOf(settings config.DailyBackup) string {
+	return settings.Store.URL + " " + settings.Store.Endpoint
+}
+
+// in returns the last backup if it is in the settings' store, and otherwise the zero value.
+func (r record) in(settings config.DailyBackup) Saved {
+	if r.Store != storeOf(settings) {
+		return Saved{}
+	}
+	return r.Last
+}
+
+// isDue ignores times in the future, which come from a clock that was wrong.
+func (r record) isDue(settings config.DailyBackup, now time.Time) bool {
+	isCurrent := func(t time.Time) bool { return !t.Before(settings.LastDue(now)) && t.Before(now.Add(time.Hour)) }
+	return !isCurrent(r.in(settings).Made) && !isCurrent(r.Restored)
+}
+
+// NoteRestore makes the stopped node in dir wait for the time of the next backup. Otherwise an old
+// state, or a trial on another machine, would become the newest backup at once.
+func NoteRestore(dir string) error {
+	root, err := home.Open(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	r, _ := recordFile.Load(root) // a new disk has none
+	r.Restored = time.Now()
+	return r.save(home.ForNode(root))
+}

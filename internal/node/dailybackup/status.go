@@ -1,0 +1,88 @@
+package dailybackup
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/platform/objectstore"
+	"testudo/internal/platform/screen"
+	"testudo/internal/platform/status"
+)
+
+// condFailing means that the daily backup is due, and the master can't make it
+// (docs/reference/backup.md#the-daily-backup).
+var condFailing = status.Declaration{Name: "backup-failing", Severity: status.Warning, Title: "The daily backup fails", Shared: true}
+
+// condIncomplete means that the last daily backup lacks files that the node's account can't read.
+var condIncomplete = status.Declaration{Name: "backup-incomplete", Severity: status.Warning, Title: "The daily backup lacks files"}
+
+// condUnprepared means that a standby lacks the keys for the daily backup, or can't reach its store.
+var condUnprepared = status.Declaration{
+	Name:      "backup-unprepared",
+	Severity:  status.Warning,
+	Title:     "A standby couldn't make the daily backup",
+	CoveredBy: []string{"backup-failing"},
+}
+
+const timeForm = "2006-01-02 15:04 MST"
+
+// conditions returns a master's problems. err is that of the latest round.
+func conditions(last Saved, err error) (list status.Conditions) {
+	if err != nil {
+		before := "this node has made none there yet"
+		if last.URL != "" {
+			before = "this node's last one is from " + last.Made.Local().Format(timeForm)
+		}
+		list = append(list, condFailing.With(fmt.Sprintf("The daily backup fails, and %s: %s.", before, screen.Printable(err.Error())), remedyFor(err)))
+	}
+	if len(last.Unreadable) > 0 {
+		list = append(list, condIncomplete.With(
+			fmt.Sprintf("The last daily backup lacks the files that the node can't read, such as %.300s.", screen.Printable(strings.Join(last.Unreadable, ", "))),
+			"Let the node's group read them, or move them out of the home. This warning ends with the next backup."))
+	}
+	return list
+}
+
+func remedyFor(err error) string {
+	if _, isStores := errors.AsType[*objectstore.Error](err); isStores {
+		return objectstore.Remedy(err)
+	}
+	return "Remove the cause; 'testudo reload' then retries at once."
+}
+
+// Status is the key "backup" of /status.
+type Status struct {
+	URL      string            `json:"url"`
+	Time     string            `json:"time"`
+	Last     Saved             `json:"last,omitzero"` // of this node
+	Failures map[string]uint64 `json:"failures"`      // by cause
+}
+
+// Status returns nil unless the node is a master with a daily backup.
+func (k *Keeper) Status() *Status {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if !k.isMaster || !k.settings.IsUsed() {
+		return nil
+	}
+	return &Status{URL: k.settings.Store.URL, Time: k.settings.Time, Last: k.record.in(k.settings), Failures: maps.Clone(k.failures)}
+}
+
+// Measure implements status.Measurer.
+func (s *Status) Measure(m status.Samples) {
+	m.Gauge("daily_backup_timestamp_seconds", "When this master made its last daily backup; 0 before the first.", float64(max(s.Last.Made.Unix(), 0)))
+	m.Gauge("daily_backup_bytes", "Size of this master's last daily backup.", float64(s.Last.Bytes))
+	m.Counters("daily_backup_failures_total", "Failed attempts at the daily backup, by cause.", "cause", s.Failures)
+}
+
+// Explain implements why.Explainer.
+func (s *Status) Explain() why.Finding {
+	text := "This master hasn't made a daily backup yet; its time is " + s.Time + "."
+	if s.Last.URL != "" {
+		text = fmt.Sprintf("The last daily backup is from %s, and has %s.", s.Last.Made.Local().Format(timeForm), screen.Size(s.Last.Bytes))
+	}
+	return why.Finding{Severity: why.Note, Text: text}
+}

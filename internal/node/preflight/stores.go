@@ -1,0 +1,53 @@
+package preflight
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node/failover"
+	"testudo/internal/platform/objectstore"
+)
+
+// stores checks the files for the bucket and for the daily backup. It sends no request.
+func (c *check) stores() {
+	alerts, backups := c.cfg.Bucket.Store, c.cfg.DailyBackup.Store
+	if c.cfg.Bucket.IsUsed() {
+		c.store("bucket", alerts, "no alerts are uploaded")
+	}
+	_, isListed := c.cfg.OwnMasterEntry()
+	mayLead := isListed || c.cfg.Cluster.Role == config.Master || failover.JoinedAddress(c.cfg) != ""
+	if !c.cfg.DailyBackup.IsUsed() || !mayLead {
+		return
+	}
+	c.store("backup", backups, "this node can't make the daily backup")
+
+	forAlerts, _ := objectstore.AccessKey(alerts) // reported above
+	forBackups, _ := objectstore.AccessKey(backups)
+	isOneFile := backups.CredentialsFile != "" && backups.CredentialsFile == alerts.CredentialsFile // config.Load reports that
+	if forBackups != "" && forBackups == forAlerts && !isOneFile {
+		c.add(config.SeverityWarning, "backup.credentials_file", layout.Settings,
+			"backups and alerts use the same access key, so a worker with that key can read the cluster's secrets; give backups their own keys")
+	}
+}
+
+func (c *check) store(section string, store objectstore.Config, effect string) {
+	if err := objectstore.CheckFiles(store); err != nil && !c.mayHaveKeys(store, err) {
+		c.add(config.SeverityWarning, section+".url", layout.Settings, effect+": "+err.Error()+". "+objectstore.Remedy(err))
+	}
+	file, setting := store.CredentialsFile, section+".credentials_file"
+	if info, err := os.Stat(file); err == nil && info.Mode()&0o004 != 0 {
+		c.add(config.SeverityWarning, setting, layout.Settings, "the mode of "+file+" lets everyone read it; give it the node's group and mode 0640")
+	}
+	holdsFile := func(dir string) bool { return strings.HasPrefix(file, c.cfg.Abs(dir)+"/") }
+	if slices.ContainsFunc([]string{layout.SharedDir, layout.RulesDir, layout.DecodersDir, layout.ListsDir, "ruleset"}, holdsFile) {
+		c.add(config.SeverityWarning, setting, layout.Settings, file+" is in a directory that other nodes get; move it to etc/, and replace the keys")
+	}
+}
+
+// mayHaveKeys reports whether the running node may have the missing keys in its own environment.
+func (c *check) mayHaveKeys(store objectstore.Config, err error) bool {
+	return c.running && store.CredentialsFile == "" && objectstore.CauseOf(err) == objectstore.NoKeys
+}

@@ -1,0 +1,96 @@
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/ops/backup"
+	"testudo/internal/platform/lazyregexp"
+	"testudo/internal/platform/objectstore"
+	"testudo/internal/platform/screen"
+)
+
+const (
+	storedTime  = "20060102-150405"
+	standbyRole = "standby"
+	maxStored   = 100_000
+)
+
+// storedForm also matches the default name of a backup in a file, which has no role.
+var storedForm = lazyregexp.New(`^testudo-(.+?)(?:-(master-[0-9a-f]{8}|standby|worker|witness))?-(\d{8}-\d{6})\.tar\.gz$`)
+
+// Stored is a backup on a shelf, as its name describes it.
+type Stored struct {
+	Name  string    `json:"-"`
+	URL   string    `json:"url"`
+	Node  string    `json:"node"`
+	Made  time.Time `json:"made"`
+	Bytes int64     `json:"bytes"`
+
+	role string // a master's includes its cluster's mark
+}
+
+// List returns the backups that have a default name, the oldest first. It fails if there are none.
+func (s *Shelf) List(ctx context.Context) (all []Stored, _ error) {
+	for e, err := range s.store.List(ctx, objectstore.Query{Prefix: "testudo-", Folders: true, Limit: maxStored}) {
+		if err != nil {
+			return nil, err
+		}
+		parts := storedForm.FindStringSubmatch(e.Name)
+		if parts == nil {
+			continue
+		}
+		node, role, zone := parts[1], parts[2], time.UTC
+		if role == "" {
+			zone = time.Local
+		}
+		if made, err := time.ParseInLocation(storedTime, parts[3], zone); err == nil {
+			all = append(all, Stored{Name: e.Name, URL: s.URL(e.Name), Node: node, Made: made, Bytes: e.Size, role: role})
+		}
+	}
+	if len(all) == 0 {
+		return nil, fmt.Errorf("%s has no backup with a default name; correct the URL, or give that of an archive", s.at)
+	}
+	slices.SortStableFunc(all, func(a, b Stored) int { return a.Made.Compare(b.Made) })
+	return all, nil
+}
+
+// Newest returns the latest backup, and prefers those that have a master's state. It fails if they
+// come from several clusters: after the loss of all disks, the latest is that of an empty one.
+func (s *Shelf) Newest(ctx context.Context) (Stored, error) {
+	all, err := s.List(ctx)
+	if err != nil {
+		return Stored{}, err
+	}
+	if masters := slices.DeleteFunc(slices.Clone(all), Stored.lacksMaster); len(masters) > 0 {
+		all = masters
+	}
+	latest := map[string]string{} // by origin
+	for _, b := range all {
+		summary := fmt.Sprintf("%s (%s)", screen.Printable(b.URL), screen.Size(b.Bytes))
+		switch {
+		case strings.HasPrefix(b.role, "master-"):
+			latest[b.role] = summary
+		case b.role != standbyRole:
+			latest[b.Node] = summary
+		}
+	}
+	if len(latest) > 1 {
+		return Stored{}, fmt.Errorf("%s has backups of %d clusters or nodes, and a later one may be empty; give the URL of one. The newest of each: %s",
+			s.at, len(latest), strings.Join(slices.Sorted(maps.Values(latest)), ", "))
+	}
+	return all[len(all)-1], nil
+}
+
+func (b Stored) lacksMaster() bool {
+	return b.role == string(backup.Worker) || b.role == string(backup.Witness)
+}
+
+// String returns a line of a list.
+func (b Stored) String() string {
+	return fmt.Sprintf("%s  %9s  %s", b.Made.Local().Format(time.DateTime), screen.Size(b.Bytes), screen.Printable(b.URL))
+}

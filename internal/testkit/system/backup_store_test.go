@@ -1,0 +1,173 @@
+package system
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/mocks3"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
+	"testudo/internal/testkit/shortdir"
+	"testudo/internal/testkit/storetest"
+)
+
+// wantOutput runs testudo, and checks whether it succeeds and that it prints a text.
+func wantOutput(t *testing.T, succeeds bool, text string, args ...string) {
+	t.Helper()
+	out, err := program(t, args...).CombinedOutput()
+	if (err == nil) != succeeds || !strings.Contains(string(out), text) {
+		t.Fatalf("%v: got %v, want %q in:\n%s", args, err, text, out)
+	}
+}
+
+// awaitInStatus waits until a node's /status has a text, or no longer has it.
+func awaitInStatus(t *testing.T, n *fleet.Node, text string, want bool) {
+	t.Helper()
+	check.Within(t, time.Minute, func() string {
+		body, err := n.Get(t.Context(), "/status")
+		if err == nil && strings.Contains(string(body), text) == want {
+			return ""
+		}
+		return fmt.Sprintf("it isn't %v that the status of %s has %q (%v); its log ends:\n%s", want, n.Name, text, err, tail(n, 12))
+	})
+}
+
+func TestDailyBackup_GoesOnAfterAFailover(t *testing.T) {
+	t.Parallel()
+	const url, keysFile = "s3://testudo/vault", "etc/backup.keys"
+	server := storetest.Mock(t)
+	keys := server.Grant(mocks3.Policy{AddOnly: true, Prefix: "vault/"})
+	f := startCluster(t, fleet.Options{Workers: 2, Masters: 2, Join: true, BeforeJoin: func(n *fleet.Node) error {
+		long.SampleRuleset(t, n.Home)
+		return nil
+	}})
+	master, standby, worker := f.Master(), f.Workers()[0], f.Nodes()[2]
+	mustRun(t, master, "groups", "add", "saved")
+
+	server.Set(mocks3.Faults{ClockSkew: time.Hour})
+	put(t, master, keysFile, keys.File())
+	put(t, master, layout.Settings, readFile(master, layout.Settings)+fmt.Sprintf("backup: {url: %q, endpoint: %q, credentials_file: %q, time: %q}\n",
+		url, server.Endpoint(), filepath.Join(master.Home, keysFile), time.Now().Add(12*time.Hour).Format("15:04")))
+	awaitInStatus(t, master, "60 minutes behind", true)
+	awaitInStatus(t, standby, "backup-unprepared", true)
+	awaitText(t, []*fleet.Node{worker}, layout.Settings, "Only nodes that can be the master")
+	if strings.Contains(readFile(worker, layout.Settings), url) || readFile(worker, keysFile)+readFile(standby, keysFile) != "" {
+		t.Error("the backup's URL or keys have spread")
+	}
+
+	server.Set(mocks3.Faults{})
+	put(t, standby, keysFile, keys.File())
+	mustRun(t, master, "reload")
+	mustRun(t, standby, "reload")
+	awaitInStatus(t, master, url+"/testudo-"+master.Name, true)
+	awaitInStatus(t, master, "backup-failing", false)
+	awaitInStatus(t, standby, "backup-unprepared", false)
+
+	mustRun(t, master, "ctl", "masters", "transfer", standby.Name)
+	awaitInStatus(t, standby, url+"/testudo-"+standby.Name, true)
+	if len(server.Objects()) != 2 || metricOf(t.Context(), standby, "testudo_daily_backup_bytes") <= 0 {
+		t.Errorf("got %d backups, want one of each master, and a metric", len(server.Objects()))
+	}
+
+	mustRun(t, standby, "groups", "add", "later")
+	reader := "--credentials-file=" + server.Config("").CredentialsFile
+	wantOutput(t, false, "s3:ListBucket", "restore", url, "--check", "--home", standby.Home)
+	wantOutput(t, true, "Took the cluster back to "+url+"/testudo-"+standby.Name, "restore", url, reader, "--cluster", "--yes", "--home", standby.Home)
+	check.Eventually(t, "the groups have gone back", func() bool {
+		return readFile(worker, "etc/shared/saved/agent.conf") != "" && readFile(standby, "etc/shared/later/agent.conf") == ""
+	})
+	fresh := shortdir.New(t)
+	wantOutput(t, true, "If this is only a trial", "restore", url, reader, "--endpoint", server.Endpoint(), "--yes", "--home", fresh)
+	for _, n := range f.Nodes() {
+		if strings.Contains(logText(n), keys.Secret) {
+			t.Errorf("%s has logged the secret key", n.Name)
+		}
+	}
+}
+
+func TestBackup_ToADirectory(t *testing.T) {
+	t.Parallel()
+	backUpAndRestore(t, "file://"+t.TempDir())
+}
+
+func TestBackup_WithLostAnswers(t *testing.T) {
+	t.Parallel()
+	server := storetest.Mock(t)
+	server.Set(mocks3.Faults{DropAnswers: 1})
+	c := server.Config("vault")
+	backUpAndRestore(t, c.URL, "--endpoint", c.Endpoint, "--credentials-file", c.CredentialsFile)
+}
+
+func TestBackup_ToSeaweedFS(t *testing.T) {
+	t.Parallel()
+	c := storetest.SeaweedFS(t).Config("vault")
+	backUpAndRestore(t, c.URL, "--endpoint", c.Endpoint, "--credentials-file", c.CredentialsFile)
+}
+
+// backUpAndRestore runs the commands on stopped nodes, with the flags for the store at url.
+func backUpAndRestore(t *testing.T, url string, flags ...string) {
+	want := func(succeeds bool, text string, args ...string) {
+		t.Helper()
+		wantOutput(t, succeeds, text, append(args, flags...)...)
+	}
+	f, fresh := newCluster(t, fleet.Options{Workers: 1}), shortdir.New(t)
+	master := f.Master()
+	put(t, master, "etc/lists/saved", "a:b\n")
+	want(false, "has no backup", "restore", url, "--home", fresh)
+	want(true, url+"/testudo-master-master-", "backup", url, "--home", master.Home)
+	want(true, url+"/testudo-worker1-worker-", "backup", url+"/", "--home", f.Workers()[0].Home)
+	want(true, "The newest backup is "+url+"/testudo-master-", "restore", url, "--yes", "--home", fresh)
+	if text, err := os.ReadFile(filepath.Join(fresh, "etc/lists/saved")); string(text) != "a:b\n" {
+		t.Errorf("restored %q, %v", text, err)
+	}
+
+	want(true, "Wrote and verified", "backup", url+"/named.tar.gz", "--home", fresh)
+	want(false, "exists already", "backup", url+"/named.tar.gz", "--home", fresh)
+	want(true, "is intact", "restore", url+"/named.tar.gz", "--check", "--home", fresh)
+
+	// A backup that fails midway leaves nothing, and a new cluster's doesn't pass for the newest.
+	put(t, master, layout.GlobalDB, strings.Repeat("damaged", 1000))
+	want(false, "is damaged", "backup", url+"/failed.tar.gz", "--home", master.Home)
+	want(false, "no such object", "restore", url+"/failed.tar.gz", "--home", fresh)
+	empty := newCluster(t, fleet.Options{}).Master()
+	want(true, "Wrote and verified", "backup", url, "--home", empty.Home)
+	want(false, "has backups of 2 clusters", "restore", url, "--yes", "--home", fresh)
+	var listed []struct{ Node string }
+	check.Must(t, json.Unmarshal([]byte(mustRun(t, empty, append([]string{"restore", url, "--list", "--json"}, flags...)...)), &listed))
+	if len(listed) != 3 {
+		t.Errorf("listed %v", listed)
+	}
+}
+
+// No node starts here, and no request is sent.
+func TestBackup_KeepsItsSecretsFromWorkers(t *testing.T) {
+	t.Parallel()
+	n := newCluster(t, fleet.Options{}).Master()
+	const server = `endpoint: "http://127.0.0.1:1"`
+	base := readFile(n, layout.Settings) + "bucket: {url: s3://all/prod, credentials_file: etc/a.keys, " + server + "}\n"
+	for _, file := range []string{"etc/a.keys", "etc/b.keys", "etc/lists/c.keys"} {
+		put(t, n, file, "id:secret")
+	}
+	for _, test := range []struct {
+		section, want string
+		starts        bool
+	}{
+		{"url: s3://all/prod/backups", "lies inside bucket.url", false},
+		{"url: s3://id:secret@vault", "must not contain keys", false},
+		{"url: s3://all/production, credentials_file: etc/a.keys", "is also that of the alerts' bucket", true},
+		{"url: s3://vault, credentials_file: etc/b.keys", "use the same access key", true},
+		{"url: s3://vault, credentials_file: etc/lists/c.keys", "a directory that other nodes get", true},
+		{"url: s3://vault, credentials_file: etc/none", "can't make the daily backup", true},
+	} {
+		put(t, n, layout.Settings, base+"backup: {"+test.section+", "+server+"}\n")
+		wantOutput(t, test.starts, test.want, "node", "-t", "--home", n.Home)
+	}
+	wantOutput(t, false, "lies inside bucket.url", "backup", "s3://all/prod", "--home", n.Home)
+}
