@@ -27,6 +27,11 @@ func wantOutput(t *testing.T, succeeds bool, text string, args ...string) {
 	}
 }
 
+func isInHome(n *fleet.Node, path string) bool {
+	_, err := os.Stat(filepath.Join(n.Home, path))
+	return err == nil
+}
+
 // awaitInStatus waits until a node's /status has a text, or no longer has it.
 func awaitInStatus(t *testing.T, n *fleet.Node, text string, want bool) {
 	t.Helper()
@@ -58,7 +63,7 @@ func TestDailyBackup_GoesOnAfterAFailover(t *testing.T) {
 	awaitInStatus(t, master, "60 minutes behind", true)
 	awaitInStatus(t, standby, "backup-unprepared", true)
 	awaitText(t, []*fleet.Node{worker}, layout.Settings, "Only nodes that can be the master")
-	if strings.Contains(readFile(worker, layout.Settings), url) || readFile(worker, keysFile)+readFile(standby, keysFile) != "" {
+	if strings.Contains(readFile(worker, layout.Settings), url) || isInHome(worker, keysFile) || isInHome(standby, keysFile) {
 		t.Error("the backup's URL or keys have spread")
 	}
 
@@ -81,7 +86,7 @@ func TestDailyBackup_GoesOnAfterAFailover(t *testing.T) {
 	wantOutput(t, false, "s3:ListBucket", "restore", url, "--check", "--home", standby.Home)
 	wantOutput(t, true, "Took the cluster back to "+url+"/testudo-"+standby.Name, "restore", url, reader, "--cluster", "--yes", "--home", standby.Home)
 	check.Eventually(t, "the groups have gone back", func() bool {
-		return readFile(worker, "etc/shared/saved/agent.conf") != "" && readFile(standby, "etc/shared/later/agent.conf") == ""
+		return isInHome(standby, "etc/shared/saved/agent.conf") && !isInHome(standby, "etc/shared/later/agent.conf")
 	})
 	fresh := shortdir.New(t)
 	wantOutput(t, true, "If this is only a trial", "restore", url, reader, "--endpoint", server.Endpoint(), "--yes", "--home", fresh)
