@@ -11,7 +11,7 @@ import (
 // much as the analysis of dozens of events, so a busy node lets events gather.
 
 const (
-	// The workers are woken once per wakeInterval on average, and an event waits at most that
+	// The workers are woken at most once per wakeInterval on average, and an event waits at most that
 	// long. After a quiet time, spareWakeUps may follow each other at once.
 	wakeInterval = 35 * time.Millisecond
 	spareWakeUps = 10
@@ -60,16 +60,19 @@ func (s *Spool) announce(q *queue, size int, now int64) {
 	if q.waiting > 1 || w.isArmed {
 		return
 	}
-	delay := min(max(time.Duration(w.due-now), -spareWakeUps*wakeInterval), wakeInterval)
-	w.due = now + int64(delay+wakeInterval)
-	w.isArmed = delay > 0
+	early := max(time.Duration(w.due-now), -spareWakeUps*wakeInterval)
+	w.isArmed = early > 0
+	if w.isArmed { // the event has to wait anyway, so let it gather as many others as it may
+		early = wakeInterval
+	}
+	w.due = now + int64(early+wakeInterval)
 	switch {
 	case !w.isArmed:
 		q.wake()
 	case w.timer == nil:
-		w.timer = time.AfterFunc(delay, s.endGathering)
+		w.timer = time.AfterFunc(wakeInterval, s.endGathering)
 	default:
-		w.timer.Reset(delay)
+		w.timer.Reset(wakeInterval)
 	}
 }
 

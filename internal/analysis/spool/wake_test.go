@@ -16,6 +16,7 @@ func TestArrived_BoundsWakeUpsAndDelay(t *testing.T) {
 	}{
 		{"quiet", "a 1", wakeInterval, 0, events},
 		{"busy", "a 1", wakeInterval / 20, wakeInterval, events/20 + spareWakeUps + 1},
+		{"moderate", "a 1", wakeInterval * 9 / 10, wakeInterval, events * 6 / 10},
 		{"enough work", "a " + strings.Repeat("x", enoughWork/2), wakeInterval / 20, wakeInterval / 20, events},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -28,7 +29,11 @@ func TestArrived_BoundsWakeUpsAndDelay(t *testing.T) {
 					wakeUps++
 					r.Take(0, events, &b)
 					for _, e := range b.Events {
-						if delay := time.Since(time.Unix(0, e.Received)); delay > tc.maxDelay {
+						limit := tc.maxDelay
+						if taken == events-1 { // no further event can make it enough work
+							limit = wakeInterval
+						}
+						if delay := time.Since(time.Unix(0, e.Received)); delay > limit {
 							t.Errorf("an event has waited for %v", delay)
 						}
 						taken++
