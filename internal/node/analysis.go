@@ -75,7 +75,7 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 		Database: db.queries, Labels: newLabels(b, cfg, db), Techniques: reloads, Extra: mitre.Paths(cfg.Home),
 		Modules: modules.Worker, BeforeDiff: env.WaitMemory, Responses: s.addResponses(b, db, sender, roles, log),
 		Watch: rules.Watch, Replacing: func() bool { return files.tree.IsApplying() || files.settings.IsReplacing() }, Held: files.settings.CheckLoss, ConfFile: cfg.ConfFile,
-		Reload: reloads.read, Loaded: reloads.prepare, MemoryBytes: correlationBytes(cfg),
+		Reload: reloads.read, Loaded: reloads.prepare, MemoryBytes: correlationBytes(cfg), Notifier: b.notifier,
 		SpoolBytes: int64(cfg.Testudo.Spool.Bytes), Stalled: stalled, StartsPaused: b.isWorker() && !b.isAlone(),
 		SizeLimit: b.sizeLimit, Index: b.alertIndex, Logins: logins, EventTime: cfg.Testudo.Correlation.EventTime,
 	}

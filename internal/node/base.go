@@ -19,6 +19,7 @@ import (
 	"testudo/internal/node/services"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/pace"
 	"testudo/internal/platform/proxy"
@@ -33,6 +34,7 @@ type base struct {
 	plan     services.Plan
 	cfg      *config.Config // from plan.Config(); may mark more services as external than options.Config does
 	home     confine.Dir
+	notifier *filewatch.Notifier // nil if files are only polled
 	keys     *keytable.Table
 	holders  *keystore.Holders
 	identity *identity.Holder

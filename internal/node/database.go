@@ -171,7 +171,7 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 		Path: b.path(layout.GlobalDB), Master: b.isMaster.Load(), Node: cfg.Cluster.NodeName, Release: b.releases.stored,
 		AllowWrites: set.SQLWrites, QueryTime: set.QueryTime,
 		Backups: agentdb.BackupOptions{Off: !cfg.Backup.Enabled, Interval: cfg.Backup.Interval, MaxFiles: cfg.Backup.MaxFiles},
-		Log:     b.taskLog("Database"), Metrics: b.metrics, Health: b.health,
+		Log:     b.taskLog("Database"), Metrics: b.metrics, Health: b.health, Notifier: b.notifier,
 	})
 	if errors.Is(err, agentdb.ErrInUse) {
 		return err // the error already tells the operator what to do

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/roster"
+	"testudo/internal/platform/filewatch"
 )
 
 // files holds the home's synchronised files, and the database of their states on each node.
@@ -38,7 +39,9 @@ func newFiles(ctx context.Context, b *base) (s *files, err error) {
 	if b.identity, err = identity.Open(b.cfg.Home); err != nil {
 		return s, err
 	}
+	s.openNotifier(b)
 	b.keys = keytable.Open(keytable.File{Home: b.home, NoSync: true})
+	b.keys.Notifier = b.notifier
 	s.run("table of keys", b.keys.Run)
 	var unreadable error
 	if b.holders, unreadable = keystore.OpenHolders(b.home, b.keys); unreadable != nil {
@@ -67,10 +70,23 @@ func newFiles(ctx context.Context, b *base) (s *files, err error) {
 	if err := groups.CleanRemoved(b.home); err != nil { // not fatal: leftover files only waste space
 		b.log.Warn("Can't delete the files of removed groups; remove etc/.testudo-removed-* by hand.", slog.Any("error", err))
 	}
-	if s.states, err = filestate.Open(ctx, b.path(layout.ClusterDB), b.log, filestate.WithHealth(b.health)); err != nil {
+	if s.states, err = filestate.Open(ctx, b.path(layout.ClusterDB), b.log, filestate.WithHealth(b.health), filestate.WithNotifier(b.notifier)); err != nil {
 		return s, fmt.Errorf("open file states: %w", err)
 	}
 	s.onClose(quietly(s.states))
 	s.roster = roster.Roster{Self: b.cfg.Cluster.NodeName, Dir: b.cfg.Home, Home: b.home, States: s.states, Log: b.log}
 	return s, nil
+}
+
+// openNotifier sets b.notifier, if the node may and can watch files.
+func (s *files) openNotifier(b *base) {
+	if !b.cfg.Testudo.Integrity.Watch {
+		return
+	}
+	var err error
+	if b.notifier, err = filewatch.Open(); err != nil {
+		b.log.Info("Can't watch files, so the node polls them, which takes more processor time. Raise fs.inotify.max_user_instances.", "error", err)
+		return
+	}
+	s.onClose(quietly(b.notifier))
 }

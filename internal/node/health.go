@@ -19,7 +19,7 @@ func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() str
 	s := new(service)
 	b.checks = checkup.New(checkup.Config{
 		Settings: b.withCurrentKey, Unread: func() []string { return b.restarts.State().Unread },
-		WhyNotReady: whyNotReady, Obstacles: preflight.Obstacles, Identity: b.identity, Health: b.health,
+		WhyNotReady: whyNotReady, Obstacles: preflight.Obstacles, Identity: b.identity, Notifier: b.notifier, Health: b.health,
 	})
 	s.show(snapshotOf("", func() report.Exposure { return report.Exposure{Settings: b.current()} }))
 	s.show(snapshotOf("", b.checks.Forecast))

@@ -64,7 +64,7 @@ func newLocalLogs(b *base, to *analysis) *service {
 		build: func(s *service, cfg *config.Config, health *status.Board) {
 			options := localfile.Options{
 				Home: b.home, Files: &cfg.LocalFiles, Submit: to.events.Submit, Previous: collector,
-				Log: b.taskLog("Local logs"), Health: health, Metrics: b.metrics,
+				Log: b.taskLog("Local logs"), Health: health, Metrics: b.metrics, Notifier: b.notifier,
 			}
 			if to.analyser != nil {
 				options.Spool = to.analyser.Spool()

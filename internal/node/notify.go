@@ -114,7 +114,7 @@ func (s *notifications) use(cfg *config.Config) error {
 	warnOfUnusable(b.health, notificationsUnusable, "A destination of alerts isn't in use", unusable)
 	isFallback := cfg == b.cfg && b.options.StartFailure != nil // the last good settings may lack newer destinations
 	options := forward.Options{
-		Home: b.home, MaxAge: cfg.Testudo.Notifications.MaxAge, Log: log, Health: b.health,
+		Home: b.home, MaxAge: cfg.Testudo.Notifications.MaxAge, Log: log, Health: b.health, Notifier: b.notifier,
 		HasUnusable: len(unusable) > 0 || isFallback,
 	}
 	if err := s.pool.Use(options, all); err != nil {

@@ -39,6 +39,7 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 	})
 	s.onClose(s.alerts.Close)
 	s.shelf = holdings.NewShelf(b.cfg.Home, b.cfg.Cluster.NodeName, func() int { return grace.DaysInForce(b.current(), false) })
+	s.shelf.UseNotifier(b.notifier)
 	if analyses {
 		s.shelf.Spool = func() (time.Duration, time.Time) { return analysis().Backlog(), analysis().Spool().DamagedAt() }
 	}

@@ -17,7 +17,7 @@ func newUpkeep(ctx context.Context, b *base, provided func() []config.Service, s
 	s, daemons := &service{stage: stagePIDFiles}, b.plan.PIDFiles(provided())
 	keeper := upkeep.New(upkeep.Config{
 		Home: b.home, Lock: b.options.Lock, Daemons: daemons, Sockets: sockets,
-		StepAside: b.cfg.Testudo.Services.SocketTaken == config.StepAside, Log: b.log, Health: b.health,
+		StepAside: b.cfg.Testudo.Services.SocketTaken == config.StepAside, Log: b.log, Health: b.health, Notifier: b.notifier,
 	})
 	s.run("upkeep", keeper.Run)
 	s.onClose(func() error { return home.RemovePIDs(b.cfg.Home, os.Getpid(), daemons...) })
@@ -27,6 +27,7 @@ func newUpkeep(ctx context.Context, b *base, provided func() []config.Service, s
 	// Check for running daemons only after writing the pid files. From then on
 	// wazuh-control won't start those daemons, so none can be missed.
 	watch := services.NewWatch(b.plan, provided(), b.log, b.health)
+	watch.UseNotifier(b.notifier)
 	s.run("Wazuh's daemons", watch.Run)
 	s.applies("pid files", nil, func(_ context.Context, next *config.Config) error {
 		plan := b.plan.For(next)

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -148,7 +149,7 @@ func (b *Builder) Run(ctx context.Context) error {
 			}
 		case <-timer.C:
 			start := time.Now()
-			next := b.cfg.Reload
+			next := lifecycle.Aligned(b.cfg.Reload)
 			if b.round(ctx) {
 				next = min(next, b.shrinkWait)
 			}

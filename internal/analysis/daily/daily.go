@@ -180,7 +180,7 @@ func (w *worker) repeat(ctx context.Context, j *job) {
 	if isLimited {
 		interval = sizeInterval
 	}
-	for lifecycle.Sleep(ctx, interval) {
+	for lifecycle.Sleep(ctx, lifecycle.Aligned(interval)) {
 		start := time.Now()
 		today := dateOf(start)
 		switch {

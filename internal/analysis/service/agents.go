@@ -34,7 +34,7 @@ const forgetTime = 5 * time.Second
 
 // forgetAgents periodically drops the counters of disconnected agents until ctx ends.
 func (s *Service) forgetAgents(ctx context.Context) error {
-	for lifecycle.Sleep(ctx, forgetTime) {
+	for lifecycle.WaitTick(ctx, forgetTime) {
 		if !s.countsAgents() {
 			continue
 		}

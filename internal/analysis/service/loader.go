@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/platform/filewatch"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -42,10 +44,11 @@ type loader struct {
 	settings  ruleset.Settings
 	confStamp ruleset.FileStamp // state of ossec.conf when the settings above were read from it
 
-	seen          files     // state of the files at the last poll
-	seenAt        time.Time // when that state was first seen
-	changingSince time.Time // time of the first change since the last load; zero if none
-	tried         *files    // state of the files at the last load attempt; nil before the first
+	files         *filewatch.Watch // of the files in seen
+	seen          files            // state of the files at the last poll
+	seenAt        time.Time        // when that state was first seen
+	changingSince time.Time        // time of the first change since the last load; zero if none
+	tried         *files           // state of the files at the last load attempt; nil before the first
 
 	broken       string          // the logged reason why the files can't be loaded; "" if they can
 	warned       map[string]bool // warnings about the ruleset in use; nil until the files have loaded once
@@ -80,6 +83,7 @@ func newLoader(c *Config, log *slog.Logger) *loader {
 	l := &loader{
 		c: c, log: log.With(logging.Task("Ruleset")), quiet: settleTime, settings: RulesetSettings(c.Settings),
 		changed: make(chan struct{}, 1), asked: make(chan *reload), checked: make(chan *reload), reload: newReload(), onIdle: func() {},
+		files: c.Notifier.Watch(),
 	}
 	l.state.Store(&RulesetState{})
 	l.seen = l.stamp()
@@ -125,15 +129,30 @@ func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
 			l.finishReload()
 			l.onIdle()
 		}
+		if !l.wait(ctx, wait, changing) {
+			return nil
+		}
+	}
+}
+
+// wait pauses until the next poll. It returns false if ctx ends first.
+func (l *loader) wait(ctx context.Context, pause time.Duration, changing bool) bool {
+	l.files.Set(slices.Concat(l.seen.rules.Paths(l.c.Home), l.c.Extra, []string{l.c.ConfFile})...)
+	isSettled := !changing && l.tried != nil && l.unsaved == nil
+	for {
 		select {
 		case l.asked <- l.reload:
 			l.tried = nil // load the files even if they look unchanged
 		case l.checked <- l.reload:
 		case <-l.changed:
-		case <-time.After(wait):
+		case <-time.After(lifecycle.Aligned(pause)):
+			if isSettled && l.seen.rules.Dialect() == l.settings.Dialect() && !l.files.IsDue() {
+				continue
+			}
 		case <-ctx.Done():
-			return nil
+			return false
 		}
+		return true
 	}
 }
 

@@ -35,6 +35,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -96,6 +97,8 @@ type Config struct {
 	// Watch sends on the given channel whenever the ruleset files may have changed,
 	// until ctx ends. If Watch is nil, changes are found by polling within 5 seconds.
 	Watch func(ctx context.Context, changed chan<- struct{}) error
+	// Notifier spares the polling of unchanged ruleset files. It may be nil.
+	Notifier *filewatch.Notifier
 	// Replacing reports whether several ruleset files are in the middle of being
 	// replaced, so that some are new and others still old. It may be nil.
 	Replacing func() bool
@@ -263,6 +266,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	var workers, others sync.WaitGroup
 	defer others.Wait()
 	defer stop()
+	defer s.loader.files.Close()
 	others.Go(func() { s.loader.watch(running) })
 	others.Go(func() { s.maintain(running) })
 	rules := s.loader.next(running)

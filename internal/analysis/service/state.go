@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/atomicfile"
+	"testudo/internal/installation/upkeep"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -25,12 +25,12 @@ func (s *Service) writeStates(ctx context.Context) error {
 		return fmt.Errorf("open the directory of the state file: %w", err)
 	}
 	defer root.Close()
+	file := upkeep.StateFile{Dir: root, Name: daemonName + ".state"}
 	for {
-		o := atomicfile.Options{Mode: 0o640}
-		if err := atomicfile.Write(root, daemonName+".state", s.state(), o); err != nil {
+		if err := file.Write(s.state()); err != nil {
 			s.stateFailures.Fail(s.log, slog.LevelError, "Can't write the state file", slog.Any("error", err))
 		}
-		if !lifecycle.Sleep(ctx, interval) {
+		if !lifecycle.Sleep(ctx, lifecycle.Aligned(interval)) {
 			return nil
 		}
 	}

@@ -154,7 +154,7 @@ func (w *watch) run(ctx context.Context) {
 			w.log.Warn("File system events were lost; renewing all watches.", "error", err)
 			w.moved = true
 			start()
-		case <-lifecycle.Tick(retryLinks):
+		case <-w.nextPoll():
 			if w.linkMended() {
 				w.moved = true
 				start()
@@ -171,6 +171,14 @@ func (w *watch) run(ctx context.Context) {
 			w.subscribers.wake()
 		}
 	}
+}
+
+// nextPoll returns the tick for links and mounted files, or nil if there are none.
+func (w *watch) nextPoll() <-chan time.Time {
+	if len(w.dangling) == 0 && len(w.polled) == 0 {
+		return nil
+	}
+	return lifecycle.Tick(retryLinks)
 }
 
 // relevant reports whether an event may concern a synchronised file. It also passes the path to

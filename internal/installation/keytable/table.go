@@ -4,11 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"sync"
 	"time"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -41,11 +42,14 @@ type State struct {
 type Table struct {
 	// JournalBytes, if above 0, shortens the journal of edits. Tests set it before they use the Table.
 	JournalBytes int
+	// Notifier, if set before Run, spares looks at the unchanged file.
+	Notifier *filewatch.Notifier
 
 	access    sync.Mutex // held while the file is read or written; guards this group
 	file      File
 	owner     chan<- struct{} // asks the owner to check the file; nil without one
 	published wakeup.Broadcast
+	watch     *filewatch.Watch // set by Run
 
 	mu       sync.Mutex
 	state    State
@@ -141,24 +145,27 @@ func (t *Table) refresh() State {
 
 // Run notices other programs' changes until ctx ends.
 func (t *Table) Run(ctx context.Context) error {
-	verify := time.NewTicker(verifyInterval)
-	defer verify.Stop()
-	for {
+	t.access.Lock()
+	file := t.Notifier.Watch(filepath.Join(t.file.Home.Name(), layout.Keys))
+	t.watch = file
+	t.access.Unlock()
+	defer file.Close()
+	for verified := time.Now(); file.Next(ctx, checkInterval); {
 		chore := (*File).Announce
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-lifecycle.Tick(checkInterval):
-		case <-verify.C:
+		if time.Since(verified) >= verifyInterval {
 			chore = (*File).Forget
+			verified = time.Now()
 		}
 		t.access.Lock()
 		if t.owner == nil {
 			chore(&t.file)
 		}
 		t.access.Unlock()
-		t.Refresh()
+		if state := t.Refresh(); state.Err != nil || state.Stale {
+			file.KeepPolling()
+		}
 	}
+	return nil
 }
 
 // Acquire makes the caller the owner, who alone reads and writes the file until Release. It returns
@@ -188,6 +195,7 @@ func (t *Table) Release() {
 	defer t.access.Unlock()
 	t.owner = nil
 	t.file.Forget()
+	t.watch.KeepPolling()
 	t.published.Notify()
 }
 

@@ -48,6 +48,15 @@ func Read(cfg *config.Config) Files {
 	return files
 }
 
+// Locations returns the full paths of the files that Read reads.
+func Locations(cfg *config.Config) []string {
+	full := make([]string, len(paths))
+	for i, name := range paths {
+		full[i] = locate(cfg, name)
+	}
+	return full
+}
+
 func locate(cfg *config.Config, name string) string {
 	if name == config.ConfPath && cfg.ConfFile != "" {
 		return cfg.ConfFile

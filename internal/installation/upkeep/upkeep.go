@@ -11,14 +11,16 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -43,6 +45,7 @@ type Config struct {
 	StepAside bool // if a socket is taken over, return a *TakenError instead of reclaiming it
 	Log       *slog.Logger
 	Health    *status.Board
+	Notifier  *filewatch.Notifier // spares looks at unchanged files; may be nil
 }
 
 // Keeper restores a running node's directories, lock, pid files and sockets if another
@@ -54,6 +57,7 @@ type Keeper struct {
 	missing map[string]bool   // directories that were missing at the last check
 	rivals  map[string]*rival // processes that took over a socket, keyed by Socket.Daemon
 	failing logging.Recurring
+	files   *filewatch.Watch
 }
 
 // New returns a Keeper. It will restore only those directories that exist when New is
@@ -63,22 +67,37 @@ func New(cfg Config) *Keeper {
 		_, err := cfg.Home.Stat(d.Path)
 		return err != nil
 	})
-	return &Keeper{cfg: cfg, dirs: dirs, rivals: map[string]*rival{}}
+	return &Keeper{cfg: cfg, dirs: dirs, rivals: map[string]*rival{}, files: cfg.Notifier.Watch()}
 }
 
 // Run checks and restores the files every second until ctx ends. Its only error is a
 // *TakenError.
 func (k *Keeper) Run(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case now := <-lifecycle.Tick(interval):
-			if err := k.round(ctx, now); err != nil {
-				return err
-			}
+	defer k.files.Close()
+	for k.files.Next(ctx, interval) {
+		k.files.Set(k.paths()...)
+		if err := k.round(ctx, time.Now()); err != nil {
+			return err
+		}
+		if len(k.missing) > 0 || len(k.rivals) > 0 {
+			k.files.KeepPolling()
 		}
 	}
+	return nil
+}
+
+// paths returns the files that a round checks. It includes the directory in which a socket can be
+// added without a reload.
+func (k *Keeper) paths() []string {
+	root := k.cfg.Home.Name()
+	paths := []string{filepath.Join(root, layout.Lock), filepath.Join(root, layout.RunDir, "*.pid"), filepath.Join(root, layout.SocketDir, "*")}
+	for _, d := range k.dirs {
+		paths = append(paths, filepath.Join(root, d.Path))
+	}
+	for _, socket := range k.cfg.Sockets() {
+		paths = append(paths, socket.Path())
+	}
+	return paths
 }
 
 // SetDaemons writes the pid files of the daemons, and removes those of the others.
@@ -87,6 +106,7 @@ func (k *Keeper) SetDaemons(daemons []string) error {
 	defer k.mu.Unlock()
 	gone := slices.DeleteFunc(slices.Clone(k.cfg.Daemons), func(daemon string) bool { return slices.Contains(daemons, daemon) })
 	k.cfg.Daemons = daemons
+	k.files.KeepPolling()
 	return errors.Join(home.WritePIDs(k.cfg.Home, os.Getpid(), daemons...), home.RemovePIDs(k.cfg.Home.Name(), os.Getpid(), gone...))
 }
 
@@ -152,6 +172,7 @@ func (k *Keeper) report(err error) {
 		k.failing.Recovered(k.cfg.Log, "The node has its directories and sockets again.")
 		return
 	}
+	k.files.KeepPolling()
 	detail := fmt.Sprintf("The node can't restore its files: %v.", err)
 	const remedy = "Remove the cause. If a directory is missing, run 'testudo init --force' as root."
 	k.cfg.Health.Raise(homeIncomplete, detail, remedy)

@@ -40,14 +40,19 @@ const EnrolmentFails = "agents that verify it can't enrol"
 // Certificates returns the readable certificates that cfg names, except the API's, which the API
 // watches itself. Of a file of CAs it returns the one that lasts longest.
 func Certificates(cfg *config.Config) (list []Certificate) {
-	add := func(file, effect string, choose func([]*x509.Certificate) *x509.Certificate) {
+	eachCertificate(cfg, func(file, effect string, choose chooser) {
 		if file == "" || slices.ContainsFunc(list, func(c Certificate) bool { return c.File == file }) {
 			return
 		}
 		if chain, err := certificate.ReadChain(cfg.Home, file); err == nil {
 			list = append(list, Certificate{file, effect, certificate.Describe(choose(chain))})
 		}
-	}
+	})
+	return list
+}
+
+// eachCertificate calls add for each setting that names a file of certificates. file may be "".
+func eachCertificate(cfg *config.Config, add func(file, effect string, choose chooser)) {
 	if cfg.Enrols() && cfg.Auth.RemoteEnrollment {
 		add(cfg.Auth.Certificate, EnrolmentFails, leaf)
 		add(cfg.Auth.AgentCA, "agents can't enrol", longest)
@@ -64,8 +69,10 @@ func Certificates(cfg *config.Config) (list []Certificate) {
 			add(file, "the node doesn't trust an indexer that it has signed", longest)
 		}
 	}
-	return list
 }
+
+// chooser returns the certificate of a file whose validity matters.
+type chooser func([]*x509.Certificate) *x509.Certificate
 
 func leaf(chain []*x509.Certificate) *x509.Certificate { return chain[0] }
 

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/lastgood"
+	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
 )
@@ -43,6 +44,7 @@ type Config struct {
 	Obstacles   func(*config.Config) []config.Problem // see preflight.Obstacles
 	Identity    *identity.Holder
 	Health      *status.Board
+	Notifier    *filewatch.Notifier // spares looks at unchanged files; may be nil
 }
 
 // Checker keeps the results of the checks on a node's board. It is safe for concurrent use.
@@ -55,6 +57,7 @@ type Checker struct {
 	mu        sync.Mutex
 	files     lastgood.Files // as they were at the time read
 	read      time.Time
+	disk      onDisk
 	problems  []config.Problem
 	obstacles []config.Problem
 	unread    []string
@@ -65,11 +68,12 @@ type Checker struct {
 
 // New returns the Checker of a node that has just loaded its settings and certificates.
 func New(cfg Config) *Checker {
-	return &Checker{cfg: cfg, board: cfg.Health.Scope(), loaded: Certificates(cfg.Settings()), wasReady: time.Now()}
+	return &Checker{cfg: cfg, board: cfg.Health.Scope(), loaded: Certificates(cfg.Settings()), wasReady: time.Now(), disk: onDisk{watch: cfg.Notifier.Watch()}}
 }
 
 // Run repeats the checks until ctx ends.
 func (c *Checker) Run(ctx context.Context) error {
+	defer c.disk.watch.Close()
 	for lifecycle.WaitTick(ctx, interval) {
 		c.check(rereadInterval)
 	}
@@ -101,18 +105,19 @@ func (c *Checker) check(maxAge time.Duration) {
 	running := c.cfg.Settings()
 	now := time.Now()
 	raised := c.cfg.Health.All()
+	c.disk.refresh(running, maxAge == 0)
 	c.readSettings(running, maxAge)
 	found := settingsConditions(c.problems, c.unread, raised)
-	found = append(found, undoneConditions(running.Home)...)
+	found = append(found, c.disk.undone...)
 	found = append(found, startConditions(c.obstacles, c.cfg.Identity, running.Home)...)
-	found = append(found, Unprotected(running.Home)...)
+	found = append(found, c.disk.unprotected...)
 	disks := c.forecasts.disks(running, maxAge)
 	c.forecast.Store(new(forecastOf(disks)))
 	for _, disk := range disks {
 		found = append(found, disk.Conditions()...)
 	}
 	// A renewed file doesn't help until it is loaded.
-	for _, certificate := range slices.Concat(c.loaded, Certificates(running)) {
+	for _, certificate := range slices.Concat(c.loaded, c.disk.certificates) {
 		found = append(found, certificate.Conditions(now)...)
 	}
 	found = append(found, identityConditions(c.cfg.Identity, running.Testudo.Limits.CertificateLifetime, now)...)
@@ -133,7 +138,7 @@ func (c *Checker) readSettings(running *config.Config, maxAge time.Duration) {
 	if running.ConfFile == "" { // the node runs inside another program, without such files
 		return
 	}
-	files := lastgood.Read(running)
+	files := c.disk.settings
 	isCurrent := files.Equal(c.files) && time.Since(c.read) < maxAge
 	if isCurrent && len(c.obstacles) == 0 { // an obstacle may be a key that is just being replaced
 		return

@@ -20,6 +20,9 @@ var diskFilling = status.Declaration{Name: "disk-filling:", Subject: "DIRECTORY"
 const (
 	fewDays = 14
 
+	// routineRest is the pause between routine looks at the dated files, as a multiple of their duration.
+	routineRest = 20_000
+
 	// The space that other files take is sampled every hour, for a week.
 	sampleInterval = time.Hour
 	maxSamples     = 7 * 24
@@ -58,7 +61,8 @@ type forecaster struct {
 // last look is older than maxAge.
 func (f *forecaster) disks(cfg *config.Config, maxAge time.Duration) []Disk {
 	now := time.Now()
-	isDue := now.Sub(f.measured) >= max(maxAge, 20*f.cost)
+	// A routine look at years of files may wait up to ten times as long, to keep its share of the time.
+	isDue := now.Sub(f.measured) >= max(maxAge, 20*f.cost, min(routineRest*f.cost, 10*maxAge))
 	if isDue {
 		f.growth = daily.MeasureGrowth(cfg, now)
 		f.measured = now

@@ -92,7 +92,7 @@ func (c *Controller) AdmitCandidates(ctx context.Context) error {
 // interval returns the time between two rounds, which is longer while no candidate waits.
 func (a *admitter) interval() time.Duration {
 	if len(a.waiting) == 0 {
-		return checkInterval
+		return a.checkInterval()
 	}
 	return candidateInterval
 }

@@ -95,10 +95,18 @@ func (w *fitnessWatch) noteMasterFault(kind string, now time.Time) {
 func (c *Controller) WatchFitness(ctx context.Context) error {
 	c.running.Store(true)
 	var w fitnessWatch
-	for lifecycle.WaitTick(ctx, checkInterval) {
+	for lifecycle.WaitTick(ctx, c.checkInterval()) {
 		c.checkFitness(ctx, &w, time.Now())
 	}
 	return nil
+}
+
+// checkInterval returns the time between two checks, which is longer on a node outside an election.
+func (c *Controller) checkInterval() time.Duration {
+	if c.Replica() == nil {
+		return time.Second
+	}
+	return checkInterval
 }
 
 func (c *Controller) checkFitness(ctx context.Context, w *fitnessWatch, now time.Time) {

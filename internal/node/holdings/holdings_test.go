@@ -315,7 +315,7 @@ func TestRecords_AreBounded(t *testing.T) {
 	if last := p[len(p)-1]; p[0].From.UnixMilli() != 1 || last.Until.UnixMilli() != 3000 || last.Accepted {
 		t.Errorf("joining has hidden losses: %v", p)
 	}
-	_, err := all.examine(t.Context(), &record{}, func(context.Context, question) (report, error) {
+	_, err := all.examine(t.Context(), &record{}, new(lastDigest), func(context.Context, question) (report, error) {
 		return report{Files: slices.Repeat([]file{{Key: 1}}, maxFiles+1)}, nil
 	})
 	if err == nil {
@@ -328,7 +328,7 @@ func FuzzReport(f *testing.F) {
 	f.Add([]byte(`{"now":9000000000000000000,"files":[{"key":1,"last":{"end":2}}],"kept":[-1]}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		known := &record{Files: []file{{Key: 1, Last: alertindex.Landmark{End: 1}}}}
-		found, err := records{}.examine(t.Context(), known, func(context.Context, question) (report, error) { return decode[report](text) })
+		found, err := records{}.examine(t.Context(), known, new(lastDigest), func(context.Context, question) (report, error) { return decode[report](text) })
 		if err != nil {
 			return
 		}

@@ -63,6 +63,7 @@ type Master struct {
 
 	mu      sync.Mutex
 	records records
+	digests map[string]*lastDigest // by node
 }
 
 // OpenMaster reads the stored records. A damaged table doesn't stop the master; the nodes report again.
@@ -74,7 +75,7 @@ func OpenMaster(ctx context.Context, cfg MasterConfig) *Master {
 		cfg.Log.Warn("Can't open the record of the nodes' alerts; searches may not mention alerts that were lost before now.", "error", err)
 	}
 	m := &Master{
-		cfg: cfg, store: store, saved: saved, records: maps.Clone(saved),
+		cfg: cfg, store: store, saved: saved, records: maps.Clone(saved), digests: map[string]*lastDigest{},
 		searches: make(chan struct{}, maxRounds/2), due: make(chan struct{}, 1),
 	}
 	m.publish(saved)
@@ -230,6 +231,7 @@ func (m *Master) followRoster(askers map[string]asker) {
 		m.records[node] = r.retained(keepDays)
 	}
 	m.records.limitFormer(expected)
+	maps.DeleteFunc(m.digests, func(node string, _ *lastDigest) bool { return !expected[node] })
 }
 
 // limitFormer deletes the records of former nodes without losses, and joins the oldest of the
@@ -262,7 +264,7 @@ func (m *Master) check(ctx context.Context, node string, ask asker) error {
 	if known == nil { // it has just been forgotten
 		return nil
 	}
-	found, err := all.examine(ctx, known, ask)
+	found, err := all.examine(ctx, known, m.digestOf(node), ask)
 	if err != nil {
 		return err
 	}
@@ -279,10 +281,19 @@ func (m *Master) check(ctx context.Context, node string, ask asker) error {
 	return nil
 }
 
+func (m *Master) digestOf(node string) *lastDigest {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.digests[node] == nil {
+		m.digests[node] = new(lastDigest)
+	}
+	return m.digests[node]
+}
+
 // examine asks a node for its files, and then whether the changed files have only grown.
-func (all records) examine(ctx context.Context, known *record, ask asker) (*findings, error) {
+func (all records) examine(ctx context.Context, known *record, digest *lastDigest, ask asker) (*findings, error) {
 	older, _ := split(known.Files)
-	r, err := ask(ctx, question{Known: digest(older)})
+	r, err := ask(ctx, question{Known: digest.of(older)})
 	if err != nil {
 		return nil, err
 	}
@@ -292,7 +303,7 @@ func (all records) examine(ctx context.Context, known *record, ask asker) (*find
 	if len(r.Files) > maxFiles || slices.ContainsFunc(r.Files, func(f file) bool { return f.Key == 0 }) {
 		return nil, errors.New("its list of files is invalid")
 	}
-	found := &findings{report: r, byKey: map[uint64]file{}, kept: map[file]int64{}}
+	found := &findings{report: r, byKey: make(map[uint64]file, len(r.Files)), kept: map[file]int64{}}
 	for _, f := range r.Files {
 		found.byKey[f.Key] = f
 	}

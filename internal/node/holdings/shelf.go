@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
+	"testudo/internal/platform/filewatch"
 )
 
 const (
@@ -25,7 +26,7 @@ const (
 	maxFiles   = 2000 // of one node; the oldest one stands for all earlier files
 	maxMessage = 1 << 20
 
-	// A report looks into the newest files each time, and into the others after recheckTime.
+	// A report looks into the newest files each time, and into the others after recheckTime if they may have changed.
 	newestFiles = 4
 	recheckTime = time.Minute
 )
@@ -89,6 +90,23 @@ func digest(files []file) string {
 	return fmt.Sprintf("%x", hash.Sum(nil))
 }
 
+// lastDigest remembers the digest of a node's older files, which change once a day. It is safe for
+// concurrent use.
+type lastDigest struct {
+	mu    sync.Mutex
+	files []file
+	sum   string
+}
+
+func (d *lastDigest) of(files []file) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.sum == "" || !slices.Equal(files, d.files) {
+		d.files, d.sum = slices.Clone(files), digest(files)
+	}
+	return d.sum
+}
+
 // horizon returns the first day that a retention keeps, or 0 if it keeps all.
 func horizon(keepDays int) int {
 	if keepDays <= 0 {
@@ -108,6 +126,10 @@ type Shelf struct {
 	restoredAt int64 // 0 if restore is nil
 
 	mu      sync.Mutex
+	watch   *filewatch.Watch // of the directories and the older files
+	listed  time.Time        // when watch last asked for a look
+	ids     []dayfile.ID     // the keys of files, the oldest first
+	older   lastDigest
 	files   map[dayfile.ID]shelved
 	restore *Restore // may be nil
 }
@@ -153,7 +175,7 @@ func (s *Shelf) answer(ctx context.Context, q question) (r report, err error) {
 		return r, err
 	}
 	s.measureRestore(r.Files)
-	if older, newest := split(r.Files); digest(older) == q.Known {
+	if older, newest := split(r.Files); s.older.of(older) == q.Known {
 		r.Files, r.IsKnown = newest, true
 	}
 	r.Started, r.Now = s.started.UnixMilli(), time.Now().UnixMilli()
@@ -167,24 +189,23 @@ func (s *Shelf) answer(ctx context.Context, q question) (r report, err error) {
 
 // list returns the files that have alerts. If ctx ends, the next call needn't read the same files again.
 func (s *Shelf) list(ctx context.Context) (files []file, err error) {
-	listing, err := s.dir.List()
-	if err != nil {
+	if err := s.relist(); err != nil {
 		return nil, err
 	}
-	present := make(map[dayfile.ID]shelved, len(listing.Files))
-	for _, id := range listing.Files {
-		present[id] = s.files[id]
-	}
-	s.files = present
-	for i, id := range listing.Files {
+	files = slices.Grow(files, len(s.ids))
+	outdated := time.Now().Add(-recheckTime)
+	for i, id := range s.ids {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		if i >= len(listing.Files)-newestFiles || time.Since(present[id].checked) > recheckTime {
-			present[id] = s.read(id, present[id])
+		f := s.files[id]
+		mayDiffer := f.checked.Before(s.listed) || !f.isEndKnown()
+		if i >= len(s.ids)-newestFiles || mayDiffer && f.checked.Before(outdated) {
+			f = s.read(id, f)
+			s.files[id] = f
 		}
-		if present[id].Key != 0 {
-			files = append(files, present[id].file)
+		if f.Key != 0 {
+			files = append(files, f.file)
 		}
 	}
 	if surplus := len(files) - maxFiles; surplus > 0 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -12,7 +13,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/upkeep"
-	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/status"
 )
 
@@ -65,6 +66,7 @@ type Watch struct {
 	provided []config.Service
 	log      *slog.Logger
 	health   *status.Board
+	files    *filewatch.Watch // nil unless UseNotifier was called
 
 	twice   map[string]bool  // running daemons that duplicate one of the node's services
 	undone  []config.Problem // the problems that Plan.unattended last returned
@@ -74,6 +76,12 @@ type Watch struct {
 // NewWatch returns the Watch of a node that does the work of the provided services.
 func NewWatch(plan Plan, provided []config.Service, log *slog.Logger, health *status.Board) *Watch {
 	return &Watch{plan: plan, provided: provided, log: log, health: health, twice: map[string]bool{}}
+}
+
+// UseNotifier spares Run its looks while no daemon comes or matters. Call it before Run.
+func (w *Watch) UseNotifier(n *filewatch.Notifier) {
+	home := w.plan.cfg.Home
+	w.files = n.Watch(filepath.Join(home, layout.RunDir, "*.pid"), filepath.Join(home, filepath.Dir(layout.ControlScript), "*"))
 }
 
 // Use switches to the plan and the provided services after a change of settings.
@@ -87,11 +95,13 @@ func (w *Watch) Use(plan Plan, provided []config.Service) {
 		}
 	}
 	w.plan, w.provided = plan, provided
+	w.files.KeepPolling()
 }
 
 // Run calls Look every second, until that fails or ctx ends.
 func (w *Watch) Run(ctx context.Context) error {
-	for lifecycle.WaitTick(ctx, watchInterval) {
+	defer w.files.Close()
+	for w.files.Next(ctx, watchInterval) {
 		if err := w.Look(ctx); err != nil {
 			return err
 		}
@@ -123,7 +133,20 @@ func (w *Watch) Look(ctx context.Context) error {
 	if !processes.Unsettled {
 		w.warnOfUndone(ctx, processes)
 	}
+	if processes.Unsettled || w.dependsOnDaemons() {
+		w.files.KeepPolling() // a daemon that is killed changes no file
+	}
 	return nil
+}
+
+// dependsOnDaemons reports whether the end of a daemon could change a warning.
+func (w *Watch) dependsOnDaemons() bool {
+	for _, isRunning := range w.twice {
+		if isRunning {
+			return true
+		}
+	}
+	return len(w.plan.cfg.Unattended(func(string) bool { return false })) > 0
 }
 
 // warnOfUndone warns about services that neither the node nor a running daemon provides. It

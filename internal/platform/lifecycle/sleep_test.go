@@ -45,3 +45,17 @@ func TestTick_CoincidesWheneverItStarts(t *testing.T) {
 		}
 	})
 }
+
+func TestAligned(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const ms = time.Millisecond
+		for _, c := range []struct{ step, pause, want time.Duration }{
+			{300 * ms, 5000 * ms, 4700 * ms}, {300 * ms, 1000 * ms, 1400 * ms}, {0, 250 * ms, 250 * ms}, {0, 0, 0},
+		} {
+			time.Sleep(c.step)
+			if got := Aligned(c.pause); got != c.want {
+				t.Errorf("Aligned(%v) = %v, want %v", c.pause, got, c.want)
+			}
+		}
+	})
+}

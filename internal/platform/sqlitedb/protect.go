@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -36,7 +36,8 @@ type Protection struct {
 	Log    *slog.Logger
 	Health *status.Board // gets a health condition while rebuilding fails; may be nil
 
-	Interval time.Duration // between two checks of an idle database; 0 means 250 ms
+	Interval time.Duration       // between two checks of an idle database; 0 means 250 ms
+	Notifier *filewatch.Notifier // spares looks at unchanged files; may be nil
 
 	// Refill is called during a rebuild if data may have been lost because a file was
 	// overwritten in place. It should write the lost data to the new database at path,
@@ -76,7 +77,7 @@ func (db *DB) Protect(ctx context.Context, o Protection) error {
 			return err
 		}
 		db.protector.Store(p)
-		db.watching.Go(func() { db.watch(cmp.Or(o.Interval, checkInterval)) })
+		db.watching.Go(func() { db.watch(p) })
 		return nil
 	})
 }
@@ -115,9 +116,15 @@ func (p *protector) adopt(path string, c *Conn) error {
 	return nil
 }
 
-func (db *DB) watch(interval time.Duration) {
-	for lifecycle.WaitTick(db.closing, interval) {
-		_ = db.checkFiles(db.closing) // ignore the error: db.repair has logged it
+func (db *DB) watch(p *protector) {
+	files := p.Notifier.Watch()
+	defer files.Close()
+	for files.Next(db.closing, cmp.Or(p.Interval, checkInterval)) {
+		if db.checkFiles(db.closing) != nil { // db.repair has logged the error
+			files.KeepPolling()
+		}
+		states := &p.files.Load().states
+		files.Set(states[mainFile].path, states[walFile].path, states[shmFile].path)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/commit"
+	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
@@ -76,6 +77,8 @@ type Options struct {
 
 	// Health receives conditions such as a full disk. It may be nil.
 	Health *status.Board
+	// Notifier spares looks at the unchanged file. It may be nil.
+	Notifier *filewatch.Notifier
 }
 
 // Store is an open agent database. It is safe for concurrent use. Methods that write
@@ -188,7 +191,7 @@ func (s *Store) load(ctx context.Context) error {
 		err = db.Write(ctx, s.expireProvisional)
 	}
 	if err == nil {
-		err = db.Protect(ctx, sqlitedb.Protection{Log: s.log, Health: s.o.Health, Refill: s.refill})
+		err = db.Protect(ctx, sqlitedb.Protection{Log: s.log, Health: s.o.Health, Notifier: s.o.Notifier, Refill: s.refill})
 	}
 	if err != nil {
 		return withAdvice(errors.Join(fmt.Errorf("read the agents of %s: %w", s.o.Path, err), db.Close()))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -108,7 +109,7 @@ func New(cfg Config) *Census {
 // have time to reconnect after this node was down. Run pauses for Grace after the node
 // becomes the master.
 func (c *Census) Run(ctx context.Context) error {
-	count := time.NewTicker(countInterval)
+	count := time.NewTimer(countInterval)
 	defer count.Stop()
 	sweepTimer := time.NewTimer(c.cfg.Silence)
 	defer sweepTimer.Stop()
@@ -120,6 +121,7 @@ func (c *Census) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-count.C:
+			count.Reset(lifecycle.Aligned(countInterval))
 			c.count(ctx)
 		case <-sweepTimer.C:
 			sweepIsDue = true

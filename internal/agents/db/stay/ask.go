@@ -2,7 +2,6 @@ package stay
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -17,6 +16,10 @@ import (
 const (
 	askPause     = 500 * time.Millisecond
 	agentsAtOnce = 100 // how many agents are asked after each pause
+
+	// After activeTime without a question or a reply, a recovery is attended once in restPause.
+	activeTime = 30 * time.Second
+	restPause  = 5 * time.Second
 
 	// maxRounds limits the rounds of questions to a module. A round begins after a silence of one
 	// second, which doubles each time. Each round postpones the agent's own synchronisation of files.
@@ -195,17 +198,35 @@ func (k *Keeper) confirmEmpty(ctx context.Context, r *recovery, parts agenttable
 
 func (k *Keeper) askAgents(ctx context.Context) {
 	for pause := askPause; lifecycle.WaitTick(ctx, pause); {
-		k.mu.Lock()
-		list := slices.Collect(maps.Values(k.recoveries))
-		k.mu.Unlock()
+		list := k.dueRecoveries()
 		began, asked := time.Now(), 0
 		for i := 0; i < len(list) && asked < agentsAtOnce; i++ {
+			list[i].attended = began
 			if k.attend(ctx, list[i]) {
 				asked++
 			}
 		}
 		pause = min(max(askPause, 10*time.Since(began)), 10*askPause)
+		if len(list) == 0 {
+			pause = time.Second // a module gets no question in its first second of silence
+		}
 	}
+}
+
+// dueRecoveries returns the recoveries that need a look. One with an unused part lasts for
+// unusedTime, so the looks become rarer once its agent has stopped replying.
+func (k *Keeper) dueRecoveries() (due []*recovery) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	now := time.Now()
+	isActive := func(s syncState) bool { return now.Sub(s.activeAt) < activeTime }
+	for _, r := range k.recoveries {
+		isFresh := now.Sub(r.began) < activeTime || now.Sub(r.survey.connected) < activeTime
+		if isFresh || r.awaitsDump() || slices.ContainsFunc(r.syncs[:], isActive) || now.Sub(r.attended) >= restPause {
+			due = append(due, r)
+		}
+	}
+	return due
 }
 
 // attend takes the next steps of a recovery, and reports whether it has asked the agent.

@@ -145,6 +145,8 @@ type recovery struct {
 	differing agenttable.Parts // the parts that have failed an integrity check
 	scanning  bool             // a scan for rootkits has begun during this stay
 	hasLapsed bool             // unusedTime has passed
+
+	attended time.Time // the last call of attend; only askAgents uses it
 }
 
 // follows reports whether no message is missing between the numbers last and first.

@@ -100,7 +100,7 @@ func (m *Master) Run(ctx context.Context) error {
 	defer tasks.Wait()
 	tasks.Go(func() { m.cfg.Confirmations.run(ctx, m.recordDelivered, noNextMaster) })
 	tasks.Go(func() {
-		for lifecycle.Sleep(ctx, gaugeInterval) {
+		for lifecycle.Sleep(ctx, lifecycle.Aligned(gaugeInterval)) {
 			m.updateGauges()
 		}
 	})

@@ -121,11 +121,12 @@ type Handler struct {
 	mu     sync.Mutex
 	agents map[agent.ID]*trackedAgent
 
-	queue    queue
-	seen     batch[agentdb.Seen]  // agents that only need their keep-alive time updated
-	deferred batch[*trackedAgent] // agents whose writes can wait; added to queue every batchInterval
-	stopped  chan string          // "Agent stopped" events waiting to be passed to the analysis engine
-	waiting  atomic.Int64
+	queue     queue
+	seen      batch[agentdb.Seen]  // agents that only need their keep-alive time updated
+	deferred  batch[*trackedAgent] // agents whose writes can wait; added to queue within batchInterval
+	postponed chan struct{}        // signalled when deferred has grown
+	stopped   chan string          // "Agent stopped" events waiting to be passed to the analysis engine
+	waiting   atomic.Int64
 
 	inserted, replaced, processed atomic.Uint64 // see traffic.ControlQueue
 
@@ -145,7 +146,7 @@ func New(c Config) *Handler {
 	}
 	h := &Handler{
 		c: c, log: c.Log.With(logging.Task("Agents")), seed: maphash.MakeSeed(),
-		agents: make(map[agent.ID]*trackedAgent), stopped: make(chan string, maxStopped),
+		agents: make(map[agent.ID]*trackedAgent), stopped: make(chan string, maxStopped), postponed: make(chan struct{}, 1),
 	}
 	h.dropped = dropped.New(h.log, c.Metrics)
 	h.queue.init()

@@ -125,7 +125,7 @@ func newHandler(m *fakeStore) (*Handler, *fakeSender, *fakeEvents) {
 
 func wantCalls(t *testing.T, m *fakeStore, want ...string) {
 	t.Helper()
-	time.Sleep(4 * batchInterval)
+	time.Sleep(2 * seenInterval)
 	synctest.Wait()
 	if diff := cmp.Diff(want, m.take()); diff != "" {
 		t.Errorf("database and files (-want +got):\n%s", diff)

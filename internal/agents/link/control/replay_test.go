@@ -215,7 +215,7 @@ func (r *recorded) replay(t *testing.T) {
 		if got := strings.Join(sender.take(), ""); got != m.wantReply {
 			t.Errorf("%q is answered %q, want %q", m.text, got, m.wantReply)
 		}
-		time.Sleep(4 * batchInterval)
+		time.Sleep(2 * seenInterval)
 	}
 	stop()
 	for id, left := range r.commands {

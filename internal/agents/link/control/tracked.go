@@ -92,7 +92,7 @@ func (h *Handler) enqueue(id agent.ID, from listener.Peer, c change) {
 	switch {
 	case !wake:
 	case repeated: // same keep-alive as before: batch it, because waking a writer costs more than the write
-		h.deferred.add(m)
+		h.postpone(m)
 	default:
 		h.queue.push(m)
 	}

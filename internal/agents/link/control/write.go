@@ -49,7 +49,7 @@ func (h *Handler) write(ctx context.Context) {
 			}
 			h.putBack(m, left)
 			if errors.Is(err, errNoRow) {
-				h.deferred.add(m)
+				h.postpone(m)
 				break
 			}
 			h.reportOutage(err)

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -71,7 +70,7 @@ func (c *conn) pace() {
 		return
 	}
 	for (!c.isLeaving || c.leavingBytes > maxLeaving) && c.l.serving.Load() {
-		ctx := c.l.window.Load().ctx
+		ctx := c.l.window.Load()
 		if err := c.l.spool.Pace(ctx, c.origin); err == nil || ctx.Err() == nil {
 			break
 		}
@@ -87,24 +86,27 @@ func (c *conn) pace() {
 // control messages are still handled.
 const submitTimeout = 250 * time.Millisecond
 
-// submitWindow holds a context that all Submit calls share, which avoids creating a
-// timer for each event. The context is cancelled and replaced every submitTimeout, so
-// no call waits longer than that.
+// submitWindow is a context that all Submit calls share, which avoids a timer for each event. It
+// ends submitTimeout after the first call has begun to wait, so no call waits longer than that.
 type submitWindow struct {
-	ctx context.Context
-	end context.CancelFunc
+	context.Context
+	startTimer func()
 }
 
-// rotateWindows cancels and replaces the submitWindow every submitTimeout until l.life ends.
-func (l *Listener) rotateWindows() {
-	for lifecycle.WaitTick(l.life, submitTimeout) {
-		l.window.Swap(l.newWindow()).end()
-	}
+// Done implements context.Context.
+func (w *submitWindow) Done() <-chan struct{} {
+	w.startTimer()
+	return w.Context.Done()
 }
 
-func (l *Listener) newWindow() *submitWindow {
+// openWindow replaces the submitWindow.
+func (l *Listener) openWindow() {
 	ctx, end := context.WithCancel(l.life)
-	return &submitWindow{ctx, end}
+	expire := func() {
+		l.openWindow()
+		end()
+	}
+	l.window.Store(&submitWindow{ctx, sync.OnceFunc(func() { time.AfterFunc(submitTimeout, expire) })})
 }
 
 // Limits in bytes on the events that connections buffer while the analysis engine can't
@@ -148,7 +150,7 @@ func (c *conn) awaitPrevious() bool {
 	case <-c.previous.done:
 		c.previous = nil
 		return true
-	case <-c.l.window.Load().ctx.Done():
+	case <-c.l.window.Load().Done():
 		return false
 	}
 }
@@ -195,7 +197,7 @@ func (c *conn) ackIfStalled() {
 // submit passes an event to the analysis engine. It gives up and returns false after at
 // most submitTimeout; the caller must then retry.
 func (l *Listener) submit(event []byte) bool {
-	ctx := l.window.Load().ctx
+	ctx := l.window.Load()
 	err := l.events.Submit(ctx, event)
 	if err != nil && ctx.Err() != nil {
 		return false

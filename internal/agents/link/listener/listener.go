@@ -67,7 +67,7 @@ type Config struct {
 	// Home is the installation directory. The listener reads etc/client.keys and keeps
 	// its counters in queue/rids. The caller closes Home after Run returns.
 	Home confine.Dir
-	Keys *keytable.Table // the node's keys; if nil, the listener reads client.keys itself
+	Keys *keytable.Table // the node's keys, which the caller runs; if nil, the listener reads client.keys itself
 
 	Address string // host and port; "" means ":1514"
 	TCP     bool

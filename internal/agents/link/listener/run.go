@@ -96,7 +96,7 @@ func New(c Config) (*Listener, error) {
 	}
 	l.admission.changed, l.admission.bans = make(chan struct{}, 1), map[string]ban{}
 	l.life, l.kill = context.WithCancel(context.Background())
-	l.window.Store(l.newWindow())
+	l.openWindow()
 	if err := l.listen(); err != nil {
 		l.Close()
 		return nil, fmt.Errorf("(1206): Unable to Bind port '%s' due to [%w]", c.Address, err)
@@ -214,7 +214,6 @@ func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 	stopped := make(chan struct{})
 	examine := time.NewTicker(healthInterval)
 	defer examine.Stop()
-	helpers.Go(l.rotateWindows)
 	helpers.Go(func() { l.counters.run(stopped) })
 	helpers.Go(func() { l.housekeep(stopped) })
 	helpers.Go(func() { l.watchHealth(examine.C, stopped) })
@@ -237,7 +236,7 @@ func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 }
 
 // housekeep runs until stop is closed. It follows the changes of the keys. Every KeyInterval
-// it checks client.keys, and closes connections that haven't authenticated in time.
+// it checks client.keys unless the node does, and closes connections that haven't authenticated in time.
 func (l *Listener) housekeep(stop <-chan struct{}) {
 	for tick := lifecycle.Tick(l.c.KeyInterval); ; {
 		select {
@@ -246,7 +245,9 @@ func (l *Listener) housekeep(stop <-chan struct{}) {
 		case <-l.keys.follow():
 		case now := <-tick:
 			tick = lifecycle.Tick(l.c.KeyInterval)
-			l.keys.refresh()
+			if l.c.Keys == nil {
+				l.keys.refresh()
+			}
 			l.pending.closeIdle(now.Add(-l.c.AuthTimeout))
 		}
 	}

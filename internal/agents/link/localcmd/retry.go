@@ -12,6 +12,7 @@ import (
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/wakeup"
 )
 
 // pendingMessage is a message to retry because the agent's send queue was full, for
@@ -36,6 +37,7 @@ type retryQueue struct {
 	mu      sync.Mutex
 	all     []pendingMessage
 	waiting map[string]bool // agents with queued messages
+	added   wakeup.Broadcast
 }
 
 // add queues a message. It returns false if the queue is full.
@@ -53,6 +55,7 @@ func (q *retryQueue) addLocked(l pendingMessage) bool {
 		q.waiting = make(map[string]bool)
 	}
 	q.all, q.waiting[l.id] = append(q.all, l), true
+	q.added.Notify()
 	return true
 }
 
@@ -64,15 +67,20 @@ func (q *retryQueue) addIfPending(l pendingMessage) bool {
 	return q.waiting[l.id] && q.addLocked(l)
 }
 
+// wait waits until a message is queued. It returns false if ctx ends first.
+func (q *retryQueue) wait(ctx context.Context) bool {
+	q.mu.Lock()
+	isEmpty, added := len(q.all) == 0, q.added.Next()
+	q.mu.Unlock()
+	return !isEmpty || wakeup.Wait(ctx, added)
+}
+
 // retry calls send for each queued message, and removes the message if send returns
 // true. If send returns false, that agent's later messages are skipped, to keep them in
 // order.
 func (q *retryQueue) retry(send func(pendingMessage) (done bool)) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.all) == 0 {
-		return
-	}
 	left, waiting := q.all[:0], make(map[string]bool)
 	for _, l := range q.all {
 		if waiting[l.id] || !send(l) {
@@ -85,7 +93,7 @@ func (q *retryQueue) retry(send func(pendingMessage) (done bool)) {
 
 // runRetries retries queued messages every retryInterval until ctx ends.
 func (s *Server) runRetries(ctx context.Context) {
-	for lifecycle.WaitTick(ctx, retryInterval) {
+	for s.retries.wait(ctx) && lifecycle.WaitTick(ctx, retryInterval) {
 		now := time.Now()
 		s.retries.retry(func(l pendingMessage) bool {
 			err := s.c.Sender.Send(l.id, l.message)

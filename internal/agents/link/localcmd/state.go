@@ -6,7 +6,8 @@ import (
 	"log/slog"
 	"time"
 
-	"testudo/internal/platform/atomicfile"
+	"testudo/internal/installation/upkeep"
+	"testudo/internal/platform/lifecycle"
 )
 
 // statePath is the file in which operators and monitoring tools find the counters.
@@ -19,24 +20,21 @@ func (s *Server) runStateFile(ctx context.Context) {
 	if interval <= 0 {
 		return
 	}
-	ticks := time.NewTicker(interval)
-	defer ticks.Stop()
+	file := upkeep.StateFile{Dir: s.home, Name: statePath}
 	forgotten := time.Now()
 	for {
 		if time.Since(forgotten) > forgetInterval {
 			forgotten = time.Now()
 			s.forgetAgents()
 		}
-		err := atomicfile.Write(s.home, statePath, s.state(interval), atomicfile.Options{Mode: 0o640})
+		err := file.Write(s.state(interval))
 		if err != nil {
 			s.failing.Fail(s.log, slog.LevelError, "Can't write the listener's state file; retrying", slog.String("file", statePath), slog.Any("err", err))
 		} else {
 			s.failing.Recovered(s.log, "The listener's state file can be written again")
 		}
-		select {
-		case <-ctx.Done():
+		if !lifecycle.Sleep(ctx, lifecycle.Aligned(interval)) {
 			return
-		case <-ticks.C:
 		}
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
 )
 
@@ -63,6 +62,8 @@ func (f *follower) run(ctx context.Context, s *sender) {
 		}
 	}()
 	f.s = s
+	files := f.watchLocations()
+	defer files.Close()
 	var saved time.Time
 	for ctx.Err() == nil && s.err == nil {
 		more := f.round(time.Now())
@@ -72,7 +73,7 @@ func (f *follower) run(ctx context.Context, s *sender) {
 		}
 		f.c.endInterval(f.now)
 		if !more {
-			lifecycle.WaitTick(ctx, pollTime*time.Duration(1+len(f.Files)/1000))
+			f.waitForRound(ctx, files)
 		}
 	}
 	if f.isDirty {

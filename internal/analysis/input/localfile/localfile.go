@@ -19,6 +19,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -52,6 +53,8 @@ type Options struct {
 	Previous *Collector       // the stopped Collector that this one replaces; may be nil
 	Health   *status.Board    // may be nil
 	Metrics  *status.Registry // may be nil
+
+	Notifier *filewatch.Notifier // spares looks at unchanged files; may be nil
 }
 
 // Spool stores events together with the positions in their logs; see spool.Spool.

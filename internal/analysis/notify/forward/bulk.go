@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"time"
-
-	"testudo/internal/platform/lifecycle"
 )
 
 // bulkInterval is the shortest time between two deliveries of a Bulk that isn't full.
@@ -78,7 +76,7 @@ func (f *Forwarder) runBulk(ctx, sending context.Context) error {
 			return nil
 		}
 		if f.atEnd {
-			lifecycle.WaitTick(ctx, pollInterval)
+			f.waitForAlerts(ctx)
 		}
 	}
 	return ctx.Err()

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/status"
 )
 
@@ -157,6 +158,8 @@ type Options struct {
 	// HasUnusable says that a destination is off because of a mistake in its settings. Pool.Use
 	// then deletes no position, so that the destination finds its backlog once it is mended.
 	HasUnusable bool
+
+	Notifier *filewatch.Notifier // spares looks at unchanged files; may be nil
 }
 
 // Numbered returns a copy of destinations with the unique names that a node gives them.

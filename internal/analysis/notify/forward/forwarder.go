@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/cjson"
+	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -47,6 +48,7 @@ type Forwarder struct {
 	isReplaced atomic.Bool // the Pool stops the Forwarder, but the node goes on
 
 	in       reader
+	current  *filewatch.Watch // of the file that the analysis writes
 	document cjson.Document
 	atEnd    bool  // the reader has returned all records that exist
 	readErr  error // why the reader has returned no record, if it failed
@@ -103,6 +105,8 @@ func (f *Forwarder) run(ctx context.Context) {
 		}
 	})()
 	defer f.stop()
+	f.current = f.o.Notifier.Watch(linkPath(f.in.dir, f.in.source))
+	defer f.current.Close()
 	if f.d.Bulk != nil {
 		_ = f.runBulk(ctx, sending) // it ends only with ctx
 		return
@@ -132,9 +136,16 @@ func (f *Forwarder) runAlerts(ctx, sending context.Context) {
 				return
 			}
 			f.held = false
-			lifecycle.WaitTick(ctx, pollInterval)
+			f.waitForAlerts(ctx)
 		}
 	}
+}
+
+// waitForAlerts pauses at the end of the file. While no alerts come, it still returns every second,
+// for retries and acknowledgements.
+func (f *Forwarder) waitForAlerts(ctx context.Context) {
+	f.current.WaitTick(ctx, pollInterval, time.Second)
+	_ = f.current.IsDue() // the caller looks in any case
 }
 
 // deliverFrom delivers the alert "first", and the later ones that the destination's mode joins

@@ -26,7 +26,7 @@ const (
 // of its own, because a slow destination blocks the one that delivers.
 func (f *Forwarder) watch(ctx context.Context) {
 	var behindLog logging.Recurring
-	for lifecycle.Sleep(ctx, watchInterval) {
+	for lifecycle.Sleep(ctx, lifecycle.Aligned(watchInterval)) {
 		reduced := f.recentlyReduced()
 		s, _ := f.snapshot()
 		f.warnIfFailing()

@@ -45,6 +45,24 @@ func NewFileStamp(path string) FileStamp {
 	return FileStamp{path, info}
 }
 
+// Paths returns the files and directories that the stamp depends on, in the form of package filewatch.
+func (s Stamp) Paths(home string) []string {
+	paths := make([]string, 0, len(s.files))
+	for _, dir := range slices.Concat(s.settings.decoders().directories(), s.settings.rules().directories()) {
+		paths = append(paths, InHome(home, dir.Path)+"/**")
+	}
+	for _, dir := range geoIPDirs {
+		paths = append(paths, InHome(home, dir)+"/*")
+	}
+	for _, f := range s.files {
+		paths = append(paths, f.name)
+	}
+	return paths
+}
+
+// Dialect returns the dialect that the settings had at the time of the stamp.
+func (s Stamp) Dialect() Dialect { return s.dialect }
+
 // Len returns the number of files.
 func (s Stamp) Len() int { return len(s.files) }
 

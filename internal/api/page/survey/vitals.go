@@ -12,6 +12,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/reserve"
 	"testudo/internal/platform/buildinfo"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
 )
 
@@ -69,8 +70,6 @@ func (s *Service) vitals() *Vitals {
 
 // Run samples the node's events and processor time until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
-	tick := time.NewTicker(sampleEvery)
-	defer tick.Stop()
 	for {
 		now := sample{at: time.Now()}
 		if s.cfg.Events != nil {
@@ -82,7 +81,7 @@ func (s *Service) Run(ctx context.Context) error {
 		}
 		s.meter.add(now)
 		select {
-		case <-tick.C:
+		case <-time.After(lifecycle.Aligned(sampleEvery)):
 		case <-ctx.Done():
 			return nil
 		}

@@ -107,7 +107,7 @@ const (
 // their alerts. It assumes that all have, so that this node won't repeat them as a master.
 func (w Worker) assumeAlerts(ctx context.Context, log *slog.Logger) {
 	var failing logging.Recurring
-	for lifecycle.Sleep(ctx, assumeInterval) {
+	for lifecycle.Sleep(ctx, lifecycle.Aligned(assumeInterval)) {
 		if err := w.Store.AssumeAlerted(ctx, w.AlertAge, false); err == nil {
 			failing.Recovered(log, "Silent agents are recorded again.")
 		} else if ctx.Err() == nil {

@@ -60,7 +60,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 // Run watches for absent nodes until ctx ends, so that Roll.Calm excludes a node's absence even
 // after the node has been forgotten.
 func (m *Master) Run(ctx context.Context) error {
-	for lifecycle.Sleep(ctx, time.Second) {
+	for lifecycle.WaitTick(ctx, time.Second) {
 		if m.isAbsent() {
 			m.mu.Lock()
 			m.disturbed = time.Now().Add(time.Second)

@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/cluster/exchange/chunks"
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -226,7 +227,7 @@ func (m *Master) Run(ctx context.Context) error {
 		case <-turn.C:
 			m.full.forget()
 			late.record(m.round(ctx, log, false), false)
-			turn.Reset(m.cfg.Interval)
+			turn.Reset(lifecycle.Aligned(m.cfg.Interval))
 			last = time.Now()
 		case <-changed:
 			if !due {

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/agentreport"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -151,11 +152,9 @@ func (c *workerLink) run(ctx context.Context) {
 
 func (c *workerLink) retryBacklog(ctx context.Context) {
 	log := c.s.Log().With(logging.Task(task))
-	tick := time.NewTicker(retryPause)
-	defer tick.Stop()
 	for {
 		select {
-		case <-tick.C:
+		case <-time.After(lifecycle.Aligned(retryPause)):
 			attempt, cancel := context.WithTimeout(ctx, c.m.cfg.Timeout)
 			c.m.backlog.retry(attempt, log)
 			cancel()

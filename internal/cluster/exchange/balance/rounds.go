@@ -33,9 +33,7 @@ const (
 // Run rebalances when an operator asks, and when a node that has lost its agents takes agents
 // again. It runs until ctx ends.
 func (m *Master) Run(ctx context.Context) error {
-	tick := time.NewTicker(watchInterval)
-	defer tick.Stop()
-	for wakeup.WaitUntil(ctx, m.wake, tick.C) {
+	for wakeup.WaitUntil(ctx, m.wake, time.After(lifecycle.Aligned(watchInterval))) {
 		m.runIfDue(ctx)
 	}
 	return nil

@@ -62,7 +62,7 @@ func (s *Store) openChecked(ctx context.Context) (*sqlitedb.DB, nodeTable, error
 		nodes, err = readNodeTable(ctx, db)
 	}
 	if err == nil {
-		err = db.Protect(ctx, sqlitedb.Protection{Log: s.log, Health: s.health, Refill: s.refill})
+		err = db.Protect(ctx, sqlitedb.Protection{Log: s.log, Health: s.health, Notifier: s.notifier, Refill: s.refill})
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, db.Close())

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
@@ -68,6 +69,7 @@ type Store struct {
 	epoch       atomic.Uint64
 	overwritten atomic.Bool // another program has overwritten the file; see rewriteNodes
 	health      *status.Board
+	notifier    *filewatch.Notifier
 
 	dbMu sync.RWMutex
 	db   *sqlitedb.DB // replaced if the file turns out to be damaged
@@ -103,6 +105,9 @@ func WithNodeLimit(n int) Option { return func(s *Store) { s.limit = n } }
 // WithHealth sets the health board. The Store raises a condition there if the database
 // file has vanished and can't be rebuilt.
 func WithHealth(b *status.Board) Option { return func(s *Store) { s.health = b } }
+
+// WithNotifier spares the Store its looks at the unchanged database file.
+func WithNotifier(n *filewatch.Notifier) Option { return func(s *Store) { s.notifier = n } }
 
 // Open opens the database at path and starts the writer goroutine, which Close stops. A
 // missing database is created with mode 0640. A damaged one is renamed to

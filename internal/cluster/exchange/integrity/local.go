@@ -19,6 +19,7 @@ import (
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
 )
@@ -102,7 +103,7 @@ func (l *localTree) run(ctx context.Context) error {
 }
 
 func (l *localTree) loop(ctx context.Context, wake <-chan struct{}) error {
-	period := time.NewTicker(l.cfg.Recalculate)
+	period := time.NewTimer(l.cfg.Recalculate)
 	defer period.Stop()
 	announced, presented := slog.LevelInfo, l.cfg.Release.Changed()
 	var askers []chan<- scanned
@@ -113,6 +114,7 @@ func (l *localTree) loop(ctx context.Context, wake <-chan struct{}) error {
 		case asker := <-l.scanNow:
 			askers, announced = l.moreAskers(asker), slog.LevelDebug
 		case <-period.C:
+			period.Reset(lifecycle.Aligned(l.cfg.Recalculate))
 			announced = slog.LevelInfo
 		case <-presented:
 			announced, presented = slog.LevelDebug, l.cfg.Release.Changed()

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -44,6 +45,8 @@ type Config struct {
 	Reload func(context.Context) error // applies the home's files to the running node
 	Health *status.Board
 	Log    *slog.Logger
+
+	Notifier *filewatch.Notifier // spares looks at unchanged files; may be nil
 }
 
 // Keeper reads, checks and replaces the settings files of one node. It outlives the node's roles.
@@ -57,16 +60,19 @@ type Keeper struct {
 	hasEdition   atomic.Bool  // installed isn't nil
 	rulesetFiles atomic.Int64 // the number of installed files in ruleset/
 
-	mu           sync.Mutex  // held from reading the files until a change of them is applied
-	installed    *edition    // nil if the node has never followed or published
-	lastGood     Set         // the local files at the time when they last matched installed
-	applied      Set         // the local files that the node runs with; nil if that isn't certain
-	masterFaults int         // the master's number of faults; more mean that this node is the cause
-	undone       *time.Timer // clears condUndone; nil before the first undone edit
+	mu           sync.Mutex       // held from reading the files until a change of them is applied
+	installed    *edition         // nil if the node has never followed or published
+	lastGood     Set              // the local files at the time when they last matched installed
+	applied      Set              // the local files that the node runs with; nil if that isn't certain
+	masterFaults int              // the master's number of faults; more mean that this node is the cause
+	undone       *time.Timer      // clears condUndone; nil before the first undone edit
+	files        *filewatch.Watch // see watch.look
+	alarms       int              // how often files has asked for a look
 
 	diskMu    sync.Mutex
 	disk      *config.Config // cached result of diskConfig
 	diskStamp string
+	diskWatch *filewatch.Watch
 }
 
 // state is the content of layout.SettingsState.
@@ -79,6 +85,8 @@ type state struct {
 // NewKeeper returns the Keeper of a node.
 func NewKeeper(c Config) *Keeper {
 	k := &Keeper{home: home{c.Home, c.Node.ReloadOptions()}, name: c.Node.Cluster.NodeName, reload: c.Reload, log: c.Log, nodeHealth: c.Health, disk: c.Node}
+	k.files = c.Notifier.Watch()
+	k.diskWatch = c.Notifier.Watch(k.fullPaths(diskFiles)...)
 	if err := k.readState(); err != nil {
 		k.log.Warn("Can't read the last good settings; using the present files instead.", "file", layout.SettingsState, "error", err)
 	}
@@ -164,14 +172,21 @@ func (k *Keeper) CheckLoss() error {
 	return checkLoss(len(files), int(k.rulesetFiles.Load()), cfg.Integrity.ShrinkRatio)
 }
 
+// diskFiles decide whether a node follows.
+var diskFiles = []string{layout.Settings, layout.Overrides, layout.Identity, config.ConfPath}
+
 // diskConfig returns the last valid configuration on disk. It can differ from the running one,
 // because a node can gain an identity or a new settings.follow at any time.
 func (k *Keeper) diskConfig() *config.Config {
 	k.diskMu.Lock()
 	defer k.diskMu.Unlock()
-	if stamp := k.stamp([]string{layout.Settings, layout.Overrides, layout.Identity, config.ConfPath}); stamp != k.diskStamp {
+	if !k.diskWatch.IsDue() {
+		return k.disk
+	}
+	if stamp := k.stamp(diskFiles); stamp != k.diskStamp {
 		cfg, problems := config.Load(k.options)
 		if len(lastgood.Check(cfg)) > 0 {
+			k.diskWatch.KeepPolling()
 			return k.disk // keep the stamp too, because an operator may accept the files as they are
 		}
 		k.diskStamp = stamp

@@ -140,10 +140,21 @@ func (m *Master) hasSameSettings(set Set) bool {
 
 // Run watches the files until ctx ends.
 func (m *Master) Run(ctx context.Context) error {
-	for wakeup.WaitUntil(ctx, m.wake, nextPoll(m.sync(ctx))) {
-		continue
+	for ctx.Err() == nil {
+		if pause := m.sync(ctx); pause == masterPoll && m.isAtRest() {
+			m.files.WaitTick(ctx, masterPoll, idlePoll)
+		} else {
+			wakeup.WaitUntil(ctx, m.wake, nextPoll(pause))
+		}
 	}
 	return nil
+}
+
+// isAtRest reports whether an active master has nothing to do until a file changes.
+func (m *Master) isAtRest() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.held == nil && m.watch.isCurrent(m.Keeper)
 }
 
 // Rescan checks the files now. If they have changed, it waits until they have settled and are
@@ -168,7 +179,7 @@ func (m *Master) sync(ctx context.Context) (pause time.Duration) {
 		m.reviewOwn()
 		return m.ownWatch.pause(idlePoll)
 	}
-	isDue, overruled := m.watch.isDue(&m.home, masterScan), false
+	isDue, overruled := m.watch.isDue(m.Keeper, masterScan), false
 	if isSoft(m.held) && !isDue && !m.watch.isSettling() {
 		overruled, _ = m.cfg.TakeDecision(ctx) // the synchronisation of files reports the error
 	}

@@ -56,7 +56,7 @@ func (m *Master) reviewOwn() {
 	if m.cfg.Lease != nil {
 		m.reviewed.Store(nil)
 		return
-	} else if !m.ownWatch.isDue(&m.home, idleScan) {
+	} else if !m.ownWatch.isDue(m.Keeper, idleScan) {
 		return
 	}
 	r := *cmp.Or(m.Review(), &Review{})

@@ -35,12 +35,14 @@ type watch struct {
 	dirs      []string  // the directories of the ruleset
 	outline   string    // the stamp of dirs and of the files outside the ruleset
 	scannedAt time.Time // when all files were last checked; zero makes the next check do that
+	alarms    int       // Keeper.alarms at that time
+	watched   []string  // credentials at that time
 }
 
 // isDue reports whether the files have changed and settled, or a retry is due. The first call
 // doesn't wait.
-func (w *watch) isDue(h *home, scanInterval time.Duration) bool {
-	if now := w.look(h, scanInterval); now != w.seen {
+func (w *watch) isDue(k *Keeper, scanInterval time.Duration) bool {
+	if now := w.look(k, scanInterval); now != w.seen {
 		if !w.isSettling() {
 			w.changedAt = time.Now()
 		}
@@ -59,19 +61,32 @@ func (w *watch) isDue(h *home, scanInterval time.Duration) bool {
 
 // look returns the stamp of the files. Between two scans it misses only a file of the ruleset that is
 // overwritten in place.
-func (w *watch) look(h *home, scanInterval time.Duration) string {
-	outline := h.stamp(slices.Concat(namedFiles(w.credentials), w.dirs))
+func (w *watch) look(k *Keeper, scanInterval time.Duration) string {
+	if k.files.IsDue() {
+		k.alarms++
+	}
+	if w.isCurrent(k) {
+		return w.seen
+	}
+	k.files.Set(k.fullPaths(append(namedFiles(w.credentials), rulesetDir+"/**"))...)
+	outline := k.stamp(slices.Concat(namedFiles(w.credentials), w.dirs))
 	if outline == w.outline && !w.isSettling() && time.Since(w.scannedAt) < scanInterval {
 		return w.seen
 	}
-	files, err := h.list(w.credentials)
+	files, err := k.list(w.credentials)
+	w.alarms, w.watched = k.alarms, w.credentials
 	w.dirs, w.outline, w.scannedAt = []string{rulesetDir}, outline, time.Now()
 	for _, file := range files {
 		if dir := path.Dir(file); strings.HasPrefix(dir, rulesetDir) && !slices.Contains(w.dirs, dir) {
 			w.dirs = append(w.dirs, dir)
 		}
 	}
-	return fmt.Sprint(h.stamp(files), err)
+	return fmt.Sprint(k.stamp(files), err)
+}
+
+// isCurrent reports whether nothing has happened since the last scan.
+func (w *watch) isCurrent(k *Keeper) bool {
+	return w.alarms == k.alarms && !w.scannedAt.IsZero() && slices.Equal(w.watched, w.credentials)
 }
 
 // isSettling reports whether isDue has seen a change that it hasn't reported yet.
@@ -100,6 +115,14 @@ func (w *watch) scheduleRetry(err error) {
 	if err != nil {
 		w.retryAt = time.Now().Add(retryTime)
 	}
+}
+
+func (h *home) fullPaths(files []string) []string {
+	full := make([]string, len(files))
+	for i, file := range files {
+		full[i] = h.path(file)
+	}
+	return full
 }
 
 // stamp returns a text that changes whenever one of the files does.

@@ -93,7 +93,7 @@ func (w *Worker) Run(ctx context.Context) error {
 			wakeup.Notify(w.ask)
 		}
 		if w.follows {
-			if w.watch.isDue(&w.home, idleScan) {
+			if w.watch.isDue(w.Keeper, idleScan) {
 				w.sync(ctx)
 			}
 			pause = w.watch.pause(idlePoll)

@@ -1,0 +1,163 @@
+// Package filewatch spares a task that polls files the looks that would find nothing
+// (docs/internals/idle.md). The task still finds each change itself, at its usual tick.
+//
+// Whenever the kernel can't vouch for the files, the task polls: on a network file system, without
+// permission, beyond the limits of inotify, and with a nil Notifier or Watch.
+package filewatch
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	// pollTime is how long a task polls after a change. Busy files cause no events meanwhile.
+	pollTime = 5 * time.Second
+
+	// A look is due after scanInterval in any case, because a new mount causes no event. Each
+	// marksPerScan watched inodes add another interval, so that the cost doesn't grow with them.
+	scanInterval = time.Minute
+	marksPerScan = 100
+)
+
+// Watch knows whether some files may have changed. Only one goroutine at a time may call Set,
+// IsDue and Next.
+type Watch struct {
+	n       *Notifier
+	paths   []string
+	changed chan struct{}
+
+	// Guarded by n.mu.
+	isArmed bool      // the kernel watches the files, and has reported no change
+	renewAt time.Time // when IsDue arms the Watch anew
+	marks   []int32   // the kernel's watch descriptors
+}
+
+// Watch returns a Watch of paths, which needn't exist. The caller must close it.
+//
+// It covers the content and attributes of a file, and each directory and link on the way there.
+// "DIR/*SUFFIX" covers the names of a directory's matching entries, and "DIR/**" everything below it.
+func (n *Notifier) Watch(paths ...string) *Watch {
+	if n == nil {
+		return nil
+	}
+	return &Watch{n: n, paths: paths, changed: make(chan struct{}, 1)}
+}
+
+// Set replaces the paths. If they differ, a look is due.
+func (w *Watch) Set(paths ...string) {
+	if w == nil || slices.Equal(paths, w.paths) {
+		return
+	}
+	w.paths = paths
+	w.disarm(0)
+}
+
+// IsDue reports whether the caller must look at the files now. It returns false only if the kernel
+// has seen no change since the previous call.
+func (w *Watch) IsDue() bool {
+	if w == nil {
+		return true
+	}
+	w.n.mu.Lock()
+	w.n.drainLocked()
+	isArmed, renewAt := w.isArmed, w.renewAt
+	w.n.mu.Unlock()
+	if time.Now().Before(renewAt) {
+		return !isArmed
+	}
+	w.arm()
+	return true
+}
+
+// KeepPolling makes the looks of the next seconds due. Call it after a look that leaves work which
+// no change of a file would announce, such as a retry.
+func (w *Watch) KeepPolling() { w.disarm(pollTime) }
+
+// Close releases the kernel's watches.
+func (w *Watch) Close() { w.disarm(0) }
+
+// quiet returns a channel that receives when a look has become due because of a change. It returns
+// nil if one is due already.
+func (w *Watch) quiet() <-chan struct{} {
+	if w == nil {
+		return nil
+	}
+	w.n.mu.Lock()
+	defer w.n.mu.Unlock()
+	if !w.isArmed {
+		return nil
+	}
+	return w.changed
+}
+
+// WaitTick is like [lifecycle.WaitTick], but waits for the slower tick while nothing changes.
+func (w *Watch) WaitTick(ctx context.Context, interval, slower time.Duration) bool {
+	if changed := w.quiet(); changed != nil {
+		select {
+		case <-changed:
+		case <-lifecycle.Tick(max(interval, slower)):
+			return true
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return lifecycle.WaitTick(ctx, interval)
+}
+
+// Next waits for the next tick at which a look is due. It returns false if ctx ends first.
+func (w *Watch) Next(ctx context.Context, interval time.Duration) bool {
+	for w.WaitTick(ctx, interval, scanInterval/4) {
+		if w.IsDue() {
+			return true
+		}
+	}
+	return false
+}
+
+// arm asks the kernel to watch the paths. It walks them without the lock, because a network file
+// system may hang.
+func (w *Watch) arm() {
+	w.n.mu.Lock()
+	w.disarmLocked(scanInterval)
+	w.isArmed = true
+	wakeup.Clear(w.changed)
+	w.n.mu.Unlock()
+
+	err := markPaths(w)
+
+	w.n.mu.Lock()
+	defer w.n.mu.Unlock()
+	if !w.isArmed { // a file has changed meanwhile
+		return
+	}
+	pause := scanInterval * time.Duration(1+len(w.marks)/marksPerScan)
+	w.renewAt = time.Now().Add(pause)
+	if err != nil {
+		w.disarmLocked(pause)
+	}
+}
+
+func (w *Watch) disarm(d time.Duration) {
+	if w == nil {
+		return
+	}
+	w.n.mu.Lock()
+	defer w.n.mu.Unlock()
+	w.disarmLocked(d)
+}
+
+// disarmLocked makes all looks due for the time d, and one after it.
+func (w *Watch) disarmLocked(d time.Duration) {
+	for _, mark := range w.marks {
+		w.n.unmarkLocked(w, mark)
+	}
+	w.marks = nil
+	w.isArmed = false
+	w.renewAt = time.Now().Add(d)
+	wakeup.Notify(w.changed)
+}
