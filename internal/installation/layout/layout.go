@@ -48,20 +48,22 @@ const (
 	DatabaseDir     = "queue/db"
 	AgentStays      = DatabaseDir + "/testudo-stays.jsonl"
 	GlobalDB        = "queue/db/global.db"
-	ClusterDB       = "queue/db/cluster.db"            // the state of each synchronised file on each node
-	NotifyPositions = "queue/db/testudo-notifications" // how far each destination has read the alerts
-	ReleasedDir     = "queue/db/testudo-released"      // the last good copies of synchronised files
-	HistoryDir      = "queue/db/testudo-history-files" // a fixed master's copies of earlier versions of files
-	Removals        = "queue/db/testudo-removals"      // deliberate deletions of synchronised files
-	AgentTimestamps = "queue/agents-timestamp"         // when each agent was enrolled; root must create it, because the node doesn't own "queue"
-	OldGroupsDir    = "queue/agent-groups"             // before Wazuh 4.4: a file for each agent id, with its groups separated by commas
-	CountersDir     = "queue/rids"                     // agents' message counters, which prevent replays
-	DiffDir         = "queue/diff"                     // earlier file contents, for computing diffs
-	FirstSeenDir    = "queue/fts"                      // the analysis's "first time seen" records
-	EventSpoolDir   = "queue/db/testudo-spool"         // events that wait for the analysis, and the counts of frequency rules
-	EventSpoolMark  = "queue/db/testudo-spool.active"  // exists while the node runs or events wait
-	ClusterDir      = "queue/cluster"                  // transfers between nodes
-	SpoolDir        = "queue/cluster/.spool"           // compressed files that wait for workers
+	ClusterDB       = "queue/db/cluster.db"               // the state of each synchronised file on each node
+	NotifyPositions = "queue/db/testudo-notifications"    // how far each destination has read the alerts
+	BucketStates    = "queue/db/testudo-bucket"           // how much of each day file the bucket has
+	BucketDisk      = "queue/db/testudo-bucket-disk.json" // tells this home from the node's earlier ones
+	ReleasedDir     = "queue/db/testudo-released"         // the last good copies of synchronised files
+	HistoryDir      = "queue/db/testudo-history-files"    // a fixed master's copies of earlier versions of files
+	Removals        = "queue/db/testudo-removals"         // deliberate deletions of synchronised files
+	AgentTimestamps = "queue/agents-timestamp"            // when each agent was enrolled; root must create it, because the node doesn't own "queue"
+	OldGroupsDir    = "queue/agent-groups"                // before Wazuh 4.4: a file for each agent id, with its groups separated by commas
+	CountersDir     = "queue/rids"                        // agents' message counters, which prevent replays
+	DiffDir         = "queue/diff"                        // earlier file contents, for computing diffs
+	FirstSeenDir    = "queue/fts"                         // the analysis's "first time seen" records
+	EventSpoolDir   = "queue/db/testudo-spool"            // events that wait for the analysis, and the counts of frequency rules
+	EventSpoolMark  = "queue/db/testudo-spool.active"     // exists while the node runs or events wait
+	ClusterDir      = "queue/cluster"                     // transfers between nodes
+	SpoolDir        = "queue/cluster/.spool"              // compressed files that wait for workers
 )
 
 // The state of single services.

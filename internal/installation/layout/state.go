@@ -110,6 +110,8 @@ var rows = []Row{
 	{APIJSON, History, ToNode},
 	{AuditLog, History, ToNode},
 	{NotifyPositions, History, TreeToNode},
+	{BucketStates, History, TreeToNode},
+	{BucketDisk, LeftOut, ToNode},
 	{LogPositions, History, ToNode},
 	{JournaldCursor, History, ToNode},
 	{AgentNames, History, ToNode},

@@ -69,10 +69,14 @@ const (
 	minFilter   = 8 // column.at reads beyond the last column
 )
 
+func firstProbe(word uint64) (position, step uint64) {
+	high, low := bits.Mul64(word, 0x9e3779b97f4a7c15)
+	return high ^ low, low*0xff51afd7ed558ccd | 1
+}
+
 // eachProbe calls f with the bits of a word, until it returns false.
 func eachProbe(filter []byte, word uint64, f func(index int, bit byte) bool) bool {
-	high, low := bits.Mul64(word, 0x9e3779b97f4a7c15)
-	position, step := high^low, low*0xff51afd7ed558ccd|1
+	position, step := firstProbe(word)
 	for range probes {
 		at, _ := bits.Mul64(position, uint64(len(filter))*8)
 		if !f(int(at/8), 1<<(at%8)) {
@@ -118,7 +122,7 @@ func appendColumn(dst []byte, values []uint64) []byte {
 }
 
 // parse points b at a body, and reports whether the sizes of its parts fit together. The body's
-// checksum vouches for the numbers in the columns.
+// checksum vouches for the numbers in the columns; Adopt checks those of other nodes.
 func (b *Block) parse(body []byte, oldest int64) bool {
 	for _, c := range b.columns() {
 		if len(body) < columnHead {

@@ -108,18 +108,11 @@ func (d Dir) List() (l *Listing, err error) {
 // and may get events that have waited since an earlier one. So the result includes the two
 // nearest days with files on each side.
 func (l *Listing) Around(since, until time.Time) []dayfile.ID {
-	const margin = 2
 	var days []int
 	for _, f := range l.Files {
 		days = append(days, f.Day)
 	}
-	days = slices.Compact(days)
-	first, _ := slices.BinarySearch(days, dayfile.DayOf(since))
-	end := len(days)
-	if !until.IsZero() {
-		end, _ = slices.BinarySearch(days, dayfile.DayOf(until)+1)
-	}
-	days = days[max(first-margin, 0):min(end+margin, len(days))]
+	days = DaysAround(slices.Compact(days), since, until)
 	var files []dayfile.ID
 	for _, f := range slices.Backward(l.Files) {
 		if _, ok := slices.BinarySearch(days, f.Day); ok {
@@ -127,6 +120,17 @@ func (l *Listing) Around(since, until time.Time) []dayfile.ID {
 		}
 	}
 	return files
+}
+
+// DaysAround is like Listing.Around, for ascending days.
+func DaysAround(days []int, since, until time.Time) []int {
+	const margin = 2
+	first, _ := slices.BinarySearch(days, dayfile.DayOf(since))
+	end := len(days)
+	if !until.IsZero() {
+		end, _ = slices.BinarySearch(days, dayfile.DayOf(until)+1)
+	}
+	return days[max(min(first, end)-margin, 0):min(end+margin, len(days))]
 }
 
 // Deleted returns the days of a period that had records according to their checksum files,

@@ -8,6 +8,8 @@ import (
 	"io"
 	"sort"
 
+	"github.com/klauspost/compress/gzip"
+
 	"testudo/internal/analysis/alerts/alertquery"
 )
 
@@ -44,6 +46,12 @@ func landmarkOf(line []byte, end int64) (Landmark, bool) {
 	return Landmark{End: end, Time: rec.Time, Sum: binary.BigEndian.Uint64(hash[:])}, true
 }
 
+// Ends reports whether l is the last record of a text.
+func (l Landmark) Ends(text []byte) bool {
+	last, _ := lastIn(text, l.End-int64(len(text))) // zero after an error
+	return last == l
+}
+
 // firstIn returns the first record in the beginning of a file.
 func firstIn(text []byte) (Landmark, error) {
 	var end int64
@@ -70,18 +78,29 @@ func lastIn(text []byte, start int64) (Landmark, error) {
 
 // First returns the file's first record, or ErrNoRecord.
 func (f *File) First() (Landmark, error) {
-	if !f.Compressed {
-		text := make([]byte, firstWindow)
-		n, _ := f.data.ReadAt(text, 0) // reading the block reports the failure
-		if found, err := firstIn(text[:n]); err == nil || f.Stored == 0 {
-			return found, err
-		}
+	if found, err := firstIn(f.beginning()); err == nil || f.Stored == 0 && !f.Compressed {
+		return found, err
 	}
 	var r Reader
 	if _, err := f.From(0, false).Next(&r); err != nil && !errors.Is(err, io.EOF) {
 		return Landmark{}, err
 	}
 	return firstIn(r.text)
+}
+
+// beginning returns the first bytes of the text. It ignores errors, which reading the block reports.
+func (f *File) beginning() []byte {
+	var in io.Reader = io.NewSectionReader(f.data, 0, f.Stored)
+	if f.Compressed {
+		packed, err := gzip.NewReader(in)
+		if err != nil {
+			return nil
+		}
+		in = packed
+	}
+	text := make([]byte, firstWindow)
+	n, _ := io.ReadFull(in, text)
+	return text[:n]
 }
 
 // LastBefore returns the last record that ends at or before an offset, which may lie beyond the

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/analysis/dayfile"
 	"testudo/internal/platform/openfile"
 )
 
@@ -22,6 +23,13 @@ func backlog(dir string, source Source, at position) (size int64) {
 		}
 	}
 	return size
+}
+
+func (f *Forwarder) backlog(at position) int64 {
+	if f.d.Mirror != nil {
+		return f.d.Mirror.Waiting().Bytes
+	}
+	return backlog(f.in.dir, f.d.Source, at)
 }
 
 // plainSize returns the uncompressed size of a day file, or 0 if it can't be read. gzip
@@ -64,9 +72,15 @@ func (all forwarders) waitingFor(path string) (names []string) {
 
 func (f *Forwarder) needs(path string) bool {
 	name, isBelow := strings.CutPrefix(strings.TrimSuffix(path, ".gz"), f.d.Source.dir()+"/")
+	if !isBelow || !f.d.Source.hasFile(name) {
+		return false
+	}
+	if f.d.Mirror != nil {
+		return f.d.Mirror.Needs(dayfile.IDOf(name))
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return isBelow && f.d.Source.hasFile(name) && compareFiles(f.done.File, name) <= 0
+	return compareFiles(f.done.File, name) <= 0
 }
 
 // IsSettled reports whether WaitingFor is exact. Soon after the start it also names

@@ -70,6 +70,8 @@ type Destination struct {
 
 	// Bulk, if set, takes the place of the filters, Send and the options below.
 	Bulk Bulk
+	// Mirror, if set, does so too.
+	Mirror Mirror
 
 	// Unconfirmed, unless nil, reports whether the destination has to repeat deliveries that
 	// it took for successful. If no alert is waiting, Send is then called without any.
@@ -97,6 +99,9 @@ const (
 	Folded              // Send gets a backlog's highest level first, and one alert for many alike; see Fold
 	Batched             // SendBatch gets every alert, and Send the refused ones
 )
+
+// expires reports whether Options.MaxAge applies.
+func (d *Destination) expires() bool { return d.Bulk == nil && d.Mirror == nil }
 
 func (d *Destination) mode() Mode {
 	if d.Mode == nil {

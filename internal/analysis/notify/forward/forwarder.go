@@ -33,6 +33,7 @@ const (
 
 	damagedRecord  = "A record in the file of alerts is damaged; it is skipped."
 	skippedMessage = "A destination of alerts is too far behind; its oldest alerts are skipped."
+	removedMessage = "A destination is no longer in use; the alerts that were waiting for it won't be sent."
 	skippedCause   = "older than notifications.max_age"
 )
 
@@ -93,6 +94,10 @@ type Forwarder struct {
 }
 
 func (f *Forwarder) run(ctx context.Context) {
+	if f.d.Mirror != nil {
+		f.d.Mirror.Run(ctx)
+		return
+	}
 	// Let a running delivery continue for stopGrace after ctx ends. If it were interrupted,
 	// it would be repeated after the next start.
 	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))

@@ -64,7 +64,7 @@ func (old *orphan) report(o Options) {
 	}
 	log := o.Log.With("destination", old.Destination)
 	size := backlog(filepath.Join(o.Home.Name(), old.source.dir()), old.source, old.position)
-	message := "A destination is no longer in use; the alerts that were waiting for it won't be sent."
+	message := removedMessage
 	if o.HasUnusable {
 		message = "A destination isn't in use; its waiting alerts are kept unsent until the mistakes in the settings are mended."
 	}

@@ -52,6 +52,9 @@ func (d *Destination) try(ctx context.Context, sample Sample) Trial {
 		defer d.Close()
 	}
 	t := Trial{Destination: d.Name}
+	if d.Mirror != nil {
+		return t.with(d.Mirror.Try(ctx))
+	}
 	record := sample.JSON
 	if d.Source == Text {
 		record = sample.Text
@@ -63,6 +66,14 @@ func (d *Destination) try(ctx context.Context, sample Sample) Trial {
 	if err == nil && d.Verify != nil {
 		err = d.Verify()
 	}
+	answer := ""
+	if err == nil && d.Answer != nil {
+		answer = d.Answer()
+	}
+	return t.with(answer, err)
+}
+
+func (t Trial) with(answer string, err error) Trial {
 	if err != nil {
 		t.Error = err.Error()
 		if known, ok := errors.AsType[*remedyError](err); ok {
@@ -71,10 +82,7 @@ func (d *Destination) try(ctx context.Context, sample Sample) Trial {
 		return t
 	}
 	t.OK = true
-	if d.Answer != nil {
-		t.Answer = d.Answer()
-	}
-	t.Answer = cmp.Or(t.Answer, "no answer confirms that it has arrived")
+	t.Answer = cmp.Or(answer, "no answer confirms that it has arrived")
 	return t
 }
 
@@ -100,8 +108,11 @@ func Backlogs(ctx context.Context, home confine.Dir, destinations []Destination,
 		}
 	}
 	for _, f := range all {
-		b := Backlog{Destination: f.d.Name, Expires: f.d.Bulk == nil}
-		if b.Err = f.load(); b.Err == nil {
+		b := Backlog{Destination: f.d.Name, Expires: f.d.expires()}
+		if f.d.Mirror != nil {
+			w, err := f.d.Mirror.Inspect()
+			b.Oldest, b.Bytes, b.Err = w.Since, w.Bytes, err
+		} else if b.Err = f.load(); b.Err == nil {
 			b.Err = f.findOldest(ctx)
 			b.Oldest = f.oldest
 			b.Bytes = f.report().BacklogBytes

@@ -54,10 +54,13 @@ func (p *Pool) Use(o Options, destinations []Destination) error {
 		tasks = append(tasks, f.task)
 	}
 	p.tasks.Remove(tasks...)
+	leaving.closeMirrors(Interrupted)
 	for _, old := range leaving {
 		old.o.Health.ClearOwn()
 		if at := slices.IndexFunc(fresh, func(f *Forwarder) bool { return f.d.Name == old.d.Name }); at >= 0 {
 			fresh[at].continueCounts(old)
+		} else if old.d.Mirror != nil {
+			old.warnOfRemoval()
 		}
 	}
 	err := all.tidyStateDir(o, len(fresh) < len(all))

@@ -13,8 +13,11 @@ import (
 type Positions struct{ all forwarders }
 
 // LoadPositions reads the saved positions of a home. A destination whose position is unreadable
-// needs all files.
-func LoadPositions(home string) (p Positions) {
+// needs all files. mirrors holds the destinations that keep their own positions.
+func LoadPositions(home string, mirrors ...Destination) (p Positions) {
+	for _, d := range mirrors {
+		p.all = append(p.all, &Forwarder{d: d})
+	}
 	entries, _ := os.ReadDir(filepath.Join(home, layout.NotifyPositions)) // without it, no destination has run
 	for _, entry := range entries {
 		if path.Ext(entry.Name()) != stateSuffix {

@@ -66,6 +66,11 @@ func splitStateFile(file string) (nameHash string, source Source, settingsID str
 
 // restore reads the saved position. If there is none, it saves the end of the source.
 func (f *Forwarder) restore() {
+	if f.d.Mirror != nil {
+		f.d.Mirror.Open(Reporter{f})
+		f.isSettled = true
+		return
+	}
 	defer f.in.close() // run opens the file again, if it is ever called
 	defer func() { f.done = f.state.position }()
 	err := f.load()

@@ -53,7 +53,7 @@ func (p *Pool) Status() (list Statuses) {
 func (f *Forwarder) report() Status {
 	s, at := f.snapshot()
 	if s.Behind > 0 {
-		s.BacklogBytes = backlog(f.in.dir, f.d.Source, at)
+		s.BacklogBytes = f.backlog(at)
 	}
 	return s
 }
@@ -65,8 +65,12 @@ func (f *Forwarder) snapshot() (Status, position) {
 	s := f.status
 	s.Name = f.d.Name
 	s.Fallbacks = maps.Clone(s.Fallbacks)
-	if !f.oldest.IsZero() {
-		s.Behind = max(time.Since(f.oldest), time.Millisecond).Round(time.Millisecond).Seconds()
+	oldest := f.oldest
+	if f.d.Mirror != nil {
+		oldest = f.d.Mirror.Waiting().Since
+	}
+	if !oldest.IsZero() {
+		s.Behind = max(time.Since(oldest), time.Millisecond).Round(time.Millisecond).Seconds()
 	}
 	return s, f.done
 }
@@ -155,7 +159,7 @@ func (f *Forwarder) warnIfFailing() {
 	detail := fmt.Sprintf("Can't deliver alerts to %s: %s.", s.Name, failure)
 	if s.Behind > 0 {
 		detail += fmt.Sprintf(" The oldest alert has waited for %s, and the backlog is %s.",
-			time.Duration(s.Behind)*time.Second, screen.Size(backlog(f.in.dir, f.d.Source, at)))
+			time.Duration(s.Behind)*time.Second, screen.Size(f.backlog(at)))
 	}
 	f.o.Health.Raise(condition, detail, Remedy(failure))
 }
@@ -242,6 +246,9 @@ func (f *Forwarder) warnOfLosses() {
 	lost := f.status.Failed + f.status.Skipped + f.status.Unreadable // only this goroutine writes them
 	f.losses.Update(time.Now(), lost-f.lostEchoes, func() (detail, remedy string) {
 		remedy = "Look them up in " + f.d.Source.dir() + ". After mending the cause, send them again; see 'testudo alerts resend --help'."
+		if f.d.Mirror != nil {
+			remedy = "If a backup has the file, restore it; the node then uploads it."
+		}
 		return fmt.Sprintf("%d alerts didn't reach %s; the latest: %s.", lost, f.d.Name, f.lastLoss), remedy
 	})
 }

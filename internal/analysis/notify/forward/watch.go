@@ -56,7 +56,7 @@ func (f *Forwarder) warnIfBehind(s *Status, log *logging.Recurring) {
 		return
 	}
 	remedy := "If the age doesn't fall, make the destination faster."
-	if f.d.Bulk == nil {
+	if f.d.expires() {
 		remedy = fmt.Sprintf("If the age doesn't fall, make the destination faster or select fewer alerts for it; alerts older than %s are skipped.", f.o.MaxAge)
 	}
 	log.Fail(f.log, slog.LevelWarn, "A destination of alerts is far behind, although no attempt fails. "+remedy, slog.Duration("age", age))

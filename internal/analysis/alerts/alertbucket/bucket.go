@@ -1,0 +1,245 @@
+package alertbucket
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
+
+	"testudo/internal/analysis/dayfile"
+	"testudo/internal/platform/objectstore"
+)
+
+const (
+	// Requests is how many requests a Bucket has under way at most.
+	Requests = 64
+
+	maxNodes = 2000
+	maxDays  = 20_000
+
+	// Bounds of one node's day. They allow for about 500 GB of alerts.
+	maxDayObjects = 10_000
+	maxDayBlocks  = 500_000
+)
+
+// ErrTooLarge means that a node's day exceeds the bounds of a search.
+var ErrTooLarge = fmt.Errorf("the day has more than %d objects without a summary, or %d blocks", maxDayObjects, maxDayBlocks)
+
+// Bucket reads the objects of all nodes. It is safe for concurrent use.
+type Bucket struct {
+	store objectstore.Store
+	slots *semaphore.Weighted
+}
+
+// New returns a Bucket that reads from store.
+func New(store objectstore.Store) *Bucket {
+	return &Bucket{store: store, slots: semaphore.NewWeighted(Requests)}
+}
+
+// IsOutage reports whether an error concerns the whole bucket, so that further requests are useless.
+func IsOutage(err error) bool {
+	if _, ok := errors.AsType[*objectstore.Error](err); !ok || errors.Is(err, objectstore.ErrNotFound) || errors.Is(err, objectstore.ErrTooMany) {
+		return false
+	}
+	return !slices.Contains([]objectstore.Cause{objectstore.Archived, objectstore.Denied, objectstore.Failed}, objectstore.CauseOf(err))
+}
+
+func (b *Bucket) read(ctx context.Context, name string, r objectstore.Range) (data []byte, size int64, err error) {
+	if err := b.slots.Acquire(ctx, 1); err != nil {
+		return nil, 0, err
+	}
+	defer b.slots.Release(1)
+	return objectstore.ReadRange(ctx, b.store, name, r)
+}
+
+func (b *Bucket) readExactly(ctx context.Context, o Object, offset, length int64) ([]byte, error) {
+	data, _, err := b.read(ctx, o.Name(), objectstore.Range{Offset: offset, Length: length})
+	if err != nil {
+		return nil, err
+	}
+	if int64(len(data)) != length {
+		return nil, o.failure(ErrDamaged)
+	}
+	return data, nil
+}
+
+// list returns the names in a folder. With an error, it returns those that it has got.
+func (b *Bucket) list(ctx context.Context, folder string, limit int) (names []string, _ error) {
+	if err := b.slots.Acquire(ctx, 1); err != nil {
+		return nil, err
+	}
+	defer b.slots.Release(1)
+	for e, err := range b.store.List(ctx, objectstore.Query{Prefix: folder, Folders: true, Limit: limit}) {
+		if err != nil {
+			return names, err
+		}
+		names = append(names, e.Name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}
+
+// Nodes returns the names of the nodes that have objects.
+func (b *Bucket) Nodes(ctx context.Context) (nodes []string, _ error) {
+	names, err := b.list(ctx, "", maxNodes)
+	for _, name := range names {
+		node, _ := url.PathUnescape(strings.TrimSuffix(name, "/")) // comparing the names shows a failure
+		if node != "" && (Folder{Node: node}).Below("") == name {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes, err
+}
+
+// Days returns the days of a folder, as in dayfile.ID, the oldest first.
+func (b *Bucket) Days(ctx context.Context, f Folder) (days []int, _ error) {
+	names, err := b.list(ctx, f.path(), maxDays)
+	for _, name := range names {
+		if date, err := time.Parse(time.DateOnly+"/", strings.TrimPrefix(name, f.path())); err == nil {
+			days = append(days, dayfile.DayOf(date))
+		}
+	}
+	return days, err
+}
+
+// Objects returns the summaries of a day, and the pieces of the batches that have none. Those of one
+// file are ordered by their offsets.
+func (b *Bucket) Objects(ctx context.Context, f Folder, day int) ([]Object, error) {
+	names, err := b.list(ctx, f.dayPath(day), maxDayObjects)
+	if err != nil {
+		return nil, err
+	}
+	summaries := map[Batch]Object{}
+	var batches []Batch
+	for _, name := range names {
+		batch, ok := f.parseBatch(day, name)
+		if !ok {
+			continue
+		}
+		if o, ok := batch.parseObject(name); ok && o.To > summaries[batch].To {
+			summaries[batch] = o
+		} else if name == batch.path()+"/" {
+			batches = append(batches, batch)
+		}
+	}
+	pieces, err := b.pieces(ctx, slices.DeleteFunc(batches, func(batch Batch) bool { return summaries[batch].IsSummary }))
+	objects := slices.AppendSeq(pieces, maps.Values(summaries))
+	slices.SortFunc(objects, Object.Compare)
+	return objects, err
+}
+
+// Compare orders the objects of a day by file and offset.
+func (o Object) Compare(other Object) int {
+	return cmp.Or(cmp.Compare(o.Key, other.Key), cmp.Compare(o.From, other.From), cmp.Compare(o.Run, other.Run),
+		cmp.Compare(o.To, other.To), cmp.Compare(o.Sum, other.Sum), cmp.Compare(o.Start, other.Start),
+		o.File.Compare(other.File), cmp.Compare(o.Node, other.Node))
+}
+
+func (b *Bucket) pieces(ctx context.Context, batches []Batch) (pieces []Object, _ error) {
+	var mu sync.Mutex
+	listing, ctx := errgroup.WithContext(ctx)
+	listing.SetLimit(Requests)
+	for _, batch := range batches {
+		listing.Go(func() error {
+			names, err := b.list(ctx, batch.path()+"/", maxBlocks)
+			mu.Lock()
+			defer mu.Unlock()
+			if len(pieces)+len(names) > maxDayObjects {
+				return ErrTooLarge
+			}
+			for _, name := range names {
+				if o, ok := batch.parseObject(name); ok {
+					pieces = append(pieces, o)
+				}
+			}
+			return err
+		})
+	}
+	err := listing.Wait()
+	return pieces, err
+}
+
+// Open reads the indexes of some objects of one day, and orders them as Objects does. It replaces an
+// unreadable summary with its pieces. With an error, it also returns the indexes that it could read.
+func (b *Bucket) Open(ctx context.Context, objects []Object) ([]*Index, error) {
+	o := opening{Bucket: b}
+	err := o.openAll(ctx, objects)
+	if err == nil {
+		err = o.replaceSummaries(ctx)
+	}
+	slices.SortFunc(o.indexes, func(a, b *Index) int { return a.Compare(b.Object) })
+	return o.indexes, cmp.Or(err, o.failure)
+}
+
+// opening is one call of Open.
+type opening struct {
+	*Bucket
+
+	mu      sync.Mutex
+	indexes []*Index
+	blocks  int
+	unread  []Object // summaries
+	failure error    // of a piece
+}
+
+// openAll returns only an error that ends the opening.
+func (o *opening) openAll(ctx context.Context, objects []Object) error {
+	reading, ctx := errgroup.WithContext(ctx)
+	reading.SetLimit(Requests)
+	for _, object := range objects {
+		reading.Go(func() error {
+			x, err := o.open(ctx, object)
+			if ctx.Err() != nil || IsOutage(err) {
+				return cmp.Or(err, ctx.Err())
+			}
+			return o.add(object, x, err)
+		})
+	}
+	return reading.Wait()
+}
+
+func (o *opening) add(object Object, x *Index, failure error) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	switch {
+	case x == nil && object.IsSummary:
+		o.unread = append(o.unread, object)
+	case x == nil:
+		o.failure = failure
+	case o.blocks+len(x.Blocks) > maxDayBlocks:
+		return ErrTooLarge
+	default:
+		o.blocks += len(x.Blocks)
+		o.indexes = append(o.indexes, x)
+	}
+	return nil
+}
+
+func (o *opening) replaceSummaries(ctx context.Context) error {
+	var missing int64
+	batches := make([]Batch, len(o.unread))
+	for i, summary := range o.unread {
+		batches[i] = summary.Batch
+		missing += summary.To - summary.From
+	}
+	pieces, err := o.pieces(ctx, batches)
+	if err != nil {
+		return err
+	}
+	for _, piece := range pieces {
+		missing -= piece.To - piece.From
+	}
+	if missing > 0 {
+		o.failure = o.unread[0].failure(errors.New("it is unreadable, and some of its pieces are gone"))
+	}
+	return o.openAll(ctx, pieces)
+}

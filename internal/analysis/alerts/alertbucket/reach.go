@@ -1,0 +1,157 @@
+package alertbucket
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/dayfile"
+)
+
+// This file finds out how far the uploads of a node have got. All times are in milliseconds.
+
+// maxEdgeDays bounds the days that are tried to find a folder's first or last record.
+const maxEdgeDays = 4
+
+// Reach is the end of a node's uploads. It is zero if there are none.
+type Reach struct {
+	Settled int64 // the records that weren't uploaded are newer
+	Newest  int64
+	Batch   Batch // of the newest record
+	End     int64 // of its block
+}
+
+func (r *Reach) add(x *Index, until int64) {
+	for i := range x.Blocks {
+		if b := &x.Blocks[i]; b.Oldest <= b.Newest && b.Newest <= until {
+			r.Settled = max(r.Settled, b.Settled)
+			if b.Newest >= r.Newest {
+				r.Newest, r.Batch, r.End = b.Newest, x.Batch, b.End()
+			}
+		}
+	}
+}
+
+// Reach returns the end of the uploads whose records are no newer than until. days is the result of Days.
+func (b *Bucket) Reach(ctx context.Context, f Folder, days []int, until int64) (r Reach, _ error) {
+	end, _ := slices.BinarySearch(days, dayfile.DayOf(time.UnixMilli(min(until, maxTime)).AddDate(0, 0, 2))) // in any time zone
+	for _, day := range slices.Backward(days[max(end-maxEdgeDays, 0):end]) {
+		objects, err := b.Objects(ctx, f, day)
+		if err != nil {
+			return r, err
+		}
+		type run struct{ key, id uint64 }
+		lasts := map[run]Object{}
+		for _, o := range objects {
+			lasts[run{o.Key, uint64(o.Run)}] = o
+		}
+		indexes, err := b.Open(ctx, slices.Collect(maps.Values(lasts)))
+		for _, x := range indexes {
+			r.add(x, until)
+		}
+		if err != nil || r.Newest != 0 {
+			return r, err
+		}
+	}
+	return r, nil
+}
+
+// Oldest returns the time of a folder's first record, or 0 if that is unknown.
+func (b *Bucket) Oldest(ctx context.Context, f Folder, firstDay int) (int64, error) {
+	objects, err := b.Objects(ctx, f, firstDay)
+	if err != nil {
+		return 0, err
+	}
+	indexes, err := b.Open(ctx, slices.CompactFunc(objects, func(a, b Object) bool { return a.Key == b.Key }))
+	if err != nil || len(indexes) == 0 {
+		return 0, err
+	}
+	return slices.MinFunc(indexes, func(a, b *Index) int { return cmp.Compare(a.Oldest, b.Oldest) }).Oldest, nil
+}
+
+// Lost describes records that a node no longer has.
+type Lost struct {
+	Folder
+	From, Until int64
+	Started     int64 // the node's last known start
+
+	// The file, if anybody has seen it.
+	Day  int
+	Key  uint64
+	Last alertindex.Landmark
+}
+
+// Saved returns the time up to which the bucket has the lost records. It is l.Until if the bucket has all.
+// Only the node's own folder counts.
+func (b *Bucket) Saved(ctx context.Context, l Lost) (until int64, _ error) {
+	if l.Key != 0 {
+		r, isWhole, err := b.savedOfFile(ctx, l)
+		switch {
+		case err != nil || !isWhole:
+			return min(r.Settled, l.Last.Time-1), err
+		case l.Until <= l.Last.Time:
+			return l.Until, nil
+		}
+		until = r.Settled
+	}
+	lives, err := b.Lives(ctx, l.Folder)
+	if err != nil {
+		return 0, err
+	}
+	lives = slices.DeleteFunc(lives, func(life Life) bool { return life.Started > l.Until })
+	for _, e := range lives.Endings() {
+		switch {
+		case e.Until < max(l.From, l.Started), e.Stopped != 0 && !e.IsLast():
+			continue
+		case e.Stopped != 0 && e.Stopped >= max(l.Started, l.Last.Time):
+			return l.Until, nil
+		}
+		days, err := b.Days(ctx, l.Folder)
+		if err != nil {
+			return 0, err
+		}
+		r, err := b.Reach(ctx, l.Folder, days, min(e.Until, l.Until))
+		return max(until, r.Settled), err
+	}
+	return until, nil
+}
+
+// savedOfFile reports whether the bucket has a file up to its last known record, and how far it has it.
+func (b *Bucket) savedOfFile(ctx context.Context, l Lost) (r Reach, isWhole bool, _ error) {
+	objects, err := b.Objects(ctx, l.Folder, l.Day)
+	if err != nil {
+		return r, false, err
+	}
+	var end int64
+	var lasts []Object // those with the record, and the one before
+	for _, o := range objects {
+		if o.Key != l.Key || o.From > end || o.From >= cmp.Or(l.Last.End, maxOffset) {
+			continue
+		}
+		end = max(end, o.To)
+		if o.To < cmp.Or(l.Last.End, maxOffset) {
+			lasts = slices.DeleteFunc(lasts, func(earlier Object) bool { return earlier.Run == o.Run })
+		}
+		lasts = append(lasts, o)
+	}
+	indexes, err := b.Open(ctx, lasts)
+	if err != nil {
+		return r, false, err
+	}
+	for _, x := range indexes {
+		r.add(x, l.Until)
+		block := x.BlockAt(l.Last.End - 1)
+		if block == nil || isWhole {
+			continue
+		}
+		text, err := block.Text(ctx)
+		if err != nil {
+			return r, false, err
+		}
+		isWhole = l.Last.Ends(text[:l.Last.End-block.Start])
+	}
+	return r, isWhole, nil
+}

@@ -1,0 +1,150 @@
+package bucketout
+
+import (
+	"errors"
+	"io/fs"
+	"math"
+	"slices"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertbucket"
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/dayfile"
+	"testudo/internal/analysis/notify/forward"
+)
+
+// shelved is a day file with its saved state, and with its present size in that.
+type shelved struct {
+	state
+	changed      time.Time
+	isCompressed bool
+	isLinked     bool
+	isSizeKnown  bool
+}
+
+// read returns alertindex.ErrNoRecord for an empty file.
+func (s Shelf) read(id dayfile.ID) (*shelved, error) {
+	f, err := s.dir.Open(id)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	key, err := s.keyOf(f)
+	if err != nil {
+		return nil, err
+	}
+	size, err := f.TextSize()
+	if err != nil {
+		return nil, err
+	}
+	found := &shelved{changed: f.Changed, isCompressed: f.Compressed, isLinked: f.IsLinked, isSizeKnown: true}
+	if found.state, err = s.load(id, key); err != nil {
+		return nil, err
+	}
+	switch {
+	case !f.Compressed:
+		found.Size = size
+	case found.hasPlanned(f, size):
+		found.isSizeKnown = !slices.ContainsFunc(found.Spans, (*span).isOpenEnded)
+	default:
+		found.Size, found.isSizeKnown = max(size, found.Planned+1), false
+	}
+	return found, nil
+}
+
+func isEmpty(err error) bool {
+	return errors.Is(err, alertindex.ErrNoRecord) || errors.Is(err, fs.ErrNotExist)
+}
+
+// Needs implements forward.Mirror. An unreadable file counts as not uploaded.
+func (s Shelf) Needs(id dayfile.ID) bool {
+	f, err := s.read(id)
+	if err != nil {
+		return !isEmpty(err)
+	}
+	return f.waiting() > 0
+}
+
+// Inspect implements forward.Mirror.
+func (s Shelf) Inspect() (w forward.Waiting, _ error) {
+	listing, failure := s.dir.List()
+	for _, id := range listing.Files {
+		f, err := s.read(id)
+		if err != nil && !isEmpty(err) {
+			failure = err
+		} else if err == nil && f.waiting() > 0 {
+			w.Add(f.changed, f.waiting())
+		}
+	}
+	return w, failure
+}
+
+var (
+	errVanished = errors.New("a file was deleted during the search, so the bucket may repeat its alerts")
+	errCut      = errors.New("a file has just been cut, so the bucket may have further alerts")
+)
+
+// isCut reports whether a plain file lacks planned records, and the uploader has yet to notice that. It
+// opens the file again, because the state may be newer than the size that read has seen.
+func (s Shelf) isCut(id dayfile.ID, f *shelved) bool {
+	if f.isCompressed || len(f.Landmarks) == 0 {
+		return false
+	}
+	source, err := s.dir.Open(id)
+	if err != nil {
+		return false
+	}
+	defer source.Close()
+	last := f.Landmarks[len(f.Landmarks)-1]
+	found, _ := source.LastBefore(last.End) // zero after an error
+	return found != last && !source.Compressed
+}
+
+// Held describes the listed files. After an error the result is usable, but not exact.
+func (s Shelf) Held(listing *alertindex.Listing) (held alertbucket.Held, failure error) {
+	held.Disk = DiskOf(s.dir.Home)
+	tokens := map[uint64]bool{}
+	links := []alertbucket.Link{s.linkBefore(afterAll, 0)}
+	for i, id := range listing.Files {
+		f, err := s.read(id)
+		isNewest := i == len(listing.Files)-1
+		if errors.Is(err, fs.ErrNotExist) && !isNewest {
+			failure = errVanished
+		}
+		if err != nil { // the search reports an unreadable file
+			continue
+		}
+		if s.isCut(id, f) {
+			failure = errCut
+		}
+		if !f.isSizeKnown || f.isLinked || isNewest && !f.isCompressed {
+			f.Size = alertbucket.Unlimited
+		}
+		token := alertbucket.Token(s.folder.Node, f.Key)
+		tokens[token] = true
+		held.Files = append(held.Files, alertbucket.HeldFile{Day: id.Day, Token: token, Size: f.Size, Runs: f.Runs})
+		if f.Previous != nil {
+			links = append(links, *f.Previous)
+		}
+	}
+	for _, date := range listing.Deleted(time.Time{}, time.Time{}) {
+		links = append(links, alertbucket.LinkTo(dayfile.ID{Day: dayfile.DayOf(date)}))
+	}
+	for _, b := range listing.Breaks(s.dir.Pruned().File.Day) {
+		links = append(links, s.linkInto(b))
+	}
+	if len(listing.Files) > 0 && listing.IsPruned() {
+		links = append(links, s.linkInto(alertindex.Break{Before: listing.Files[0]}))
+	}
+	held.Links = slices.DeleteFunc(links, func(l alertbucket.Link) bool { return l.Day == 0 || tokens[l.Token] })
+	return held, failure
+}
+
+// linkInto returns a link to the last of some deleted days.
+func (s Shelf) linkInto(b alertindex.Break) alertbucket.Link {
+	last := dayfile.DayOf(b.Before.Date().AddDate(0, 0, -1))
+	if link := s.linkBefore(dayfile.ID{Day: last, Number: math.MaxInt32}, 0); int(link.Day) > b.After.Day {
+		return link
+	}
+	return alertbucket.LinkTo(dayfile.ID{Day: last})
+}

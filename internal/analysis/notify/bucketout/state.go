@@ -1,0 +1,204 @@
+package bucketout
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertbucket"
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/dayfile"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/blockgzip"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/statefile"
+)
+
+const stateVersion = 1
+
+// state says how much of one day file is uploaded. It is named after the file's day and first record,
+// and outlives the file, so a file that a restore brings back or renumbers isn't uploaded again.
+type state struct {
+	Version  int               `json:"version"`
+	File     dayfile.ID        `json:"file"`
+	Key      uint64            `json:"key"`
+	Previous *alertbucket.Link `json:"previous,omitempty"` // nil until the first plan
+	Runs     []alertbucket.Run `json:"runs,omitempty"`
+
+	Size   int64 `json:"size"`             // of the text; a lower bound until a compressed file is read
+	Packed int64 `json:"packed,omitempty"` // the size of the compressed file, once that is planned
+
+	Planned   int64                 `json:"planned"`             // the text before it is uploaded, or in Spans
+	Block     int64                 `json:"block"`               // the start of the block with Planned
+	Landmarks []alertindex.Landmark `json:"landmarks,omitempty"` // the last records of the latest plans
+	Spans     []*span               `json:"spans,omitempty"`
+}
+
+// span is a range of a file that waits for its upload. It has all that decides its objects.
+type span struct {
+	From    int64 `json:"from"`
+	To      int64 `json:"to"`    // alertbucket.Unlimited for the end of a compressed file
+	Block   int64 `json:"block"` // the start of the block with From
+	Number  int   `json:"number"`
+	Run     int64 `json:"run"`
+	Batch   int64 `json:"batch"`
+	Settled int64 `json:"settled"` // see alertbucket.NewPiece
+
+	// Indexed is the end of the file's index at the first attempt, or nil before that.
+	Indexed *int64 `json:"indexed,omitempty"`
+
+	planned time.Time // zero if an earlier process has planned it
+	source  *alertindex.File
+	section *alertindex.Section // nil unless source is open
+}
+
+func (s *span) isOpenEnded() bool { return s.To == alertbucket.Unlimited }
+
+func (s *span) close() {
+	if s.section != nil {
+		s.source.Close()
+		s.source, s.section = nil, nil
+	}
+}
+
+func (s *state) isValid() bool {
+	isBroken := func(s *span) bool {
+		return s == nil || s.Block < 0 || s.Block > s.From || s.Batch > s.From || s.From >= s.To
+	}
+	return 0 <= s.Block && s.Block <= s.Planned && !slices.ContainsFunc(s.Spans, isBroken) && (s.Previous != nil || len(s.Spans) == 0)
+}
+
+// waiting returns about how much text isn't uploaded, and at least 1 if any isn't.
+func (s *state) waiting() int64 {
+	size := max(s.Size-s.Planned, 0)
+	for _, span := range s.Spans {
+		size += max(min(span.To, s.Size)-span.From, 1)
+	}
+	return size
+}
+
+// hasPlanned reports whether the plans cover a compressed file with a result of TextSize.
+func (s *state) hasPlanned(f *alertindex.File, size int64) bool {
+	return s.Packed == f.Stored || s.Packed == 0 && s.Planned > 0 && uint32(s.Planned) == uint32(size)
+}
+
+// Shelf reads a node's day files and their states. The node needn't be running.
+type Shelf struct {
+	folder alertbucket.Folder
+	dir    alertindex.Dir
+	states string // the directory in the home; another bucket has another one
+}
+
+// ShelfOf returns the Shelf of a home's alerts or archives.
+func ShelfOf(s Settings, archives bool) Shelf {
+	folder := alertbucket.Folder{Node: s.Node, Archives: archives}
+	target := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", strings.TrimRight(s.Store.URL, "/"), strings.TrimRight(s.Store.Endpoint, "/"), s.Node))
+	return Shelf{
+		folder: folder, dir: alertindex.Dir{Home: s.Dir, Archives: archives},
+		states: fmt.Sprintf("%s/%s-%x", layout.BucketStates, folder.Kind(), target[:8]),
+	}
+}
+
+const stateForm = "%d-%016x.json"
+
+func (s Shelf) stateFile(day int, key uint64) statefile.File[state] {
+	return statefile.File[state]{Name: s.states + "/" + fmt.Sprintf(stateForm, day, key), Mode: 0o640, Version: stateVersion}
+}
+
+// load returns the state of a file. If that is missing or damaged, nothing counts as uploaded.
+func (s Shelf) load(id dayfile.ID, key uint64) (state, error) {
+	saved, err := s.stateFile(id.Day, key).LoadFrom(s.dir.Home)
+	isUsable := err == nil && saved.isValid() && saved.Key == key && saved.File.Day == id.Day
+	if isUsable || err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, statefile.ErrDamaged) {
+		return saved, err
+	}
+	return state{Version: stateVersion, File: id, Key: key}, nil
+}
+
+// keyOf returns the key of a file, or alertindex.ErrNoRecord if it is empty.
+func (s Shelf) keyOf(f *alertindex.File) (uint64, error) {
+	first, err := f.First()
+	if errors.Is(err, alertindex.ErrNoRecord) && hasText(f) { // its beginning is damaged
+		return uint64(f.ID.Number) + 1, nil
+	} else if err != nil {
+		return 0, err
+	}
+	saved, err := s.load(f.ID, first.Sum)
+	if err != nil || saved.File == f.ID || !s.beginsWith(saved.File, first) {
+		return first.Sum, err
+	}
+	return first.Sum + uint64(f.ID.Number) + 1, nil // two files begin alike
+}
+
+func hasText(f *alertindex.File) bool {
+	size, _ := f.TextSize() // 0 after an error
+	return size >= blockgzip.BlockSize
+}
+
+func (s Shelf) beginsWith(id dayfile.ID, record alertindex.Landmark) bool {
+	f, err := s.dir.Open(id)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	first, _ := f.First() // zero after an error
+	return first == record
+}
+
+// afterAll follows the ID of every file.
+var afterAll = dayfile.ID{Day: math.MaxInt32}
+
+// linkBefore returns a link to the last file that the node has had before the one with an ID and a key.
+func (s Shelf) linkBefore(id dayfile.ID, key uint64) (link alertbucket.Link) {
+	entries, _ := os.ReadDir(filepath.Join(s.dir.Home, s.states)) // without it, there is no earlier file
+	end := sort.Search(len(entries), func(i int) bool { return id != afterAll && entries[i].Name() > fmt.Sprint(id.Day+1) })
+	for _, entry := range slices.Backward(entries[:end]) {
+		var other state
+		if _, err := fmt.Sscanf(entry.Name(), stateForm, &other.File.Day, &other.Key); err != nil || other.Key == key {
+			continue
+		}
+		if other.File.Day < int(link.Day) {
+			break
+		}
+		other, err := s.load(other.File, other.Key)
+		if err == nil && other.File.Compare(id) <= 0 && other.File.Compare(link.File()) > 0 {
+			link = alertbucket.LinkTo(other.File)
+			link.Token, link.Size = alertbucket.Token(s.folder.Node, other.Key), other.Size
+		}
+	}
+	if pruned := s.dir.Pruned(); pruned.Precedes(id) && pruned.File.Compare(link.File()) > 0 {
+		return alertbucket.LinkTo(pruned.File)
+	}
+	return link
+}
+
+// disk is the content of layout.BucketDisk, which no backup has.
+type disk struct {
+	Version int    `json:"version"`
+	ID      uint64 `json:"id"`
+}
+
+var diskFile = statefile.File[disk]{Name: layout.BucketDisk, Mode: 0o640, Version: 1}
+
+// diskID returns the number by which the bucket tells this home from the node's earlier ones.
+func diskID(home confine.Dir) (uint64, error) {
+	if d, err := diskFile.Load(home); err == nil {
+		return d.ID, nil
+	}
+	d := disk{diskFile.Version, uint64(time.Now().UnixNano())}
+	return d.ID, diskFile.Save(home, d)
+}
+
+// DiskOf returns the alertbucket.Life.Disk of a home, or 0 if it has never had a bucket.
+func DiskOf(home string) uint64 {
+	d, _ := diskFile.LoadFrom(home) // zero after an error
+	return d.ID
+}
