@@ -13,6 +13,7 @@ import (
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/node/drain"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/feedsync"
 	"testudo/internal/node/history"
@@ -28,6 +29,7 @@ var operatorCommands = []operator.Spec{
 	alertsearch.Command.Spec(),
 	authority.Command.Spec(),
 	balance.Command.Spec(),
+	drain.UploadCommand.Spec(),
 	drops.Command.Spec(),
 	failover.Command.Spec(),
 	feedsync.Command.Spec(),
@@ -93,6 +95,9 @@ func (n *Node) handlers() operator.Handlers {
 		alertsearch.Command.Name: func(ctx context.Context, request []byte) ([]byte, error) {
 			return n.http.alerts.Handle(ctx, request) // Late: n.http is built later
 		},
+		drain.UploadCommand.Name: drain.UploadCommand.Handler(func(ctx context.Context, _ struct{}) (drain.Uploaded, error) {
+			return drain.Upload(ctx, n.notify.pool.Hurry), nil // Late: n.notify is built later
+		}),
 		failover.Command.Name: failover.Command.Handler(n.election.controller.Handle),
 		pruning.Command.Name:  n.pruner().Handler(n.roles.handler(pruning.Command.Name)),
 		rollout.Command.Name:  rollout.ServeLocal(n.cfg.Cluster.NodeName, n.restarts, n.roles.handler(rollout.Command.Name)),

@@ -1,6 +1,9 @@
 package node
 
 import (
+	"time"
+
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/installation/config"
 	"testudo/internal/node/drain"
@@ -14,7 +17,7 @@ type drainKeeper struct {
 }
 
 // newDrain resumes a drain from before the restart.
-func newDrain(b *base, port *agentListener, whyClosed func() string) *drainKeeper {
+func newDrain(b *base, port *agentListener, whyClosed func() string, backlog func() time.Duration, destinations *forward.Pool) *drainKeeper {
 	s := new(drainKeeper)
 	if port.listener == nil {
 		state := balance.State{Closed: "it has no port for agents"}
@@ -26,6 +29,7 @@ func newDrain(b *base, port *agentListener, whyClosed func() string) *drainKeepe
 	}
 	keeper := drain.New(drain.Config{
 		Name: b.cfg.Cluster.NodeName, Home: b.home, Port: port.listener, WhyClosed: whyClosed, Health: b.health, Log: b.taskLog("Agents"),
+		Backlog: backlog, Upload: destinations.Hurry,
 	})
 	s.apply = keeper.Apply
 	s.run("count of agents", keeper.Run)

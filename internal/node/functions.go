@@ -34,6 +34,7 @@ type apiFunctions struct {
 	analyser func() *analyser.Service
 	alerts   *alertapi.Store   // this node's alerts, which the pages of all nodes search
 	indexed  *alertapi.Indexer // the alerts that no node has, from OpenSearch
+	bucket   *alertapi.Bucket  // likewise, from the bucket
 	shelf    *holdings.Shelf   // describes this node's files of alerts to the master
 	executor dapi.Fallback     // runs the functions that the node lacks; nil unless one is configured
 

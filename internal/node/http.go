@@ -61,11 +61,11 @@ type httpAPI struct {
 }
 
 // newHTTPAPI opens the port of the HTTP API.
-func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Service, roles *roleSwitch, events *analysis, indexed *alertapi.Indexer, input *httpinput.Input) *httpAPI {
+func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Service, roles *roleSwitch, events *analysis, searches *apiFunctions, input *httpinput.Input) *httpAPI {
 	s, cfg := &httpAPI{service: service{stage: stageHTTP}}, b.cfg
 	calls, name := tokens.Watch(roles), cfg.Cluster.NodeName
 	alerts := alertapi.NewCluster(alertapi.ClusterConfig{
-		Node: name, Calls: calls, Alone: !cfg.DistributedAPI && !b.isAlone(), WazuhMaster: roles.masterIsWazuh, Indexer: indexed,
+		Node: name, Calls: calls, Alone: !cfg.DistributedAPI && !b.isAlone(), WazuhMaster: roles.masterIsWazuh, Indexer: searches.indexed, Bucket: searches.bucket,
 	})
 	s.alerts = alertsearch.New(alerts)
 	if audit.trail == nil {

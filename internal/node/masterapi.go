@@ -57,7 +57,7 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	m.pruning = &pruning.Master{Own: s.pruner(), Expected: func() []string { return s.expectedNodes(m) }}
 	m.reasons = s.masterWhy(r)
 	r.survey = s.functions.surveyOf(r, &survey.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: m.reasons.All}, nil)
-	alerts := alertapi.Functions{Store: s.functions.alerts, Nodes: func() []alertapi.Node { return s.alertNodes(m) }, Losses: m.holdings.Losses}
+	alerts := alertapi.Functions{Store: s.functions.alerts, Nodes: func() []alertapi.Node { return s.alertNodes(m) }, Losses: m.holdings.Losses, Saved: m.holdings.Saved}
 	registry, err := s.functions.registry(s.base, r, functions.Deps{
 		Nodes: m.nodes, Files: workersFiles{m.files, m}, Parts: []functions.Part{securityapi.New(m.users, m.hasher), alerts, r.survey, m.sources, s.fleet(r)},
 	})

@@ -218,11 +218,12 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	n.notify, err = newNotifications(b) // before the analysis, so that a new destination gets the first alert of a new level
+	n.notify, err = newNotifications(b, n.functions.bucket, n.analysisBacklog) // before the analysis, so that a new destination gets the first alert of a new level
 	n.add(n.notify)
 	if err != nil {
 		return err
 	}
+	n.add(newBucket(b, n.functions.bucket, n.election, &n.notify.pool))
 	n.add(newInventoryIndex(b, n.db, roles))
 	n.analysis, err = newAnalysis(b, n.files, n.db, n.sightings, n.logins, roles, func(is bool) { n.listen.setStalled(is) }) // Late: n.listen is built later
 	n.add(n.analysis)
@@ -246,7 +247,7 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	n.add(n.gate)
 	n.input = newHTTPInput(b, n.runner.senders.Table, n.analysis, n.gate)
 	n.add(n.input)
-	n.drain = newDrain(b, n.listen, n.whyTakesNoAgents)
+	n.drain = newDrain(b, n.listen, n.whyTakesNoAgents, n.analysisBacklog, &n.notify.pool)
 	n.add(n.drain)
 	n.add(newUpgrades(b, n.db, roles))
 	n.syslog, err = newSyslog(b, events)
@@ -259,7 +260,7 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 // of services that are stopping.
 func (n *Node) buildOperations(ctx context.Context) error {
 	b, roles := n.base, &n.roles
-	n.http = newHTTPAPI(ctx, b, n.audit, n.tokens, roles, n.analysis, n.functions.indexed, n.input.input)
+	n.http = newHTTPAPI(ctx, b, n.audit, n.tokens, roles, n.analysis, n.functions, n.input.input)
 	n.add(n.http)
 	n.add(newMetrics(ctx, b, n.files, n.election, n.functions, roles, n.takesAgents))
 	keeper, err := newUpkeep(ctx, b, n.provided, n.sockets)

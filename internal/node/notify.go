@@ -6,13 +6,16 @@ import (
 	"log/slog"
 	"os"
 	"slices"
+	"time"
 
+	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/analysis/notify/indexer"
 	"testudo/internal/analysis/notify/integration"
 	"testudo/internal/analysis/notify/mail"
 	"testudo/internal/analysis/notify/socketout"
 	"testudo/internal/analysis/notify/syslogout"
+	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
@@ -47,6 +50,8 @@ type notifications struct {
 	service
 	b          *base
 	pool       forward.Pool
+	bucket     *alertapi.Bucket
+	backlog    func() time.Duration        // of the analysis
 	daemons    map[config.Service]*service // the parts that answer for the notifiers with destinations
 	unreadable []string                    // the errors of the credential files that the destinations lack
 	warnings   []config.Problem            // already logged
@@ -54,13 +59,13 @@ type notifications struct {
 
 // newNotifications builds the delivery to the destinations in ossec.conf. It reads the alert
 // files, so it also works with an external analysis engine.
-func newNotifications(b *base) (*notifications, error) {
-	s := &notifications{b: b, daemons: map[config.Service]*service{}}
+func newNotifications(b *base, bucket *alertapi.Bucket, backlog func() time.Duration) (*notifications, error) {
+	s := &notifications{b: b, bucket: bucket, backlog: backlog, daemons: map[config.Service]*service{}}
 	s.newParts(b, "sockets of the notifiers")
 	s.run("alerts to destinations", s.pool.Run)
 	s.show(snapshotOf("notifications", s.pool.Status))
 	owns := func(c *config.Config) []any {
-		return []any{&c.Notifications, &c.Indexer, &c.Testudo.Notifications, &c.Testudo.Mail}
+		return []any{&c.Notifications, &c.Indexer, &c.Testudo.Notifications, &c.Testudo.Mail, &c.Bucket}
 	}
 	s.applies("destinations of alerts", owns, func(_ context.Context, next *config.Config) error {
 		if err := checkNewlyUnusable(b.current().Notifications.Unusable, next.Notifications.Unusable); err != nil {
@@ -102,8 +107,11 @@ func unreadableCredentials(cfg *config.Config) []error {
 // use switches to the destinations in cfg.
 func (s *notifications) use(cfg *config.Config) error {
 	b, log := s.b, s.b.taskLog("Notifications")
-	all, counts, err := allDestinations(b, cfg)
+	all, counts, err := allDestinations(b, cfg, s.backlog)
 	if err != nil {
+		return err
+	}
+	if err := s.bucket.Use(bucketout.SettingsOf(cfg)); err != nil {
 		return err
 	}
 	s.unreadable = nil
@@ -147,13 +155,13 @@ func Destinations(cfg *config.Config, home confine.Dir) ([]forward.Destination, 
 	}
 	b := newBase(Options{Config: cfg, Log: slog.New(slog.DiscardHandler)})
 	b.home, b.releases = home, releases{presented: release.NewCurrent(choice.Presented), stored: release.NewCurrent(choice.Stored())}
-	all, _, err := allDestinations(b, cfg)
+	all, _, err := allDestinations(b, cfg, nil)
 	return all, err
 }
 
 // allDestinations builds every destination, those of the notifiers first, and counts them by
 // service. It must neither start anything nor change the home; see Destinations.
-func allDestinations(b *base, cfg *config.Config) (all []forward.Destination, counts map[config.Service]int, err error) {
+func allDestinations(b *base, cfg *config.Config, backlog func() time.Duration) (all []forward.Destination, counts map[config.Service]int, err error) {
 	counts = map[config.Service]int{}
 	for _, n := range notifiers {
 		destinations, err := n.destinations(b, cfg)
@@ -168,7 +176,8 @@ func allDestinations(b *base, cfg *config.Config) (all []forward.Destination, co
 		all = append(all, socketout.Destination(socket, cfg.Home))
 	}
 	o := indexer.Options{Settings: &cfg.Indexer, Node: cfg.Cluster.NodeName, Log: b.log.With(logging.Task("Indexer")), Health: b.health}
-	return append(all, indexer.Destinations(o)...), counts, nil
+	uploads := bucketout.Options{Settings: bucketout.SettingsOf(cfg), Home: b.home, IsBusy: b.pacer.IsBusy, Backlog: backlog}
+	return slices.Concat(all, indexer.Destinations(o), bucketout.Destinations(uploads)), counts, nil
 }
 
 func mailDestinations(_ *base, cfg *config.Config) ([]forward.Destination, error) {

@@ -23,8 +23,10 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 	if analyses {
 		pacer.Analysis = func() time.Duration { return analysis().Worked() }
 	}
+	s.bucket = alertapi.NewBucket()
+	s.onClose(s.bucket.Close)
 	s.alerts = alertapi.NewStore(alertapi.StoreConfig{
-		Home: b.cfg.Home, Node: b.cfg.Cluster.NodeName, Agents: agents, Pacer: pacer, IsFormer: b.holders.IsFormer,
+		Home: b.cfg.Home, Node: b.cfg.Cluster.NodeName, Agents: agents, Pacer: pacer, Bucket: s.bucket, IsFormer: b.holders.IsFormer,
 		IsOff: func(archives bool) bool {
 			a := &b.current().Analysis
 			return analyses && (archives && !a.JSONArchives || !archives && !a.JSONAlerts)
@@ -59,7 +61,9 @@ func (n *Node) analyser() *analyser.Service { return n.analysis.analyser }
 // masterHoldings builds the master's record of which node holds which alerts.
 func (s *roleRunner) masterHoldings(ctx context.Context, r *role, lease ledger.Lease) {
 	m := r.master
+	s.functions.bucket.Recheck()
 	m.holdings = holdings.OpenMaster(ctx, holdings.MasterConfig{
-		Shelf: s.functions.shelf, Home: s.home, Lease: lease, Members: m.members, Absent: m.absent, Health: r.health, Log: s.taskLog("Search"),
+		Shelf: s.functions.shelf, Bucket: s.functions.bucket, Home: s.home, Lease: lease,
+		Members: m.members, Absent: m.absent, Health: r.health, Log: s.taskLog("Search"),
 	})
 }

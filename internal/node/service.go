@@ -82,6 +82,7 @@ const (
 	stageListener    stage = "listener"
 	stageOthers      stage = "" // the default
 	stageAnalysis    stage = "analysis"
+	stageBucket      stage = "bucket"
 	stageExecd       stage = "execd"
 	stageLocalSocket stage = "local socket"
 	stageEnrolment   stage = "enrolment"
@@ -102,6 +103,7 @@ var closingOrder = []struct {
 	{stageListener, "Closing the sockets of the listener failed"},
 	{stageOthers, ""},
 	{stageAnalysis, "Closing the analysis failed"},
+	{stageBucket, ""}, // after the last alert is written
 	{stageExecd, "Closing the socket for active responses failed"},
 	{stageLocalSocket, "Closing the local socket failed"},
 	{stageEnrolment, "Closing enrolment failed"},

@@ -27,6 +27,8 @@ const (
 	reason = "it is drained"
 
 	countInterval = time.Second
+	// writeTime is how long events can wait for their analysis before Config.Backlog shows it.
+	writeTime = 3 * time.Second
 	// returnTime is how long agents take to come back by themselves. They retry every 10 s, and a
 	// load balancer's health checks need less.
 	returnTime = 12 * time.Second
@@ -68,6 +70,9 @@ type Config struct {
 	WhyClosed func() string // returns why the node takes no agents, or ""
 	Health    *status.Board
 	Log       *slog.Logger
+
+	Backlog func() time.Duration                   // returns how far the analysis is behind
+	Upload  func(until time.Time) (lacking string) // see forward.Pool.Hurry; may be nil
 }
 
 // Keeper drains the node and counts its agents.
@@ -79,6 +84,8 @@ type Keeper struct {
 	unsaved error     // why the file differs from state
 	isOwed  bool      // the node has stopped taking agents, and hasn't got them back
 	opened  time.Time // with isOwed: when it began to take agents again
+	emptied time.Time // when the last agent had left the drained node; zero before
+	written time.Time // with emptied: when the alerts of their events are in the files
 }
 
 // New returns the Keeper of a node that doesn't serve its port yet. It resumes a drain.
@@ -155,7 +162,22 @@ func (k *Keeper) observeLocked() balance.State {
 	if k.unsaved != nil {
 		s.Unsaved = k.unsaved.Error()
 	}
+	s.Uploading = k.uploadLocked(s)
 	return s
+}
+
+// uploadLocked has a drained node upload its agents' last alerts, and returns State.Uploading.
+func (k *Keeper) uploadLocked(s balance.State) string {
+	if !s.Drained || s.Agents+s.Leaving > 0 || k.cfg.Upload == nil {
+		k.emptied = time.Time{}
+		return ""
+	}
+	now := time.Now()
+	k.emptied = cmp.Or(k.emptied, now)
+	if k.cfg.Backlog() >= now.Sub(k.emptied) { // some of their events may still wait
+		k.written = now.Add(writeTime)
+	}
+	return k.cfg.Upload(k.written)
 }
 
 // Run keeps the saved count current until ctx ends.

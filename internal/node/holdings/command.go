@@ -30,7 +30,8 @@ type Report struct {
 // Handle answers Command. Accepting covers only the losses that exist now.
 func (m *Master) Handle(ctx context.Context, q Request) (Report, error) {
 	if q == (Request{}) {
-		return Report{m.Losses(ctx)}, nil
+		m.Losses(ctx)
+		return Report{m.awaitUnsaved(ctx).periods()}, nil
 	}
 	m.round(ctx, roundTime)
 	if err := m.accept(q); err != nil {
@@ -39,7 +40,7 @@ func (m *Master) Handle(ctx context.Context, q Request) (Report, error) {
 	if err := m.save(ctx); err != nil {
 		return Report{}, err
 	}
-	return Report{m.snapshot().periods()}, nil
+	return Report{m.awaitUnsaved(ctx).periods()}, nil
 }
 
 func (m *Master) accept(q Request) error {
@@ -72,12 +73,14 @@ func (m *Master) Forget(ctx context.Context, forget func() error) error {
 	}
 	m.round(ctx, roundTime) // another node may have its files
 	_ = m.save(ctx)         // Run retries, and the next master would see the same roster
+	m.awaitUnsaved(ctx)     // for GoneWith
 	return nil
 }
 
 // GoneWith returns the periods of the alerts that a forgotten node has taken along.
 func (m *Master) GoneWith(node string) (periods []why.Period) {
-	for _, l := range m.snapshot().periods() {
+	rest, _ := m.unsaved(m.snapshot())
+	for _, l := range rest.periods() {
 		if l.Node == node && l.Cause == alertapi.Left && !l.Accepted {
 			periods = append(periods, why.Period{From: l.From, Until: l.Until})
 		}
@@ -94,8 +97,12 @@ var alertsLost = status.Declaration{
 	Shared:   true,
 }
 
-// publish raises or clears alertsLost.
+// publish raises or clears alertsLost, once it is known which losses the bucket makes good.
 func (m *Master) publish(all records) {
+	all, isChecked := m.unsaved(all)
+	if !isChecked {
+		return
+	}
 	if text := all.describeOpen(alertapi.Vanished, alertapi.Restored, alertapi.Unanalysed); text != "" {
 		m.cfg.Health.Raise(alertsLost, text, "Put lost files of alerts back, or run 'testudo alerts gaps accept --all'.")
 	} else {
@@ -105,7 +112,10 @@ func (m *Master) publish(all records) {
 
 // Remark returns a sentence about the open gaps of nodes that have left, or "". These are no
 // problem, because a node leaves at an operator's request.
-func (m *Master) Remark() string { return m.snapshot().describeOpen(alertapi.Left) }
+func (m *Master) Remark() string {
+	rest, _ := m.unsaved(m.snapshot())
+	return rest.describeOpen(alertapi.Left)
+}
 
 // describeOpen returns a sentence about the open gaps with some causes, or "" if there are none.
 func (all records) describeOpen(causes ...alertapi.Cause) string {

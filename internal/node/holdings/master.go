@@ -44,6 +44,7 @@ type MasterConfig struct {
 	Lease   ledger.Lease // nil on a fixed master
 	Members func() []member.Member
 	Absent  func() []member.Departure
+	Bucket  *alertapi.Bucket // may be nil
 	Health  *status.Board
 	Log     *slog.Logger
 }
@@ -57,6 +58,7 @@ type Master struct {
 	due      chan struct{} // starts the next round early
 
 	inherited []string // see Inherited
+	verdicts  verdicts
 
 	saving sync.Mutex // guards saved; lock it before mu
 	saved  records
@@ -77,6 +79,7 @@ func OpenMaster(ctx context.Context, cfg MasterConfig) *Master {
 	m := &Master{
 		cfg: cfg, store: store, saved: saved, records: maps.Clone(saved), digests: map[string]*lastDigest{},
 		searches: make(chan struct{}, maxRounds/2), due: make(chan struct{}, 1),
+		verdicts: verdicts{due: make(chan struct{}, 1), byLoss: map[lossIn]verdict{}},
 	}
 	m.publish(saved)
 	if err := m.inherit(ctx); err != nil {
@@ -100,6 +103,9 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 
 // Run compares and stores the nodes' reports until ctx ends.
 func (m *Master) Run(ctx context.Context) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() { m.watchBucket(ctx) })
 	var failures logging.Recurring
 	for ctx.Err() == nil {
 		m.round(ctx, roundTime)
@@ -119,7 +125,8 @@ func (m *Master) Flush(ctx context.Context) {
 	_ = m.save(ctx) // the next master has the last record
 }
 
-// Losses returns the periods whose alerts are gone. It first asks the nodes, but waits only briefly.
+// Losses returns the periods whose alerts no node has, even if the bucket has them. It first asks
+// the nodes, but waits only briefly.
 func (m *Master) Losses(ctx context.Context) []alertapi.Loss {
 	select {
 	case m.searches <- struct{}{}:
@@ -228,15 +235,16 @@ func (m *Master) followRoster(askers map[string]asker) {
 		if r.HasLeft {
 			keepDays = m.cfg.Shelf.keepDays()
 		}
-		m.records[node] = r.retained(keepDays)
+		m.records[node] = r.retained(keepDays, m.cfg.Bucket.Reader() != nil)
 	}
-	m.records.limitFormer(expected)
+	m.limitFormer(expected)
 	maps.DeleteFunc(m.digests, func(node string, _ *lastDigest) bool { return !expected[node] })
 }
 
 // limitFormer deletes the records of former nodes without losses, and joins the oldest of the
-// others if there are too many.
-func (all records) limitFormer(expected map[string]bool) {
+// others if there are too many. The caller holds m.mu.
+func (m *Master) limitFormer(expected map[string]bool) {
+	all := m.records
 	var former []string
 	for node, r := range all {
 		switch {
@@ -250,7 +258,8 @@ func (all records) limitFormer(expected map[string]bool) {
 	slices.SortFunc(former, func(a, b string) int { return cmp.Compare(all[a].Seen, all[b].Seen) })
 	for _, node := range former[:max(len(former)-maxFormer, 0)] {
 		joined := cmp.Or(all[others], &record{facts: facts{HasLeft: true}}).clone()
-		joined.Losses = append(joined.Losses, all[node].Losses...)
+		rest, _ := m.unsavedOf(node, all[node])
+		joined.Losses = append(joined.Losses, rest.Losses...)
 		joined.tidy()
 		all[others] = joined
 		delete(all, node)

@@ -38,6 +38,8 @@ type loss struct {
 	Until    int64          `json:"until"`         // inclusive
 	Cause    alertapi.Cause `json:"cause"`
 	Accepted bool           `json:"accepted,omitempty"`
+	// Started is the node's last known start. An earlier clean stop doesn't end the loss.
+	Started int64 `json:"started,omitempty"`
 	// IsGuess is set if the node had no alerts at its last report, and has left without another.
 	IsGuess bool `json:"is_guess,omitempty"`
 }
@@ -149,6 +151,7 @@ func (r *record) lossOf(i int, cause alertapi.Cause, end int64) loss {
 	l := loss{File: f, From: min(f.First, f.Last.Time), Until: max(f.First, f.Last.Time), Cause: cause}
 	if i == len(r.Files)-1 {
 		l.Until = max(l.Until, cmp.Or(r.Stopped, end))
+		l.Started = r.Started
 	}
 	return l
 }
@@ -163,7 +166,7 @@ func (r *record) left(now int64) *record {
 	case r.Seen == 0:
 		next.Losses = append(next.Losses, loss{Until: cmp.Or(r.Stopped, now), Cause: alertapi.Left})
 	case len(r.Files) == 0 && r.Stopped == 0:
-		next.Losses = append(next.Losses, loss{From: min(r.waitingSince(), now), Until: now, Cause: alertapi.Left, IsGuess: true})
+		next.Losses = append(next.Losses, loss{From: min(r.waitingSince(), now), Until: now, Cause: alertapi.Left, IsGuess: true, Started: r.Started})
 	}
 	next.tidy()
 	return next
@@ -188,10 +191,13 @@ func (r *record) without(isOver func(loss) bool) *record {
 	return next
 }
 
-// retained returns the record without the losses that a retention would have deleted by now.
-func (r *record) retained(keepDays int) *record {
+// retained returns the record without the losses that a retention would have deleted by now. With a
+// bucket it keeps the accepted ones, or searches of the bucket would report them again.
+func (r *record) retained(keepDays int, hasBucket bool) *record {
 	first := horizon(keepDays)
-	return r.without(func(l loss) bool { return dayfile.DayOf(time.UnixMilli(l.Until)) < first })
+	return r.without(func(l loss) bool {
+		return dayfile.DayOf(time.UnixMilli(l.Until)) < first && (!hasBucket || !l.Accepted)
+	})
 }
 
 // tidy sorts the losses, and joins the oldest ones if there are too many.

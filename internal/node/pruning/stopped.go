@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/daily"
+	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -20,7 +21,7 @@ func Stopped(cfg *config.Config) Node {
 	o := daily.OptionsOf(cfg)
 	o.Log = slog.New(slog.DiscardHandler)
 	o.IsStopped = true
-	o.Deliveries = forward.LoadPositions(cfg.Home)
+	o.Deliveries = forward.LoadPositions(cfg.Home, bucketout.Destinations(bucketout.Options{Settings: bucketout.SettingsOf(cfg)})...)
 	keeper := daily.NewKeeper(o)
 	return Node{Name: cfg.Cluster.NodeName, Keeper: func() *daily.Keeper { return keeper }}
 }

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/node/drain"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/feedsync"
 	"testudo/internal/node/history"
@@ -223,6 +224,7 @@ var table = map[string]row{
 var socketOnly = []string{
 	alertsearch.Command.Name, // it ignores permissions; users have the operations below /alerts
 	sourcewatch.Command.Name, // likewise; users have /sources
+	drain.UploadCommand.Name, // only a backup needs it
 }
 
 // HasDecisionOn reports whether a command is listed as either open or closed to users of the API.

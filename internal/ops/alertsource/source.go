@@ -9,6 +9,7 @@ import (
 
 	"testudo/api/client"
 	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/analysis/spool"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/alertapi"
@@ -25,18 +26,20 @@ import (
 
 // Source answers requests about alerts. Its errors have their remedies already.
 type Source struct {
-	node  ctl.Target
-	cfg   *config.Config  // nil until the files are first searched
-	store *alertapi.Store // likewise
+	node   ctl.Target
+	cfg    *config.Config   // nil until the files are first searched
+	store  *alertapi.Store  // likewise
+	bucket *alertapi.Bucket // only a node without a cluster uses it here
 }
 
 // Open returns a Source for the node's cluster. It isn't safe for concurrent use. The caller must close it.
-func Open(node ctl.Target) *Source { return &Source{node: node} }
+func Open(node ctl.Target) *Source { return &Source{node: node, bucket: alertapi.NewBucket()} }
 
 // Close closes the files that searches have opened.
 func (s *Source) Close() {
 	if s.store != nil {
 		_ = s.store.Close() // it has only read
+		_ = s.bucket.Close()
 	}
 }
 
@@ -68,13 +71,16 @@ func (s *Source) Ask(ctx context.Context, r alertsearch.Request) (*alertsearch.A
 func (s *Source) fromFiles(ctx context.Context, r alertsearch.Request, whyAlone string) (*alertsearch.Answer, error) {
 	if s.store == nil {
 		s.cfg, _ = localnode.LoadWithAnalysis(s.node.Where) // ignore the error: it doesn't change where the alerts are
-		s.store = homeStore(s.node.Where, s.cfg)
+		s.store = homeStore(s.node.Where, s.cfg, s.bucket)
 	}
 	cluster := &s.cfg.Cluster
 	var losses []alertapi.Loss
 	if !cluster.Present || cluster.Disabled {
 		whyAlone = ""
 		losses = holdings.Stored(ctx, s.node.Where)
+		if err := s.bucket.Use(bucketout.SettingsOf(s.cfg)); err != nil {
+			return nil, err
+		}
 	}
 	return alertsearch.OfStore(s.store, cluster.NodeName, whyAlone, losses...).Run(ctx, alertsearch.Operator(), r)
 }
@@ -91,9 +97,9 @@ func RefusalStatus(err error) int {
 }
 
 // homeStore returns a store that reads the files of a home. It writes nothing.
-func homeStore(dir string, cfg *config.Config) *alertapi.Store {
+func homeStore(dir string, cfg *config.Config, bucket *alertapi.Bucket) *alertapi.Store {
 	return alertapi.NewStore(alertapi.StoreConfig{
-		Home: dir, Node: cfg.Cluster.NodeName, Agents: homeAgents(dir),
+		Home: dir, Node: cfg.Cluster.NodeName, Agents: homeAgents(dir), Bucket: bucket,
 		IsOff: func(archives bool) bool {
 			return archives && !cfg.Analysis.JSONArchives || !archives && !cfg.Analysis.JSONAlerts
 		},

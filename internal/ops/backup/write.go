@@ -13,6 +13,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -39,6 +40,9 @@ type Source struct {
 
 	// SkipsUnreadable leaves out files that this account may not read, such as an operator's copies.
 	SkipsUnreadable bool
+
+	// Flush has the node in dir upload the archived alerts to its bucket. It may be nil.
+	Flush func(ctx context.Context, dir string)
 }
 
 // Omitted lists the operator's data that an archive lacks.
@@ -87,14 +91,15 @@ func (w *writer) addAll(ctx context.Context) error {
 	if err == nil && w.Ledger != "" {
 		err = w.addFile(ctx, &tar.Header{Name: ledgerName, Mode: 0o600, ModTime: w.Manifest.Made}, w.root.OpenFile, w.Ledger)
 	}
-	// The logs follow the positions, so that no position lies beyond its file's end. ossec.conf
+	// The logs follow the positions, so that no position lies beyond its file's end. The bucket's
+	// states follow the logs, so that a restored node uploads no alert again. ossec.conf
 	// comes last, so that an interrupted restore into an empty directory leaves no home.
-	last := []string{"logs", config.ConfPath}
+	last := []string{"logs", layout.BucketStates, config.ConfPath}
 	files := walker{
 		root:  w.root,
 		visit: func(name string, info fs.FileInfo) error { return w.addEntry(ctx, name, info) },
 		wants: func(name string) bool {
-			return name != last[0] && name != last[1] && w.Manifest.Kind.isContent(name) && !w.skips(name)
+			return !slices.Contains(last, name) && w.Manifest.Kind.isContent(name) && !w.skips(name)
 		},
 	}
 	if err == nil {
@@ -102,6 +107,9 @@ func (w *writer) addAll(ctx context.Context) error {
 	}
 	for _, name := range last {
 		if _, missing := w.root.Lstat(name); err == nil && !errors.Is(missing, fs.ErrNotExist) {
+			if name == layout.BucketStates && w.Manifest.Alerts && w.Flush != nil {
+				w.Flush(ctx, w.Dir)
+			}
 			err = files.enter(name)
 		}
 	}

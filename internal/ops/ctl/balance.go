@@ -33,7 +33,7 @@ type Mover struct {
 	lastWait string
 }
 
-// Drain makes a node turn its agents away, and waits until all have left.
+// Drain makes a node turn its agents away, and waits until all have left and the bucket has their alerts.
 func (m *Mover) Drain(ctx context.Context, name string, force bool) error {
 	m.warnOfDrops(ctx, name)
 	if ctx.Err() != nil {
@@ -52,6 +52,8 @@ func (m *Mover) Drain(ctx context.Context, name string, force bool) error {
 			return name + " isn't drained any more"
 		case s.Agents+s.Leaving > 0:
 			return fmt.Sprintf("%s still has %s", name, agents(s.Agents+s.Leaving))
+		case s.Uploading != "":
+			return fmt.Sprintf("%s has yet to upload %s", name, s.Uploading)
 		}
 		return ""
 	})

@@ -58,6 +58,9 @@ func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, er
 	if err != nil {
 		return nil, err
 	}
+	if d.Mirror != nil {
+		return nil, errors.New("the node uploads all its files to the bucket by itself. If the bucket has lost objects, stop the node, delete " + layout.BucketStates + " and start it")
+	}
 	if d.Bulk != nil && !o.Force {
 		if sign, err := indexer.FindCopies(ctx, index, noun, o.Since, o.Until); err != nil {
 			return nil, fmt.Errorf("check the indexer as user %s: %w. %s", s.user, err, opensearch.Remedy(err))

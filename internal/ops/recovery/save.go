@@ -31,7 +31,7 @@ type Source struct{ backup.Source }
 // OpenSource prepares a backup of the node in dir, with or without its alerts. On a
 // master-eligible node it copies the replicated state; Close removes that copy.
 func OpenSource(ctx context.Context, dir string, withAlerts bool) (*Source, error) {
-	s := &Source{backup.Source{Dir: dir, Manifest: localnode.Describe(dir)}}
+	s := &Source{backup.Source{Dir: dir, Manifest: localnode.Describe(dir), Flush: uploadAlerts}}
 	s.Manifest.Alerts = withAlerts
 	_, isRunning, err := ctl.FindProcess(ctx, dir)
 	s.Manifest.Stopped = err == nil && !isRunning

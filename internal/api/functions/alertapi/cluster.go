@@ -43,6 +43,7 @@ type ClusterConfig struct {
 	Calls       dapi.Caller
 	Alone       bool        // the distributed API is off, so every request runs on this node
 	WazuhMaster func() bool // reports whether this node is the worker of a Wazuh master; may be nil
+	Bucket      *Bucket     // this node searches it if there is no master; may be nil
 	Indexer     *Indexer    // supplies what the nodes can't; may be nil
 }
 
@@ -118,7 +119,12 @@ type round struct {
 	parts   []part
 	unknown error // why further nodes couldn't be asked; may be nil
 
-	unfilled []Loss // request.Lost, without the parts that the indexer supplies
+	bucket     *bucketRoster // nil if there is no bucket
+	fromBucket *bucketPart   // nil if the bucket isn't needed
+
+	losses   []Loss // of all periods
+	isFilled bool   // the indexer has answered
+	unfilled []Loss // with isFilled: request.Lost, without the parts that the bucket and the indexer supply
 
 	axesFrom, axesTo time.Time // what the charts cover
 }
@@ -155,18 +161,22 @@ func (r *round) askFirst(ctx context.Context) bool {
 	var known roster
 	known, r.unknown = r.cluster.listNodes(ctx, r.who)
 	nodes := known.Nodes
-	r.IsShared = len(nodes) > 1 || r.Handover
+	r.bucket, r.losses = known.Bucket, known.Losses
+	r.HasBucket = r.bucket != nil
+	r.IsShared = len(nodes) > 1 || r.Handover || r.HasBucket
 	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
 	r.Lost = lossesIn(known.Losses, r.Text, since, until)
-	r.unfilled = r.Lost
 	first, last := since, r.Now
 	if r.Bars > 0 || r.Groups > 0 {
 		if !until.IsZero() {
 			last = until.Add(-time.Millisecond)
 		}
 		if first.IsZero() { // the charts begin with the oldest alert
-			ends := &request{Query: Query{Archives: r.Archives, Now: r.Now}}
-			found, _ := merge(ends, r.cluster.askAll(ctx, r.who, nodes, ends), nil)
+			ends := *r
+			ends.request = &request{Query: Query{Archives: r.Archives, Now: r.Now}, HasBucket: r.HasBucket, Lost: r.Lost}
+			ends.parts = r.cluster.askAll(ctx, r.who, nodes, ends.request)
+			ends.addBucket(ctx)
+			found, _ := ends.merge()
 			if !found.Done {
 				return false
 			}
@@ -177,6 +187,7 @@ func (r *round) askFirst(ctx context.Context) bool {
 		r.setAxes(r.axesFrom, r.axesTo)
 	}
 	r.parts = r.cluster.askAll(ctx, r.who, nodes, r.request)
+	r.addBucket(ctx)
 	return true
 }
 
@@ -191,7 +202,12 @@ func (r *round) askAgain(ctx context.Context) (isDone bool) {
 		return p.err == nil
 	})
 	r.parts = append(r.parts, r.cluster.askAll(ctx, r.who, answered, r.request)...)
-	return !slices.ContainsFunc(r.parts, func(p part) bool { return p.err == nil && !p.Done })
+	r.askBucket(ctx)
+	return r.isDone()
+}
+
+func (r *round) isDone() bool {
+	return !slices.ContainsFunc(r.withBucket(), func(p part) bool { return p.err == nil && !p.Done })
 }
 
 func (c *Cluster) askAll(ctx context.Context, who User, nodes []Node, r *request) []part {
@@ -222,11 +238,16 @@ func (c *Cluster) Alert(ctx context.Context, who User, node string, at Position)
 	}
 	known, unknown := c.listNodes(ctx, who)
 	i := slices.IndexFunc(known.Nodes, func(n Node) bool { return n.Name == node })
-	if i < 0 {
-		return nil, cmp.Or(unknown, ErrNoAlert)
+	err = unknown
+	if i >= 0 && at.Run == 0 {
+		a, err = c.alertOn(ctx, who, known.Nodes[i], at)
 	}
-	if a, err = c.alertOn(ctx, who, known.Nodes[i], at); a == nil {
-		return nil, cmp.Or(err, ErrNoAlert)
+	var bucketErr error
+	if a == nil && known.Bucket != nil && node != "" {
+		a, bucketErr = ask[*Alert](ctx, c, who, known.Bucket.reader(), alertFunction, "position", place{at, node})
+	}
+	if a == nil {
+		return nil, cmp.Or(err, bucketErr, ErrNoAlert)
 	}
 	a.Node = node
 	return a, nil
@@ -240,7 +261,7 @@ func (s sentence) Error() string { return string(s) }
 // listNodes returns the nodes of the cluster. If the master can't list them, it returns
 // only this node, and the reason.
 func (c *Cluster) listNodes(ctx context.Context, who User) (roster, error) {
-	alone := roster{Nodes: []Node{{Name: c.cfg.Node, Connected: true, Testudo: true}}}
+	alone := roster{Nodes: []Node{{Name: c.cfg.Node, Connected: true, Testudo: true}}, Bucket: c.cfg.Bucket.roster()}
 	if c.cfg.Alone {
 		return alone, sentence("The distributed API is turned off on this node. Search on each node.")
 	}

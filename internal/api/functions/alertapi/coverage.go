@@ -21,16 +21,24 @@ func (s *Store) find(ctx context.Context, user string, p rbac.Permissions, r req
 	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the request is valid
 	listing, _ := s.dir(r.Archives).List()                        // the scan reports a failure
 	start, isPruned := s.start(s.dir(r.Archives), listing, since)
-	if isPruned && since.Before(start) {
-		if !until.IsZero() && !until.After(start) {
-			return &reply{Done: true, Progress: 1, Oldest: start, Pruned: true}, nil
-		}
+	isCut := isPruned && since.Before(start)
+	if isCut {
 		r.Since = start.Format(time.RFC3339) // the first file may have a few late alerts of the deleted day
 	}
-	if found, err = s.search(ctx, user, p, &r, pollTime); found != nil {
-		found.Oldest, found.Pruned = start, isPruned
+	if isCut && !isBefore(start, until) {
+		found = &reply{Done: true, Progress: 1}
+		if r.WantsHeld {
+			found.Held = s.heldOf(listing, r.Archives, new(problems))()
+		}
+	} else if found, err = s.search(ctx, user, p, &r, pollTime); err != nil {
+		return nil, err
 	}
-	return found, err
+	found.Oldest, found.Pruned = start, isPruned
+	if isCut && found.Held != nil {
+		found.Held = new(*found.Held)
+		found.Held.Since = start.UnixMilli()
+	}
+	return found, nil
 }
 
 // start returns the time from which the node's files have every alert, or zero without files. It
@@ -51,12 +59,12 @@ func (s *Store) start(d alertindex.Dir, listing *alertindex.Listing, since time.
 	if keep := s.cfg.RetentionDays(d.Archives); listing.IsPruned() || keep > 0 && time.Since(midnight) >= time.Duration(keep)*day {
 		return midnight, true
 	}
-	if t, ok := oldestIn(d, first); ok && t.After(midnight.Add(-week)) { // else the clock was wrong
+	if t, ok := s.oldestIn(d, first); ok && t.After(midnight.Add(-week)) { // else the clock was wrong
 		for _, id := range listing.Files[1:] { // a restore adds older alerts as further files of their day
 			if id.Day != first.Day {
 				break
 			}
-			if other, ok := oldestIn(d, id); ok && other.Before(t) && !other.Before(midnight) {
+			if other, ok := s.oldestIn(d, id); ok && other.Before(t) && !other.Before(midnight) {
 				t = other
 			}
 		}
@@ -66,13 +74,13 @@ func (s *Store) start(d alertindex.Dir, listing *alertindex.Listing, since time.
 }
 
 // oldestIn returns the oldest time in a file's index, or else in its first block.
-func oldestIn(d alertindex.Dir, id dayfile.ID) (time.Time, bool) {
+func (s *Store) oldestIn(d alertindex.Dir, id dayfile.ID) (time.Time, bool) {
 	f, err := d.Open(id)
 	if err != nil {
 		return time.Time{}, false // the scan reports it
 	}
 	defer f.Close()
-	f.ReadIndex()
+	s.indexes.ReadIndex(f)
 	blocks := f.Blocks
 	if len(blocks) == 0 {
 		r := readers.Get().(*alertindex.Reader)
@@ -89,7 +97,11 @@ func oldestIn(d alertindex.Dir, id dayfile.ID) (time.Time, bool) {
 func (j *job) checkFiles() {
 	j.store.checkOutput(&j.scan.problems, j.scan.filter.dir)
 	j.store.checkPending(j.scan)
-	oldest, pruned := j.store.checkDays(j.scan, j.tally.Lost)
+	deleted := &j.scan.problems
+	if j.tally.HasBucket {
+		deleted = &j.deleted
+	}
+	oldest, pruned := j.store.checkDays(j.scan, deleted, j.tally.Lost)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.oldest, j.pruned = oldest, pruned
@@ -112,7 +124,7 @@ func (s *Store) checkPending(sc *scan) {
 
 // checkDays reports the deleted days between the files of a scan, except for known losses. It
 // returns the results of start.
-func (s *Store) checkDays(sc *scan, lost []Loss) (oldest time.Time, pruned bool) {
+func (s *Store) checkDays(sc *scan, deleted *problems, lost []Loss) (oldest time.Time, pruned bool) {
 	f := sc.filter
 	listing := sc.listing
 	oldest, pruned = s.start(f.dir, listing, f.since)
@@ -122,44 +134,44 @@ func (s *Store) checkDays(sc *scan, lost []Loss) (oldest time.Time, pruned bool)
 		return isLost(lost, f.node, midnight, midnight.Add(day))
 	})
 	if len(days) == 1 {
-		sc.report("The files of %s in %s were deleted.", days[0].Format(time.DateOnly), f.dir)
+		deleted.report("The files of %s in %s were deleted.", days[0].Format(time.DateOnly), f.dir)
 	} else if len(days) > 1 {
-		sc.report("The files of %d days from %s to %s in %s were deleted.", len(days), days[0].Format(time.DateOnly), days[len(days)-1].Format(time.DateOnly), f.dir)
+		deleted.report("The files of %d days from %s to %s in %s were deleted.", len(days), days[0].Format(time.DateOnly), days[len(days)-1].Format(time.DateOnly), f.dir)
 	}
-	checkPruned(sc)
+	checkPruned(sc, deleted)
 	return oldest, pruned
 }
 
 // checkPruned reports the deletions that the date of the oldest file doesn't reveal: a part of that
 // day, or files after older ones that have come back from a backup.
-func checkPruned(sc *scan) {
+func checkPruned(sc *scan, deleted *problems) {
 	f := sc.filter
 	pruned := f.dir.Pruned()
 	if files := sc.listing.Files; f.since.IsZero() && len(files) > 0 && pruned.Precedes(files[0]) && pruned.File.Day == files[0].Day {
-		sc.report(prunedFormat, minute(pruned.Until))
+		deleted.report(prunedFormat, minute(pruned.Until))
 	}
 	older, isBack := slices.BinarySearchFunc(sc.listing.Files, pruned.File, dayfile.ID.Compare)
 	if older == 0 || f.since.After(pruned.Until) {
 		return
 	}
-	checkBreaks(sc, pruned)
+	checkBreaks(sc, deleted, pruned)
 	if isBack {
 		return
 	}
 	last := sc.listing.Files[older-1]
 	if f.until.IsZero() || dayfile.DayOf(f.until.Local()) >= last.Day {
-		sc.report("The files in %s after those of %s were deleted, up to %s.", f.dir, last.Date().Format(time.DateOnly), minute(pruned.Until))
+		deleted.report("The files in %s after those of %s were deleted, up to %s.", f.dir, last.Date().Format(time.DateOnly), minute(pruned.Until))
 	}
 }
 
 // checkBreaks reports the deleted days between the days that have come back from different backups.
-func checkBreaks(sc *scan, pruned dayfile.Pruned) {
+func checkBreaks(sc *scan, deleted *problems, pruned dayfile.Pruned) {
 	f := sc.filter
 	for _, b := range sc.listing.Breaks(pruned.File.Day) {
 		beginsLater := dayfile.DayOf(f.since.Local()) >= b.Before.Day
 		endsEarlier := !f.until.IsZero() && dayfile.DayOf(f.until.Add(-1).Local()) <= b.After.Day
 		if !beginsLater && !endsEarlier {
-			sc.report("The files in %s between %s and %s were deleted.", f.dir, b.After.Date().Format(time.DateOnly), b.Before.Date().Format(time.DateOnly))
+			deleted.report("The files in %s between %s and %s were deleted.", f.dir, b.After.Date().Format(time.DateOnly), b.Before.Date().Format(time.DateOnly))
 		}
 	}
 }

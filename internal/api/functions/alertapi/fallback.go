@@ -19,14 +19,15 @@ type fallback struct {
 	before map[string]time.Time // the nodes whose alerts the indexer supplies, and up to when; zero if unlimited
 	former time.Time            // the limit for nodes that have left the cluster
 
-	delivered map[int]holding // the indexer's alerts of each loss, by its index in request.Lost
+	lost      []Loss          // request.Lost, without the parts that the bucket has
+	delivered map[int]holding // the indexer's alerts of each loss, by its index in lost
 
 	notes []string
 	gaps  []Gap // of nodes that have no part
 }
 
 func newFallback(r *round, in *indices) *fallback {
-	f := &fallback{round: r, in: in}
+	f := &fallback{round: r, in: in, lost: r.unsaved()}
 	f.since, f.until, _ = alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
 	return f
 }
@@ -35,7 +36,7 @@ func newFallback(r *round, in *indices) *fallback {
 func (f *fallback) lacks(p part) bool { return p.err != nil || isBefore(f.since, p.Oldest) }
 
 func (f *fallback) isNeeded() bool {
-	return f.unknown != nil || len(f.Lost) > 0 || slices.ContainsFunc(f.parts, f.lacks)
+	return f.unknown != nil || len(f.lost) > 0 || slices.ContainsFunc(f.parts, f.lacks)
 }
 
 // isBefore reports whether t precedes a limit, which is zero if there is none.
@@ -72,7 +73,8 @@ func (f *fallback) ask(ctx context.Context) (s *indexerSearch, indexed reply, er
 		f.waitForNodes(ctx)
 		err = f.divide(ctx) // a node may have failed meanwhile
 	}
-	parts := slices.Clone(f.parts)
+	hasBucket := f.fromBucket.coverages() != nil
+	parts, asked := f.withBucket(), slices.Clone(f.parts)
 	if err == nil && len(f.before)+len(f.delivered) > 0 {
 		if s, err = f.in.newSearch(ctx, f.who, f.request, f.supplied()); err == nil {
 			indexed, err = s.run(ctx)
@@ -83,7 +85,7 @@ func (f *fallback) ask(ctx context.Context) (s *indexerSearch, indexed reply, er
 		return s, indexed, err
 	}
 	f.waitForNodes(ctx)
-	for _, p := range parts { // the indexer wasn't asked in place of a node that fails only now
+	for _, p := range asked { // the indexer wasn't asked in place of a node that fails only now
 		if now := f.partOf(p.node.Name); now != nil && now.err != nil && p.err == nil {
 			p.fails("It has stopped answering, so its counts of values and groups may be too low.")
 			*now = p
@@ -91,6 +93,9 @@ func (f *fallback) ask(ctx context.Context) (s *indexerSearch, indexed reply, er
 	}
 	if s != nil && err == nil {
 		err = s.addWanted(ctx, &indexed)
+	}
+	if hasBucket && f.fromBucket.err != nil { // the indexer has left out its periods
+		return s, indexed, f.fromBucket.err
 	}
 	return s, indexed, err
 }

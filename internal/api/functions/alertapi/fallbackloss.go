@@ -15,17 +15,17 @@ func (in *indices) ofLoss(l Loss) object {
 // findLost looks up the indexer's first and last alert in each lost period.
 func (f *fallback) findLost(ctx context.Context) error {
 	f.delivered = map[int]holding{}
-	if len(f.Lost) == 0 {
+	if len(f.lost) == 0 {
 		return nil
 	}
 	aggs := object{}
-	periods := make([]object, len(f.Lost))
-	for i, l := range f.Lost {
+	periods := make([]object, len(f.lost))
+	for i, l := range f.lost {
 		periods[i] = f.in.ofLoss(l)
 		aggs["lost"+strconv.Itoa(i)] = object{"filter": periods[i], "aggs": holdingAggs}
 	}
-	found, err := f.in.aggregate(ctx, new(problems), anyOf(periods...), aggs) // a failed shard leaves its period a gap
-	for i, l := range f.Lost {
+	found, err := f.in.aggregate(ctx, new(problems), f.notInBucket(anyOf(periods...)), aggs) // a failed shard leaves its period a gap
+	for i, l := range f.lost {
 		if held := holdingOf(found.at("lost" + strconv.Itoa(i))); !held.first.IsZero() && l.Cause != Unanalysed {
 			f.delivered[i] = held
 		}
@@ -36,18 +36,18 @@ func (f *fallback) findLost(ctx context.Context) error {
 // supplied selects the documents that the indexer adds to the answers of the nodes.
 func (f *fallback) supplied() object {
 	clauses := f.in.ofNodes(f.before)
-	for i, l := range f.Lost {
+	for i, l := range f.lost {
 		if _, ok := f.delivered[i]; ok {
 			clauses = append(clauses, f.in.ofLoss(l))
 		}
 	}
-	return anyOf(clauses...)
+	return f.notInBucket(anyOf(clauses...))
 }
 
 // accountForLosses reduces each loss to the parts before and after the indexer's alerts.
 func (f *fallback) accountForLosses(trouble string) {
 	var rest []Loss
-	for i, l := range f.Lost {
+	for i, l := range f.lost {
 		held, ok := f.delivered[i]
 		if !ok {
 			rest = append(rest, l)
@@ -68,5 +68,6 @@ func (f *fallback) accountForLosses(trouble string) {
 			rest = append(rest, l)
 		}
 	}
+	f.isFilled = true
 	f.unfilled = lossesIn(rest, f.Text, f.since, f.until)
 }

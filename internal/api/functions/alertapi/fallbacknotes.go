@@ -21,11 +21,12 @@ func (p *part) fails(reason string) {
 
 // blame adds the indexer's failure to each node whose answer lacks something.
 func (f *fallback) blame(failure string) {
-	if len(f.Lost) > 0 {
+	if len(f.lost) > 0 {
 		f.notes = append(f.notes, failure)
 	}
 	for i := range f.parts {
 		switch p := &f.parts[i]; {
+		case f.fromBucket.isWhole(p):
 		case p.err != nil:
 			p.fails(failure)
 		case p.Oldest.IsZero():
@@ -53,7 +54,7 @@ func (f *fallback) account(s *indexerSearch) {
 	f.accountForOthers(trouble(s != nil))
 	f.accountForLosses(trouble(s != nil))
 	for i := range f.parts {
-		if p := &f.parts[i]; f.lacks(*p) {
+		if p := &f.parts[i]; f.lacks(*p) && !f.fromBucket.isWhole(p) {
 			_, isSupplied := f.before[p.node.Name]
 			f.accountFor(p)
 			if trouble(isSupplied) != "" {
@@ -74,9 +75,10 @@ func (f *fallback) account(s *indexerSearch) {
 func (f *fallback) accountFor(p *part) {
 	name := p.node.Name
 	held := f.census.nodes[p.node.Name]
-	wasPruned := p.Pruned && !isLost(f.Lost, name, f.since, p.Oldest)
+	isInBucket := f.fromBucket.coverages()[name] != nil // the bucket then says what is missing before its last upload
+	wasPruned := !isInBucket && p.Pruned && !isLost(f.Lost, name, f.since, p.Oldest)
 	limit, isSupplied := f.before[name]
-	beginsLate := !f.since.IsZero() && f.since.Before(held.first)
+	beginsLate := !isInBucket && !f.since.IsZero() && f.since.Before(held.first)
 	p.Pruned = false
 	switch {
 	case !isSupplied && p.err != nil:

@@ -73,7 +73,10 @@ type scanner struct {
 	matcher *alertquery.Matcher
 
 	// The current block.
+	node      string
 	file      *alertindex.File
+	fetched   *bucketBlock // takes the place of file; nil unless the block is from the bucket
+	text      []byte       // with hasText
 	extent    alertindex.Extent
 	block     *alertindex.Block
 	hasText   bool
@@ -89,7 +92,7 @@ type scanner struct {
 }
 
 func newScanner(f *filter, r *alertindex.Reader) *scanner {
-	s := &scanner{filter: f, reader: r, matcher: alertquery.NewMatcher(f.query), isVisible: agentSet{test: f.visible}}
+	s := &scanner{filter: f, node: f.node, reader: r, matcher: alertquery.NewMatcher(f.query), isVisible: agentSet{test: f.visible}}
 	s.isMember.test = f.isInNamedGroup
 	s.passes = make([]agentSet, len(s.matcher.Tests))
 	for i := range s.passes {
@@ -126,16 +129,26 @@ func (s *agentSet) has(id agent.ID) bool {
 // from a stream; otherwise it is one of f.Blocks.
 func (s *scanner) match(f *alertindex.File, e alertindex.Extent, hasText bool) (err error) {
 	s.file = f
+	s.begin(e, hasText)
+	if hasText {
+		s.text = s.reader.Text()
+		s.block = s.reader.Build(&s.extent)
+	} else if s.block, err = s.reader.Load(f, e); err != nil {
+		return err
+	}
+	return s.matchRows()
+}
+
+func (s *scanner) begin(e alertindex.Extent, hasText bool) {
 	s.extent = e
 	s.hasText = hasText
 	s.rows = s.rows[:0]
 	s.isDamaged = false
 	s.formers = s.formers[:0]
-	if hasText {
-		s.block = s.reader.Build(&s.extent)
-	} else if s.block, err = s.reader.Load(f, e); err != nil {
-		return err
-	}
+}
+
+// matchRows finds the matching rows of the current block.
+func (s *scanner) matchRows() error {
 	s.noteFormers()
 	b := s.block
 	first, last := s.period()
@@ -173,10 +186,15 @@ func (s *scanner) match(f *alertindex.File, e alertindex.Extent, hasText bool) (
 }
 
 func (s *scanner) readText() (err error) {
-	if !s.hasText {
+	switch {
+	case s.hasText:
+	case s.fetched != nil:
+		s.text, err = s.fetched.read(s.text)
+	default:
 		err = s.reader.ReadText(s.file, &s.extent)
-		s.hasText = err == nil
+		s.text = s.reader.Text()
 	}
+	s.hasText = err == nil
 	return err
 }
 
@@ -188,7 +206,7 @@ func (s *scanner) line(row int) []byte {
 
 // storedLine returns the whole text of a row. It needs readText.
 func (s *scanner) storedLine(row int) []byte {
-	return s.reader.Text()[s.block.Offset(row):s.block.Offset(row+1)]
+	return s.text[s.block.Offset(row):s.block.Offset(row+1)]
 }
 
 // fill sets what the index knows about a test.
@@ -219,11 +237,18 @@ func (s *scanner) fill(test int, rows []alertquery.Truth) {
 			passes := s.passes[test].has(b.Agent(b.Source(row)))
 			rows[row] = alertquery.Known(passes && (t.Op != alertquery.InGroup || !s.isFromFormer(row)))
 		}
+	case s.fetched != nil:
+		s.fetched.fill(test, rows)
 	case b.MayHave(t.Required):
 		alertquery.Fill(rows, alertquery.Maybe)
 	default:
 		alertquery.Fill(rows, alertquery.No)
 	}
+}
+
+// usesFilter reports whether fill needs a block's filter for a test.
+func usesFilter(t *alertquery.Test) bool {
+	return len(t.Required) > 0 && !slices.Contains([]string{alertquery.RuleID, alertquery.RuleLevel, alertquery.AgentID, alertquery.AgentName}, t.Field)
 }
 
 // kindText returns the rule or the level of a kind, or nil if it has none.
@@ -255,5 +280,9 @@ func (s *scanner) hit(row int) hit {
 }
 
 func (s *scanner) position(row int) Position {
-	return Position{Day: s.file.ID.Day, Number: s.file.ID.Number, Offset: s.extent.Start + int64(s.block.Offset(row)), Archive: s.dir.Archives}
+	offset := s.extent.Start + int64(s.block.Offset(row))
+	if b := s.fetched; b != nil {
+		return Position{Day: b.index.File.Day, Number: b.index.File.Number, Offset: offset, Archive: s.dir.Archives, Run: b.index.Run, block: b.Block}
+	}
+	return Position{Day: s.file.ID.Day, Number: s.file.ID.Number, Offset: offset, Archive: s.dir.Archives}
 }

@@ -123,6 +123,9 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 	}
 	gaps, notes := describeLosses(lossesIn(known.Losses, q.Text, places.Start, time.Time{}))
 	feed.Gaps, feed.Notes = append(feed.Gaps, gaps...), notes
+	if known.Bucket != nil && (len(gaps) > 0 || cursor == "" && (q.Since != "" || len(feed.Gaps) > 0)) {
+		feed.Notes = append(feed.Notes, "Following reads only the nodes’ files. A search also reads the bucket.")
+	}
 	if !places.HasFormers && slices.ContainsFunc(replies, func(r followReply) bool { return r.HasFormers }) {
 		places.HasFormers = true
 		feed.Notes = append(feed.Notes, formersNote)
@@ -184,7 +187,7 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 	case r.AtEnd:
 		files = files[max(len(files)-1, 0):]
 	case f.Next == Position{}:
-		if oldest, pruned := s.checkDays(f.scan, nil); pruned && !selected.since.IsZero() && selected.since.Before(oldest) {
+		if oldest, pruned := s.checkDays(f.scan, &f.scan.problems, nil); pruned && !selected.since.IsZero() && selected.since.Before(oldest) {
 			f.scan.report(prunedFormat, minute(oldest))
 		}
 	case f.Next.Offset > 0 && !slices.Contains(files, f.Next.file()): // the node deletes a file that stays empty
@@ -242,7 +245,7 @@ func (f *follower) readFile(ctx context.Context, id dayfile.ID) error {
 		f.Next.Offset = 0
 	}
 	if file.Compressed || file.Stored-f.Next.Offset > 4*blockgzip.BlockSize {
-		file.ReadIndex()
+		f.scan.indexes.ReadIndex(file)
 	}
 	since := time.Now()
 	for _, e := range file.Blocks {

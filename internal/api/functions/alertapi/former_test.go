@@ -85,7 +85,7 @@ func TestFormerHolder(t *testing.T) {
 	w := newWorld(t, "master")
 	w.nodes[0].write(daysAgo(0), passOnID(w))
 	wantFormerHidden(t, w)
-	if a, err := w.nodes[0].alert(t.Context(), user(t, onlyAgent1).Permissions, at(daysAgo(0), 0)); a != nil || err != nil {
+	if a, err := w.nodes[0].alert(t.Context(), user(t, onlyAgent1).Permissions, place{Position: at(daysAgo(0), 0)}); a != nil || err != nil {
 		t.Errorf("got %+v, %v", a, err)
 	}
 }

@@ -3,6 +3,7 @@ package alertapi
 import (
 	"context"
 
+	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
@@ -32,7 +33,7 @@ type requestArgs[T any] struct {
 }
 
 type alertArgs struct {
-	Position Position `json:"position" required:"true"`
+	Position place `json:"position" required:"true"`
 }
 
 // answer wraps the result of each of this package's API functions.
@@ -44,6 +45,8 @@ type answer[T any] struct {
 type roster struct {
 	Nodes  []Node `json:"data"`
 	Losses []Loss `json:"losses,omitempty"`
+
+	Bucket *bucketRoster `json:"bucket,omitempty"`
 }
 
 // Functions exposes a Store to the cluster's nodes through the distributed API.
@@ -52,6 +55,7 @@ type Functions struct {
 	Nodes func() []Node // returns the master and all its known workers; nil on a worker
 
 	Losses func(context.Context) []Loss // may be nil
+	Saved  func(context.Context) *Saved // may be nil
 }
 
 // Functions returns the functions to register with the distributed API.
@@ -79,6 +83,9 @@ func (f Functions) find(ctx context.Context, c *dapi.Call, args requestArgs[requ
 		return nil, err
 	}
 	r.Withholds = true
+	if args.Request.HasBucket {
+		r.Disk = bucketout.DiskOf(f.Store.cfg.Home)
+	}
 	return result.NewPlain(answer[*reply]{r})
 }
 
@@ -106,9 +113,12 @@ func (f Functions) nodes(ctx context.Context, _ *dapi.Call, _ struct{}) (result.
 	if f.Nodes == nil {
 		return nil, fault.New(fault.Unspecified, "only the master knows the nodes")
 	}
-	r := roster{Nodes: f.Nodes()}
+	r := roster{Nodes: f.Nodes(), Bucket: f.Store.cfg.Bucket.roster()}
 	if f.Losses != nil {
 		r.Losses = f.Losses(ctx)
+	}
+	if f.Saved != nil && r.Bucket != nil {
+		r.Bucket.Saved = f.Saved(ctx)
 	}
 	return result.NewPlain(r)
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"testudo/internal/analysis/alerts/alertbucket"
 )
 
 // job is a search on this node.
@@ -14,9 +16,13 @@ type job struct {
 	user   string
 	tally  *tally
 	scan   *scan
+	bucket *bucketScan  // has scan, if the job searches the bucket; otherwise nil
 	size   func() int64 // of the scan; computed when somebody needs the progress
 	cancel context.CancelFunc
 	done   chan struct{} // closed when the search has ended
+
+	held    func() *alertbucket.Held // nil with bucket
+	deleted problems                 // see reply.Deleted
 
 	mu      sync.Mutex
 	started time.Time // moved ahead by each pause
@@ -35,17 +41,24 @@ type job struct {
 const leaseTime = 2 * time.Second
 
 func (s *Store) newJob(user string, r *request, f *filter) *job {
-	j := &job{store: s, user: user, tally: newTally(r, s.cfg.Node), done: make(chan struct{}), started: time.Now(), rows: map[Position]*Row{}}
+	j := &job{store: s, user: user, tally: newTally(r), done: make(chan struct{}), started: time.Now(), rows: map[Position]*Row{}}
 	if !r.readsAll() {
 		f.level = r.Level
 	}
-	j.scan = s.newScan(f, func(sc *scanner) error {
+	visit := func(sc *scanner) error {
 		floor, err := j.tally.add(sc)
 		if !r.readsAll() && floor > j.scan.floor.Load() {
 			j.scan.floor.Store(floor) // if a lower floor wins a race, that only costs time
 		}
 		return err
-	})
+	}
+	if r.Bucket != nil {
+		j.bucket = s.newBucketScan(r, f, visit)
+		j.scan = j.bucket.scan
+	} else {
+		j.scan = s.newScan(f, visit)
+		j.held = s.heldOf(j.scan.listing, r.Archives, &j.scan.problems)
+	}
 	// The scan has chosen its files for the whole period, because a new file may hold a late alert.
 	if c := j.tally.cursor; c != nil && (f.until.IsZero() || c.Time.Before(f.until)) {
 		f.until = c.Time.Add(time.Millisecond)
@@ -59,6 +72,18 @@ func (s *Store) newJob(user string, r *request, f *filter) *job {
 
 func (j *job) run(ctx context.Context) {
 	defer close(j.done)
+	if j.bucket != nil {
+		j.bucket.run(ctx)
+	} else {
+		j.searchFiles(ctx)
+	}
+	j.describe(ctx, j.tally.fill(&reply{}, &wanted{}, j.past), true) // takes too long for a request if a file has no index
+	j.mu.Lock()
+	j.took = time.Since(j.started)
+	j.mu.Unlock()
+}
+
+func (j *job) searchFiles(ctx context.Context) {
 	r := j.tally.request
 	j.checkFiles()
 	if r.Rows > 0 || r.readsAll() {
@@ -71,10 +96,15 @@ func (j *job) run(ctx context.Context) {
 		j.past = past
 		j.mu.Unlock()
 	}
-	j.describe(ctx, j.tally.fill(&reply{}, &wanted{}, j.past), true) // takes too long for a request if a file has no index
-	j.mu.Lock()
-	j.took = time.Since(j.started)
-	j.mu.Unlock()
+}
+
+// measure returns the value that scan.done has in the end.
+func (j *job) measure(ctx context.Context) int64 {
+	if j.bucket != nil {
+		return wholeProgress
+	}
+	size, _ := j.scan.size(ctx)
+	return size
 }
 
 func (j *job) waitWhilePaused(ctx context.Context) {
@@ -157,7 +187,10 @@ func (j *job) reply(ctx context.Context, w wanted) *reply {
 	for i := range r.Groups.List {
 		r.Groups.List[i].Latest.JSON = ""
 	}
-	r.Problems = j.scan.all()
+	r.Problems, r.Deleted = j.scan.all(), j.deleted.all()
+	if j.bucket != nil && r.Done {
+		r.Bucket, r.Oldest = j.bucket.result(), j.bucket.oldest
+	}
 	r.HasFormers = j.scan.filter.hasFormers.Load()
 	return r
 }
@@ -175,7 +208,7 @@ func (j *job) describe(ctx context.Context, rows []*Row, isPatient bool) (lost m
 		}
 	}
 	j.mu.Unlock()
-	read := j.store.readRows(ctx, &j.scan.problems, j.scan.filter.clearance, slices.Collect(maps.Values(unread)), j.tally.JSON, isPatient)
+	read := j.readRows(ctx, slices.Collect(maps.Values(unread)), isPatient)
 	maps.Copy(known, read)
 	j.mu.Lock()
 	if len(j.rows) > 4*len(rows) { // the newest alerts have changed often
@@ -192,4 +225,11 @@ func (j *job) describe(ctx context.Context, rows []*Row, isPatient bool) (lost m
 		}
 	}
 	return lost
+}
+
+func (j *job) readRows(ctx context.Context, hits []*Row, isPatient bool) map[Position]*Row {
+	if j.bucket != nil {
+		return j.readBucketRows(ctx, hits, isPatient)
+	}
+	return j.store.readRows(ctx, &j.scan.problems, j.scan.filter.clearance, hits, j.tally.JSON, isPatient)
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/platform/lifecycle"
 )
@@ -59,13 +60,19 @@ func (s *Store) search(ctx context.Context, user string, p rbac.Permissions, r *
 	if err := s.jobs.ctx.Err(); err != nil { // the job may have ended early
 		return nil, fmt.Errorf("the node is stopping: %w", err)
 	}
-	return j.reply(ctx, r.Wanted), ctx.Err()
+	var held *alertbucket.Held
+	if r.WantsHeld && j.held != nil {
+		held = j.held() // first, because it may add a problem
+	}
+	found := j.reply(ctx, r.Wanted)
+	found.Held = held
+	return found, ctx.Err()
 }
 
 // join returns the job for a request, or nil if too many others are running.
 func (s *Store) join(ctx context.Context, user string, p rbac.Permissions, r *request) (*job, error) {
 	own := *r
-	own.Wanted = wanted{}
+	own.Wanted, own.WantsHeld = wanted{}, false
 	text, err := json.Marshal([]any{p.JSON(), own, r.before})
 	if err != nil {
 		return nil, err
@@ -107,7 +114,7 @@ func (all *jobs) find(key, user string, fresh *job) (j *job, hasRoom bool) {
 	all.sweep()
 	ctx, cancel := context.WithCancel(all.ctx)
 	fresh.cancel = cancel
-	fresh.size = sync.OnceValue(func() int64 { size, _ := fresh.scan.size(ctx); return size })
+	fresh.size = sync.OnceValue(func() int64 { return fresh.measure(ctx) })
 	fresh.join()
 	all.byKey[key] = fresh
 	all.running.Go(func() { fresh.run(ctx) })

@@ -80,8 +80,13 @@ func describeLosses(losses []Loss) (gaps []Gap, notes []string) {
 
 // merge combines the answers of the nodes, as the function merge does, and adds the losses.
 func (r *round) merge() (*Result, wanted) {
-	found, more := merge(r.request, r.parts, r.unknown)
-	gaps, notes := describeLosses(r.unfilled)
+	found, more := merge(r.request, r.withBucket(), r.unknown)
+	r.fromBucket.describe(found)
+	losses := r.unfilled
+	if !r.isFilled {
+		losses = r.unsaved()
+	}
+	gaps, notes := describeLosses(losses)
 	found.Gaps = append(found.Gaps, gaps...)
 	found.Notes = append(found.Notes, notes...)
 	found.hasOpenLoss = len(gaps) > 0

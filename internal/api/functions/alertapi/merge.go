@@ -10,7 +10,7 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 )
 
-// part is the answer of one node, or that of the indexer, which has no name.
+// part is the answer of one node, or that of the indexer or the bucket, which have no name.
 type part struct {
 	node Node
 	reply
@@ -113,7 +113,7 @@ func (r *Result) add(p *part, lost []Loss) {
 		r.Bars[i].All += p.Bars[i].All
 		r.Bars[i].High += p.Bars[i].High
 	}
-	problems := p.Problems
+	problems := slices.Concat(p.Problems, p.Deleted)
 	if p.Pruned && !r.Since.IsZero() && r.Since.Before(p.Oldest) && !isLost(lost, p.node.Name, r.Since, p.Oldest) {
 		problems = append(problems, fmt.Sprintf(prunedFormat, minute(p.Oldest)))
 	}

@@ -9,12 +9,13 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/platform/lazyregexp"
 )
 
-// Position is the place of an alert in the files of a node, or in the indexer. It stays valid
-// when the file is compressed.
+// Position is the place of an alert in the files of a node, in the bucket, or in the indexer. It
+// stays valid when the file is compressed.
 type Position struct {
 	Day     int   `json:"day"`    // such as 20260514
 	Number  int   `json:"number"` // the file's sequence number within its day, from 0
@@ -24,18 +25,35 @@ type Position struct {
 	// Document is the alert's id in the indexer, or empty. With it, Day is in UTC, and Number and
 	// Offset are 0. It names no index, so it can't lead outside those of the alerts.
 	Document string `json:"document,omitempty"`
+
+	// Run is set for an alert in the bucket; see alertbucket.Batch. The order of rows ignores it, so a
+	// cursor stays valid when a node dies or returns.
+	Run   int64              `json:"run,omitempty"`
+	block *alertbucket.Block // only within a search of the bucket
 }
 
 func (p Position) file() dayfile.ID { return dayfile.ID{Day: p.Day, Number: p.Number} }
+
+// node returns "" unless p belongs to a search of the bucket, which covers all nodes.
+func (p Position) node() string {
+	if p.block == nil {
+		return ""
+	}
+	return p.block.Index.Node
+}
 
 func (p Position) compare(other Position) int {
 	return cmp.Or(p.file().Compare(other.file()), cmp.Compare(p.Offset, other.Offset), cmp.Compare(p.Document, other.Document))
 }
 
 // String returns the form that ParsePosition reads, such as "20260514-0-4711", or
-// "20260514-x" and a document's id in base64. That of an archived event begins with "a".
+// "20260514-x" and a document's id in base64. That of an archived event begins with "a", and
+// one in the bucket ends with "-b" and its run.
 func (p Position) String() string {
 	text := fmt.Sprintf("%d-%d-%d", p.Day, p.Number, p.Offset)
+	if p.Run != 0 {
+		text += fmt.Sprint("-b", p.Run)
+	}
 	if p.Document != "" {
 		text = fmt.Sprintf("%d-x%s", p.Day, base64.RawURLEncoding.EncodeToString([]byte(p.Document)))
 	}
@@ -47,7 +65,7 @@ func (p Position) String() string {
 
 var (
 	errPosition  = errors.New("not the position of an alert")
-	positionForm = lazyregexp.New(`^(a?)(\d{1,8})-(?:(\d{1,9})-(\d{1,18})|x([\w-]{2,683}))$`) // an id has at most 512 bytes
+	positionForm = lazyregexp.New(`^(a?)(\d{1,8})-(?:(\d{1,9})-(\d{1,18})(?:-b(\d{1,18}))?|x([\w-]{2,683}))$`) // an id has at most 512 bytes
 )
 
 // ParsePosition is the inverse of Position.String.
@@ -57,8 +75,8 @@ func ParsePosition(text string) (Position, error) {
 		return Position{}, errPosition
 	}
 	number := func(digits string) int64 { n, _ := strconv.ParseInt(digits, 10, 64); return n } // the pattern admits only digits
-	id, _ := base64.RawURLEncoding.DecodeString(m[5])                                          // String shows a failure
-	p := Position{Day: int(number(m[2])), Number: int(number(m[3])), Offset: number(m[4]), Archive: m[1] != "", Document: string(id)}
+	id, _ := base64.RawURLEncoding.DecodeString(m[6])                                          // String shows a failure
+	p := Position{Day: int(number(m[2])), Number: int(number(m[3])), Offset: number(m[4]), Run: number(m[5]), Archive: m[1] != "", Document: string(id)}
 	if p.String() != text {
 		return Position{}, errPosition
 	}
@@ -80,7 +98,9 @@ func compareRows(a, b *Row) int {
 var ErrCursor = errors.New("the cursor is damaged; start again without one")
 
 func cursorAfter(r *Row) string {
-	return fmt.Sprintf("%d~%s~%s", r.Time.UnixMilli(), r.Position, r.Node)
+	at := r.Position
+	at.Run = 0 // an older node couldn't read it
+	return fmt.Sprintf("%d~%s~%s", r.Time.UnixMilli(), at, r.Node)
 }
 
 // parseCursor returns the time, the node and the position of the row that a cursor follows. It

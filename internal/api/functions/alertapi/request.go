@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"testudo/internal/analysis/alerts/alertbucket"
 )
 
 // maxWanted bounds the groups, and the values of each field, that a request asks for by name.
@@ -23,8 +25,13 @@ type request struct {
 	// Lost holds the losses in the period. The Cluster reports them, so a node needn't.
 	Lost []Loss `json:"lost,omitempty"`
 
-	// Wanted doesn't change the search. It only adds to the reply.
-	Wanted wanted `json:"wanted,omitzero"`
+	// HasBucket says that the cluster has a bucket. With Bucket, the node searches that instead of its files.
+	HasBucket bool           `json:"has_bucket,omitempty"`
+	Bucket    *bucketRequest `json:"bucket,omitempty"`
+
+	// These don't change the search. They only add to the reply.
+	WantsHeld bool   `json:"wants_held,omitempty"`
+	Wanted    wanted `json:"wanted,omitzero"`
 
 	before *Position // if set, only earlier lines match, and rows are in the order of the files
 }
@@ -56,7 +63,7 @@ func (r *request) validate() error {
 	for _, values := range r.Wanted.Values {
 		isValid = isValid && len(values) <= maxWanted
 	}
-	if !isValid {
+	if !isValid || !r.Bucket.isValid() {
 		return errors.New("the request exceeds a limit")
 	}
 	return r.Validate()
@@ -123,6 +130,12 @@ type reply struct {
 	Groups nodeGroups `json:"groups"`
 
 	Problems []string `json:"problems"` // sentences about files that weren't fully searched
+
+	// Only with request.HasBucket.
+	Deleted []string          `json:"deleted,omitempty"` // the Problems about deleted files
+	Disk    uint64            `json:"disk,omitempty"`    // see alertbucket.Life
+	Held    *alertbucket.Held `json:"held,omitempty"`    // with request.WantsHeld
+	Bucket  *bucketReply      `json:"bucket,omitempty"`  // with request.Bucket, once Done
 
 	// HasFormers says that the period has alerts of a former holder of a selected id, whether or
 	// not they match the query.

@@ -27,6 +27,7 @@ const (
 type scan struct {
 	filter  *filter
 	pacer   *pace.Pacer
+	indexes *alertindex.Cache
 	listing *alertindex.Listing
 	files   []dayfile.ID          // the files that can hold matches, the newest first
 	visit   func(*scanner) error  // takes the matches of a block; called concurrently
@@ -38,7 +39,7 @@ type scan struct {
 }
 
 func (s *Store) newScan(f *filter, visit func(*scanner) error) *scan {
-	sc := &scan{filter: f, pacer: s.cfg.Pacer, visit: visit}
+	sc := &scan{filter: f, pacer: s.cfg.Pacer, indexes: &s.indexes, visit: visit}
 	first, _ := f.period()
 	sc.floor.Store(first)
 	var err error
@@ -61,7 +62,7 @@ func (s *scan) eachFile(ctx context.Context, use func(f *alertindex.File, rest *
 			continue
 		}
 		if !endsBefore(f, s.floor.Load()) {
-			f.ReadIndex()
+			s.indexes.ReadIndex(f)
 			use(f, f.Rest(isGrowing(s.listing, f)))
 		}
 		f.Close()

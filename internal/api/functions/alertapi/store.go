@@ -24,11 +24,12 @@ type Agents interface {
 	GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error)
 }
 
-// StoreConfig configures a Store. Its functions may be nil, and so may Pacer.
+// StoreConfig configures a Store. Its functions may be nil, and so may Pacer and Bucket.
 type StoreConfig struct {
 	Home, Node string
 	Agents     Agents
 	Pacer      *pace.Pacer
+	Bucket     *Bucket
 
 	IsOff         func(archives bool) bool // reports whether ossec.conf turns the JSON file off
 	RetentionDays func(archives bool) int  // 0 if nothing is deleted
@@ -45,6 +46,7 @@ type StoreConfig struct {
 type Store struct {
 	cfg       StoreConfig
 	jobs      jobs
+	indexes   alertindex.Cache
 	visible   cache[func(agent.ID) bool]
 	histories cache[*history]
 	onJob     func(*job) // lets tests slow a job down; may be nil
@@ -151,17 +153,27 @@ func (s *Store) addGroups(ctx context.Context, p *problems, rows []*Row) {
 
 // alert returns the alert at a position. It returns nil if there is none, and also if p
 // doesn't permit it, so that a user can't find out where hidden alerts are.
-func (s *Store) alert(ctx context.Context, p rbac.Permissions, at Position) (a *Alert, err error) {
+func (s *Store) alert(ctx context.Context, p rbac.Permissions, at place) (a *Alert, err error) {
 	visible, err := s.visibleTo(ctx, p, "")
 	if err != nil {
 		return nil, err
 	}
 	var r lineReader
+	take := func(line []byte) bool {
+		a = r.alert(s.clearanceFor(visible).show(line), at.Position)
+		return a != nil
+	}
 	d := s.dir(at.Archive)
-	err = r.each(ctx, d, at.file(), []int64{at.Offset}, true, func(_ int, line []byte) { a = r.alert(s.clearanceFor(visible).show(line), at) })
+	if at.Folder != "" {
+		err = s.eachInBucket(ctx, at, take)
+	} else {
+		err = r.each(ctx, d, at.file(), []int64{at.Offset}, true, func(_ int, line []byte) { take(line) })
+	}
 	switch {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
+	case err != nil && at.Folder != "":
+		return nil, fault.New(fault.Unspecified, cantReadBucket(err))
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return nil, fault.New(fault.Unspecified, "It can’t read "+d.StoredName(at.file())+": "+reason(err)+".")
 	case a == nil || visible != nil && (!visible(a.Agent) || s.isFormer(a.Agent, a.AgentName)):

@@ -11,7 +11,6 @@ import (
 // tally collects the matches of a search. It is safe for concurrent use.
 type tally struct {
 	*request
-	node   string
 	cursor *Row // may be nil
 
 	mu               sync.Mutex
@@ -23,8 +22,8 @@ type tally struct {
 	groups           groupCounter
 }
 
-func newTally(r *request, node string) *tally {
-	t := &tally{request: r, node: node, floor: math.MinInt64, bars: make([]Bar, r.Chart.Count)}
+func newTally(r *request) *tally {
+	t := &tally{request: r, floor: math.MinInt64, bars: make([]Bar, r.Chart.Count)}
 	t.cursor, _ = parseCursor(r.Cursor) // the request is valid
 	for _, name := range r.Top {
 		t.tops = append(t.tops, newTopCounter(name))
@@ -91,7 +90,7 @@ func (t *tally) isBeforePage(s *scanner, row int) bool {
 	if t.cursor == nil || s.block.Time(row) < t.cursor.Time.UnixMilli() {
 		return false
 	}
-	return compareRows(&Row{Time: time.UnixMilli(s.block.Time(row)), Node: t.node, Position: s.position(row)}, t.cursor) <= 0
+	return compareRows(&Row{Time: time.UnixMilli(s.block.Time(row)), Node: s.node, Position: s.position(row)}, t.cursor) <= 0
 }
 
 func (t *tally) keep(h hit) {
@@ -106,7 +105,7 @@ func (t *tally) sortHits() {
 		if t.before != nil {
 			return b.at.compare(a.at)
 		}
-		return cmp.Or(cmp.Compare(b.time, a.time), b.at.compare(a.at))
+		return cmp.Or(cmp.Compare(b.time, a.time), cmp.Compare(a.at.node(), b.at.node()), b.at.compare(a.at))
 	})
 	if t.hits = t.hits[:min(len(t.hits), t.Rows+1)]; len(t.hits) > t.Rows && t.before == nil {
 		t.floor = t.hits[t.Rows].time
@@ -175,5 +174,5 @@ func (t *tally) weight() int {
 }
 
 func (h hit) row() Row {
-	return Row{Position: h.at, Time: time.UnixMilli(h.time).UTC(), Level: h.level, Rule: h.rule, Agent: h.agent}
+	return Row{Node: h.at.node(), Position: h.at, Time: time.UnixMilli(h.time).UTC(), Level: h.level, Rule: h.rule, Agent: h.agent}
 }

@@ -153,6 +153,7 @@ type world struct {
 	t      testing.TB
 	nodes  []*testNode
 	losses []Loss
+	saved  *Saved
 	*Cluster
 
 	mu       sync.Mutex
@@ -188,7 +189,8 @@ func (w *world) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 		w.searches++
 		w.mu.Unlock()
 	}
-	functions := Functions{Store: n.Store, Losses: func(context.Context) []Loss { return w.losses }, Nodes: func() (list []Node) {
+	saved := func(context.Context) *Saved { return w.saved }
+	functions := Functions{Store: n.Store, Saved: saved, Losses: func(context.Context) []Loss { return w.losses }, Nodes: func() (list []Node) {
 		for _, n := range w.nodes {
 			list = append(list, n.Node)
 		}

@@ -55,6 +55,8 @@ type State struct {
 	Closed  string `json:"closed,omitempty"`  // why the node takes no agents
 	Drained bool   `json:"drained,omitempty"`
 	Unsaved string `json:"unsaved,omitempty"` // why a restart would undo the last change of Drained
+	// Uploading says what a drained node has yet to upload to the bucket.
+	Uploading string `json:"uploading,omitempty"`
 	// Had is how many agents the node had before it last stopped taking them. It is 0 once they
 	// are back, or the master has tried to bring them back.
 	Had   int  `json:"had,omitempty"`

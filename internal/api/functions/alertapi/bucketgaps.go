@@ -1,0 +1,280 @@
+package alertapi
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sort"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertbucket"
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/platform/objectstore"
+)
+
+// This file finds out what the bucket lacks.
+
+// maxSupplied bounds coverage.Supplied, which becomes clauses for the indexer.
+const maxSupplied = 16
+
+// bucketDay is one day of a folder.
+type bucketDay struct {
+	folder  *bucketFolder
+	date    int
+	objects []alertbucket.Object
+	indexes []*bucketIndex // none if nodes have all its records
+
+	files map[uint64]*storedFile // by token; only these remain after closeDay
+}
+
+// storedFile says how far the bucket or a node has a file.
+type storedFile struct {
+	number  int
+	isHeld  bool
+	end     int64
+	settled int64 // the records beyond end are newer
+}
+
+func (s *bucketScan) listDay(ctx context.Context, d *bucketDay) {
+	objects, err := s.bucket.Objects(ctx, d.folder.Folder, d.date)
+	s.check(d.folder, err)
+	d.objects = objects
+	if len(objects) == 0 && err == nil && !slices.Contains(s.heldDays(d.folder), d.date) { // some stores keep an emptied folder
+		s.reportHole(d.folder, periodOfDays(d.date, d.date))
+	}
+}
+
+func (s *bucketScan) openDay(ctx context.Context, d *bucketDay) {
+	const lateDays = 3 // how much older than its file's date a record may be; see alertindex.DaysAround
+	earliest := midnightOf(d.date).AddDate(0, 0, -lateDays).UnixMilli()
+	if !slices.ContainsFunc(d.objects, func(o alertbucket.Object) bool { return !s.holders.partOf(o.Batch).has(o.To-1, earliest) }) {
+		return
+	}
+	indexes, err := s.bucket.Open(ctx, d.objects)
+	isEarlier := periodOfDays(d.date, d.date).Last < s.asked.First
+	if err != nil && (!isEarlier || objectstore.CauseOf(err) != objectstore.Archived) {
+		s.check(d.folder, err)
+	}
+	for _, x := range indexes {
+		d.indexes = append(d.indexes, &bucketIndex{Index: x, folder: d.folder, held: s.holders.partOf(x.Batch)})
+	}
+}
+
+func periodOfDays(first, last int) period {
+	return period{midnightOf(first).UnixMilli(), midnightOf(last).AddDate(0, 0, 1).UnixMilli() - 1}
+}
+
+// closeDay notes what a day has supplied and what it lacks, and frees its indexes.
+func (s *bucketScan) closeDay(d *bucketDay) {
+	f := d.folder
+	f.read[d.date] = d
+	s.findHoles(d)
+	for _, x := range d.indexes {
+		f.links = append(f.links, x.Previous)
+		for i := range x.Blocks {
+			b := &x.Blocks[i]
+			p := period{b.Oldest, b.Newest}
+			if p.First <= p.Last && p.overlaps(s.asked) && !x.held.has(b.End()-1, b.Oldest) {
+				f.supplied[x.Run] = p.join(cmp.Or(f.supplied[x.Run], p))
+			}
+		}
+		x.others = nil
+	}
+	f.links = slices.Compact(f.links)
+	d.objects, d.indexes = nil, nil
+}
+
+func (p period) join(other period) period {
+	return period{min(p.First, other.First), max(p.Last, other.Last)}
+}
+
+// findHoles reports the ranges that are missing before a file's last object, and sets d.files.
+func (s *bucketScan) findHoles(d *bucketDay) {
+	indexes := map[alertbucket.Object]*bucketIndex{}
+	for _, x := range d.indexes {
+		indexes[x.Object] = x
+	}
+	whole := periodOfDays(d.date, d.date)
+	d.files = map[uint64]*storedFile{}
+	runs := map[[2]uint64]*storedFile{} // after a restore, another run may have other records in a hole
+	for _, o := range d.objects {
+		token, held := alertbucket.Token(o.Node, o.Key), s.holders.partOf(o.Batch)
+		file := cmp.Or(d.files[token], &storedFile{number: o.File.Number, isHeld: held.end > 0, settled: whole.First})
+		run := [2]uint64{o.Key, uint64(o.Run)}
+		before := cmp.Or(runs[run], file)
+		hole, settled := period{before.settled, whole.Last}, before.settled
+		if x := indexes[o]; x != nil {
+			hole.Last = max(x.Blocks[0].Newest, hole.First)
+			settled = max(x.Blocks[len(x.Blocks)-1].Settled, settled)
+		}
+		if o.From > max(before.end, held.end) {
+			s.reportHole(d.folder, hole)
+		}
+		end := max(o.To, held.end)
+		if earlier := runs[run]; earlier == nil || earlier.end < end {
+			runs[run] = &storedFile{end: end, settled: settled}
+		}
+		file.end, file.settled = max(file.end, end), max(file.settled, settled)
+		d.files[token] = file
+	}
+}
+
+func (p period) loss() Loss {
+	l := Loss{Until: time.UnixMilli(p.Last)}
+	if p.First > 0 {
+		l.From = time.UnixMilli(p.First)
+	}
+	return l
+}
+
+// reportHole leaves out a hole that an operator has accepted. The times of a hole can be a day too wide.
+func (s *bucketScan) reportHole(f *bucketFolder, p period) {
+	hole := p.loss()
+	isAccepted := slices.ContainsFunc(s.request.Bucket.Unsaved, func(l Loss) bool {
+		return l.Node == f.Node && l.Accepted && l.overlaps(hole.From, hole.Until) && l.From.Sub(hole.From) < day && hole.Until.Sub(l.Until) < day
+	})
+	if p.overlaps(s.asked) && !isAccepted {
+		f.problems.report("The bucket lacks some or all of its %s %s; they were never uploaded, or were deleted there.", f.Kind(), hole.Period())
+	}
+}
+
+// account completes the coverage of a folder, once its days are read.
+func (s *bucketScan) account(ctx context.Context, f *bucketFolder) {
+	if held := s.request.Bucket.Held[f.Node]; held != nil && len(f.days) > 0 {
+		f.links = append(f.links, held.Links...)
+	}
+	s.check(f, s.checkEndings(ctx, f))
+	present := slices.Concat(f.days, s.heldDays(f))
+	slices.Sort(present)
+	for _, link := range f.links {
+		s.checkLink(f, link, present)
+	}
+	for _, l := range s.request.Lost {
+		if s.request.Bucket.ChecksLosses && l.Node == f.Node {
+			s.checkLoss(ctx, f, l)
+		}
+	}
+	f.Supplied = slices.SortedFunc(maps.Values(f.supplied), func(a, b period) int { return cmp.Compare(a.First, b.First) })
+	for len(f.Supplied) > maxSupplied {
+		f.Supplied[1] = f.Supplied[1].join(f.Supplied[0])
+		f.Supplied = f.Supplied[1:]
+	}
+}
+
+func (s *bucketScan) heldDays(f *bucketFolder) (days []int) {
+	if held := s.request.Bucket.Held[f.Node]; held != nil {
+		for _, file := range held.Files {
+			days = append(days, file.Day)
+		}
+	}
+	return days
+}
+
+// checkLink reports a linked file that neither the bucket nor the node has whole. present has their days.
+func (s *bucketScan) checkLink(f *bucketFolder, link alertbucket.Link, present []int) {
+	date := int(link.Day)
+	d := f.read[date]
+	_, isInBucket := slices.BinarySearch(f.days, date)
+	isHeld := slices.ContainsFunc(s.holders, func(h holder) bool { return h.node == f.Node && h.files[link.Token] != nil })
+	if date == 0 || isHeld || isInBucket && d == nil { // the search didn't need that day
+		return
+	}
+	hole := periodOfDays(date, date)
+	switch file, earlier := d.find(link), sort.SearchInts(present, date); {
+	case file != nil && file.end >= link.Size:
+		return
+	case file != nil:
+		hole.First = min(file.settled, hole.Last)
+	case isInBucket:
+	case earlier > 0: // the missing file had the link to those before it
+		hole.First = midnightOf(present[earlier-1]).AddDate(0, 0, 1).UnixMilli()
+	case s.filter.since.IsZero() && len(present) > 0 && present[0] > date: // as with a node's files, all means all that are kept
+		return
+	default:
+		hole.First = 0
+	}
+	s.reportHole(f, hole)
+}
+
+// find returns the file of a link, or nil. d may be nil.
+func (d *bucketDay) find(link alertbucket.Link) *storedFile {
+	if d == nil {
+		return nil
+	}
+	if link.Token != 0 {
+		return d.files[link.Token]
+	}
+	for _, file := range d.files {
+		if file.number == int(link.Number) && !file.isHeld {
+			return file
+		}
+	}
+	return nil
+}
+
+// checkEndings accounts for the time after the last upload from each of the node's disks.
+func (s *bucketScan) checkEndings(ctx context.Context, f *bucketFolder) error {
+	lives, err := s.bucket.Lives(ctx, f.Folder)
+	if err != nil {
+		return err
+	}
+	started, isAbsent := s.request.Bucket.Absent[f.Node]
+	held := s.request.Bucket.Held[f.Node]
+	for _, e := range lives.Endings() {
+		f.links = append(f.links, e.Last)
+		switch {
+		case e.IsLast() && isAbsent:
+			err = s.checkAbsent(ctx, f, e, started)
+		case e.Stopped == 0 && (held == nil || held.Disk != e.Disk):
+			err = s.checkCutOff(ctx, f, e)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkAbsent handles a node that doesn't answer. It may still be raising alerts, unless it has stopped.
+func (s *bucketScan) checkAbsent(ctx context.Context, f *bucketFolder, e alertbucket.Ending, started int64) error {
+	if e.Stopped != 0 && e.Stopped >= started {
+		f.Replaces = true
+		return nil
+	}
+	reach, err := s.bucket.Reach(ctx, f.Folder, f.days, e.Until)
+	f.Replaces = err == nil && reach.Settled > 0
+	if s.asked.Last > reach.Settled {
+		f.Tail = fmt.Sprintf("Its %s after its last upload, from %s on, are missing.", f.Kind(), minute(time.UnixMilli(reach.Settled)))
+	}
+	return err
+}
+
+// checkCutOff handles a disk that is gone without a clean stop, unless the master knows of that loss.
+func (s *bucketScan) checkCutOff(ctx context.Context, f *bucketFolder, e alertbucket.Ending) error {
+	if len(f.days) == 0 || s.asked.First > min(e.Until, midnightOf(f.days[len(f.days)-1]).Add(2*day).UnixMilli()) {
+		return nil
+	}
+	reach, err := s.bucket.Reach(ctx, f.Folder, f.days, e.Until)
+	tail := period{reach.Settled + 1, min(reach.Newest+2*s.bucket.settings.Interval.Milliseconds(), e.Until)}
+	isKnown := isLost(s.request.Bucket.Known, f.Node, time.UnixMilli(reach.Settled), time.UnixMilli(e.Until))
+	if reach.Newest > 0 && tail.overlaps(s.asked) && !isKnown && s.holders.partOf(reach.Batch).end < reach.End {
+		f.problems.report("Its uploads end at %s without a clean stop, so its last %s may be missing.", minute(time.UnixMilli(reach.Settled)), f.Kind())
+	}
+	return err
+}
+
+func (s *bucketScan) checkLoss(ctx context.Context, f *bucketFolder, l Loss) {
+	if l.Cause != Unanalysed {
+		lost := alertbucket.Lost{Folder: f.Folder, From: l.From.UnixMilli(), Until: l.Until.UnixMilli(), Last: alertindex.Landmark{Time: l.Newest.UnixMilli()}}
+		saved, err := s.bucket.Saved(ctx, lost)
+		s.check(f, err)
+		if saved >= lost.Until {
+			return
+		} else if saved > 0 && saved >= lost.From {
+			l.From = time.UnixMilli(saved + 1).UTC()
+		}
+	}
+	f.Unsaved = append(f.Unsaved, l)
+}

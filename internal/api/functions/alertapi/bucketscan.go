@@ -1,0 +1,309 @@
+package alertapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"testudo/internal/analysis/alerts/alertbucket"
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/alerts/alertquery"
+)
+
+const (
+	foldersAtOnce = 16  // likewise the days of folders
+	objectsAtOnce = 128 // whose indexes are in memory, unless one date has more
+	// bucketScanners mostly wait for the bucket. Each needs the memory for a block.
+	bucketScanners = 32
+	// columnsAtOnce is the size from which the columns of consecutive blocks need another request.
+	columnsAtOnce = 512 << 10
+
+	wholeProgress = 1000 // the size of a bucketScan
+)
+
+// bucketScan runs a filter through the records in the bucket that no node has searched, from the newest
+// day to the oldest.
+type bucketScan struct {
+	*scan
+	bucket  *openBucket // nil if this node has none
+	request *request
+	holders holders
+
+	asked   period // unlike the filter's period, it ignores the cursor
+	folders []*bucketFolder
+	oldest  time.Time
+	abort   context.CancelCauseFunc
+	failure error
+}
+
+// bucketFolder is one node's part of a bucketScan.
+type bucketFolder struct {
+	alertbucket.Folder
+	days []int
+	read map[int]*bucketDay
+	coverage
+	problems problems
+
+	links    []alertbucket.Link
+	supplied map[int64]period // by run
+}
+
+func (s *Store) newBucketScan(r *request, f *filter, visit func(*scanner) error) *bucketScan {
+	sc := &bucketScan{scan: &scan{filter: f, pacer: s.cfg.Pacer, visit: visit}, bucket: s.cfg.Bucket.open(), request: r, holders: newHolders(r.Bucket.Held)}
+	sc.asked.First, sc.asked.Last = f.period()
+	sc.floor.Store(sc.asked.First)
+	return sc
+}
+
+func (s *bucketScan) run(ctx context.Context) {
+	ctx, s.abort = context.WithCancelCause(ctx)
+	defer s.abort(nil)
+	if s.failure = s.findFolders(ctx); s.failure != nil {
+		return
+	}
+	if s.request.Rows > 0 || s.request.readsAll() {
+		s.scanDays(ctx)
+		inParallel(s.folders, foldersAtOnce, func(f *bucketFolder) { s.account(ctx, f) })
+	}
+	s.failure = context.Cause(ctx)
+}
+
+func inParallel[T any](list []T, limit int, do func(T)) {
+	var group errgroup.Group
+	group.SetLimit(limit)
+	for _, item := range list {
+		group.Go(func() error {
+			do(item)
+			return nil
+		})
+	}
+	_ = group.Wait() // no task fails
+}
+
+// check reports an error about a folder. An outage ends the scan.
+func (s *bucketScan) check(f *bucketFolder, err error) {
+	if alertbucket.IsOutage(err) {
+		s.abort(err)
+	} else if err != nil {
+		f.cantRead(err)
+	}
+}
+
+func (f *bucketFolder) cantRead(err error) {
+	f.problems.report("Some of its %s in the bucket can’t be read: %v.", f.Kind(), err)
+}
+
+func (s *bucketScan) findFolders(ctx context.Context) error {
+	if s.bucket == nil {
+		return errors.New("it was removed from the settings")
+	}
+	nodes, err := s.bucket.nodes(ctx)
+	if err != nil {
+		return err
+	}
+	for _, node := range nodes {
+		held, hasAnswered := s.request.Bucket.Held[node]
+		if (held != nil || !hasAnswered) && mayMatchOn(s.filter.query, node) {
+			folder := alertbucket.Folder{Node: node, Archives: s.request.Archives}
+			s.folders = append(s.folders, &bucketFolder{Folder: folder, read: map[int]*bucketDay{}, supplied: map[int64]period{}})
+		}
+	}
+	inParallel(s.folders, foldersAtOnce, func(f *bucketFolder) {
+		days, err := s.bucket.Days(ctx, f.Folder)
+		f.days = days
+		s.check(f, err)
+	})
+	for _, f := range s.folders {
+		if len(f.days) > 0 && isBefore(midnightOf(f.days[0]), s.oldest) && !slices.Contains(s.heldDays(f), f.days[0]) {
+			s.oldest = midnightOf(f.days[0]).UTC()
+		}
+	}
+	return nil
+}
+
+// horizon returns the time before which no block is needed. As in job.findOlderFormers, a first page
+// looks for former holders in the whole period.
+func (s *bucketScan) horizon() int64 {
+	if s.request.Cursor == "" && s.filter.seeksFormers() {
+		return s.asked.First
+	}
+	return s.floor.Load()
+}
+
+// daysLeft returns the unread days that can hold matches, the newest first.
+func (s *bucketScan) daysLeft() (left []*bucketDay) {
+	since := time.UnixMilli(max(s.horizon(), 0))
+	for _, f := range s.folders {
+		for _, date := range alertindex.DaysAround(f.days, since, s.filter.until.Local()) {
+			if f.read[date] == nil {
+				left = append(left, &bucketDay{folder: f, date: date})
+			}
+		}
+	}
+	slices.SortStableFunc(left, func(a, b *bucketDay) int { return b.date - a.date })
+	return left
+}
+
+// scanDays reads a few days at a time. It begins with fewer if the newest may fill the page.
+func (s *bucketScan) scanDays(ctx context.Context) {
+	size, finished := 1, 0
+	for left := s.daysLeft(); len(left) > 0 && ctx.Err() == nil; left = s.daysLeft() {
+		s.done.Store(int64(wholeProgress * finished / (finished + len(left))))
+		s.wait(ctx)
+		if s.request.readsAll() {
+			size = foldersAtOnce
+		}
+		days := firstDays(left, size, func(*bucketDay) int { return 1 })
+		inParallel(days, foldersAtOnce, func(d *bucketDay) { s.listDay(ctx, d) })
+		s.scanListed(ctx, days)
+		size, finished = min(4*size, foldersAtOnce), finished+len(days)
+	}
+}
+
+func (s *bucketScan) scanListed(ctx context.Context, left []*bucketDay) {
+	for len(left) > 0 {
+		days := firstDays(left, objectsAtOnce, func(d *bucketDay) int { return len(d.objects) })
+		inParallel(days, foldersAtOnce, func(d *bucketDay) { s.openDay(ctx, d) })
+		s.scanBlocks(ctx, s.chooseBlocks(ctx, days))
+		for _, d := range days {
+			s.closeDay(d)
+		}
+		left = left[len(days):]
+	}
+}
+
+// firstDays returns as many days as reach a weight. It keeps the folders of a date together, because a
+// renamed node has uploaded its files twice.
+func firstDays(days []*bucketDay, weight int, weigh func(*bucketDay) int) []*bucketDay {
+	n := 0
+	for ; n < len(days) && (weight > 0 || days[n].date == days[n-1].date); n++ {
+		weight -= weigh(days[n])
+	}
+	return days[:n]
+}
+
+// chooseBlocks returns the blocks that can hold matches, the newest first.
+func (s *bucketScan) chooseBlocks(ctx context.Context, days []*bucketDay) (chosen []*bucketBlock) {
+	var all []*bucketIndex
+	byDate := map[int][]*bucketIndex{}
+	for _, d := range days {
+		all = append(all, d.indexes...)
+		byDate[d.date] = append(byDate[d.date], d.indexes...)
+	}
+	var mu sync.Mutex
+	inParallel(all, alertbucket.Requests, func(x *bucketIndex) {
+		x.others = byDate[x.File.Day]
+		blocks, err := s.chooseIn(ctx, x)
+		s.check(x.folder, err)
+		shareColumns(ctx, blocks)
+		mu.Lock()
+		defer mu.Unlock()
+		chosen = append(chosen, blocks...)
+	})
+	slices.SortFunc(chosen, func(a, b *bucketBlock) int { return cmp.Compare(b.Newest, a.Newest) })
+	return chosen
+}
+
+func (s *bucketScan) chooseIn(ctx context.Context, x *bucketIndex) (chosen []*bucketBlock, err error) {
+	for i := range x.Blocks {
+		if b := &x.Blocks[i]; s.filter.overlaps(new(b.Extent())) && !x.held.has(b.End()-1, b.Oldest) && !s.isPast(b) {
+			chosen = append(chosen, &bucketBlock{Block: b, index: x, number: i})
+		}
+	}
+	if len(chosen) == 0 {
+		return nil, nil
+	}
+	m := alertquery.NewMatcher(s.filter.query)
+	x.lacks = make([][]bool, len(m.Tests))
+	for i := range m.Tests {
+		if t := &m.Tests[i]; usesFilter(t) {
+			if x.lacks[i], err = x.Lacking(ctx, t.Required); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if s.filter.seeksFormers() { // the note about them must not depend on the words of hidden alerts
+		return chosen, nil
+	}
+	return slices.DeleteFunc(chosen, func(b *bucketBlock) bool { return m.Rows(1, b.fill)[0] == alertquery.No }), nil
+}
+
+func (s *bucketScan) isPast(b *alertbucket.Block) bool {
+	return b.Oldest <= b.Newest && b.Newest < s.horizon()
+}
+
+func (s *bucketScan) scanBlocks(ctx context.Context, blocks []*bucketBlock) {
+	var next atomic.Int64
+	var scanning sync.WaitGroup
+	for range min(len(blocks), bucketScanners) {
+		scanning.Go(func() {
+			sc := newScanner(s.filter, new(alertindex.Reader))
+			for i := next.Add(1) - 1; i < int64(len(blocks)) && ctx.Err() == nil; i = next.Add(1) - 1 {
+				b := blocks[i]
+				blocks[i] = nil // so that its columns can be freed
+				s.wait(ctx)
+				if !s.isPast(b.Block) {
+					s.check(b.index.folder, s.scanBlock(ctx, sc, b))
+				}
+			}
+		})
+	}
+	scanning.Wait()
+}
+
+func (s *bucketScan) scanBlock(ctx context.Context, sc *scanner, b *bucketBlock) error {
+	columns, err := b.columns()
+	if err != nil {
+		return err
+	}
+	working := time.Now()
+	defer s.pacer.Rest(ctx, &working)
+	b.read = func(buffer []byte) ([]byte, error) {
+		packed, err := b.Fetch(ctx)
+		working = time.Now()
+		if err != nil {
+			return nil, err
+		}
+		return b.Inflate(buffer, packed)
+	}
+	if err := sc.adopt(b, columns); err != nil {
+		return fmt.Errorf("read %s: %w", b.index.Name(), err)
+	}
+	if b.Oldest <= b.Newest && b.Newest < s.floor.Load() {
+		sc.noteFormers()
+		return nil
+	}
+	if err := sc.matchRows(); err != nil {
+		return err
+	}
+	if sc.isDamaged {
+		b.index.folder.problems.report("Some lines of its %s of %s are damaged.", b.index.Kind(), b.index.File.Date().Format(time.DateOnly))
+	}
+	if err := sc.dropDoubles(ctx); err != nil || len(sc.rows) == 0 {
+		return err
+	}
+	return s.visit(sc)
+}
+
+// result may be called once run has returned.
+func (s *bucketScan) result() *bucketReply {
+	if s.failure != nil {
+		return &bucketReply{Failure: cantReadBucket(s.failure)}
+	}
+	r := &bucketReply{Nodes: map[string]*coverage{}}
+	for _, f := range s.folders {
+		c := f.coverage
+		c.Problems = f.problems.all()
+		if len(f.days) > 0 || len(c.Problems) > 0 || c.Replaces {
+			r.Nodes[f.Node] = &c
+		}
+	}
+	return r
+}

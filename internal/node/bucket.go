@@ -1,0 +1,48 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/analysis/spool"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/installation/config"
+)
+
+// newBucket builds the check that this node could search the bucket, and the last upload at a stop.
+// The other uploads are destinations of newNotifications.
+func newBucket(b *base, bucket *alertapi.Bucket, e *election, destinations *forward.Pool) *service {
+	s := &service{stage: stageBucket}
+	hasRun := false
+	s.run("check of the bucket", func(ctx context.Context) error {
+		hasRun = true
+		bucket.Watch(ctx, func() bool { return b.isMaster.Load() || e.view() != nil }, b.health)
+		return nil
+	})
+	s.onClose(always(func() {
+		if hasRun {
+			destinations.CloseMirrors(b.ending())
+		}
+	}))
+	return s
+}
+
+// ending says whether more alerts can follow those in the files of a node that has stopped.
+func (b *base) ending() forward.Ending {
+	switch _, isRestarting := b.restarts.Progress(); {
+	case isRestarting: // agents are waiting for the next node
+		return forward.Interrupted
+	case !b.plan.Embeds(config.AnalysisService) || spool.IsLeftWaiting(b.cfg.Home):
+		return forward.Stopped
+	}
+	return forward.Finished
+}
+
+// analysisBacklog returns how far the analysis is behind. It must not be called before Run.
+func (n *Node) analysisBacklog() time.Duration {
+	if n.analyser() == nil {
+		return 0
+	}
+	return n.analyser().Backlog()
+}
