@@ -28,6 +28,7 @@ type Bench struct {
 	Inventory benchInventoryCmd `cmd:"" help:"Measure many agents that synchronise their whole inventory at once."`
 	Indexer   benchIndexerCmd   `cmd:"" help:"Measure the delivery of alerts to OpenSearch."`
 	Search    benchSearchCmd    `cmd:"" help:"Measure searches among millions of alerts."`
+	Bucket    benchBucketCmd    `cmd:"" help:"Measure uploading alerts to a bucket, and searching it."`
 	Scan      benchScanCmd      `cmd:"" name:"vulnerabilities" help:"Measure scans for vulnerabilities, and questions about the fleet."`
 	Failover  benchFailoverCmd  `cmd:"" help:"Measure outage and losses when the elected master is killed. With --cost, compare three masters with one."`
 	Scale     benchScaleCmd     `cmd:"" help:"Measure how costs grow with the fleet, and what a crash loses."`

@@ -29,6 +29,7 @@ const (
 // truthStories are the sequences that run by default, beside one random sequence.
 var truthStories = []string{
 	"elected proxied: roll-back-retention, silence 1, kill 4, transfer 2, refuse-alerts, change-rule, start 4, empty-settings, misplace-rule, partition 2, install 2, reconnect 2, stale-names 3",
+	"fixed direct bucket: flood-and-lose 3, join 3",
 	"fixed direct: restore-over 3, reuse-id 3, limit-size, back-up 2, restart 2, move 1, install 1, flip-check 1, drain 2, flip-check 1, lose-disk 2, restore 2, forget 3",
 }
 
@@ -58,7 +59,7 @@ func TestTruth_Random(t *testing.T) {
 		_, err := fmt.Sscanf(seeds, "%d-%d", &first, &last)
 		check.Must(t, err)
 	}
-	shapes := []string{"elected proxied", "elected direct", "fixed proxied", "elected proxied", "fixed direct"}
+	shapes := []string{"elected proxied", "elected direct", "fixed proxied", "elected proxied", "fixed direct", "elected proxied bucket", "fixed direct bucket"}
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()

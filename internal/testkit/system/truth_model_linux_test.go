@@ -32,6 +32,7 @@ const (
 type truth struct {
 	t         *testing.T
 	fleet     *fleet.Fleet
+	shape     string
 	isElected bool
 	isProxied bool
 	machines  []*machine
@@ -44,6 +45,7 @@ type truth struct {
 	hasLost   bool // a disk was lost
 
 	collector truthCollector
+	bucket    *truthBucket // nil unless the shape has one
 
 	isInStep atomic.Bool // the hosts write log lines
 
@@ -75,13 +77,16 @@ type machineBackup struct {
 // newTruth starts a cluster of joined nodes, with an agent on each. Its shape is "elected" or
 // "fixed", and "proxied" or "direct". Only proxies can part nodes, and only direct nodes can move.
 func newTruth(t *testing.T, shape string) *truth {
-	w := &truth{t: t, isElected: strings.Contains(shape, "elected"), isProxied: strings.Contains(shape, "proxied")}
+	w := &truth{t: t, shape: shape, isElected: strings.Contains(shape, "elected"), isProxied: strings.Contains(shape, "proxied")}
 	o := fleet.Options{Workers: 2, Join: true, API: true, ClusterJSON: truthIntervals, Publish: w.addMachine, BeforeJoin: w.prepare}
 	if w.isElected {
 		o.Workers, o.Masters = 3, 3
 	}
 	w.fleet = newCluster(t, o)
 	t.Cleanup(func() { w.explainFailure(shape) })
+	for _, m := range w.machines {
+		w.giveKeys(m)
+	}
 	start(t, w.fleet)
 	for _, m := range w.machines {
 		w.trust(m)
@@ -118,6 +123,7 @@ func (w *truth) prepare(n *fleet.Node) error {
 	}
 	long.SampleRuleset(w.t, n.Home)
 	w.addCollector(n)
+	w.addBucket(n)
 	put(w.t, n, saleRulePath, saleRule(0))
 	put(w.t, n, rushRulePath, rushRule)
 	put(w.t, n, "etc/rules/visits.xml", visitRule)

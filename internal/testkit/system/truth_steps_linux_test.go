@@ -30,7 +30,7 @@ func (w *truth) steps() []truthStep {
 	steps = append(steps, w.retentionSteps()...)
 	steps = append(steps, w.editSteps()...)
 	for i, m := range w.machines {
-		for _, s := range slices.Concat(w.machineSteps(m), w.restoreSteps(m), w.hostSteps(w.hosts[i])) {
+		for _, s := range slices.Concat(w.machineSteps(m), w.restoreSteps(m), w.bucketSteps(m), w.hostSteps(w.hosts[i])) {
 			s.name += fmt.Sprint(" ", i+1)
 			steps = append(steps, s)
 		}
@@ -193,6 +193,7 @@ func (w *truth) join(m *machine) {
 	m.isForgotten, m.isDiskLost = false, false
 	w.outdateBackups(m)
 	w.trust(m)
+	w.giveKeys(m)
 	w.start(m)
 }
 
