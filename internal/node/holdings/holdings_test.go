@@ -307,7 +307,7 @@ func TestRecords_AreBounded(t *testing.T) {
 		}
 		all[fmt.Sprint(node)] = r
 	}
-	all.limitFormer(nil)
+	(&Master{records: all}).limitFormer(nil)
 	p := all[others].periods(others)
 	if len(all) != maxFormer+1 || len(all[others].Losses) != maxFiles || len(p) != maxPeriods {
 		t.Fatalf("%d records, %d losses, %d periods", len(all), len(all[others].Losses), len(p))

@@ -25,6 +25,7 @@ import (
 	"testudo/internal/lab/mocks3"
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/storetest"
 )
 
@@ -147,20 +148,21 @@ func TestBucket_AnswersAsTheFilesDo(t *testing.T) {
 	w.stop(w.nodes[1])
 	w.prune(w.nodes[0], 2)
 	users := []User{admin, user(t, `{"rbac_mode":"black","agent:read":{"agent:id:001":"deny"}}`)}
-	rapid.Check(t, func(t *rapid.T) {
-		who := rapid.SampledFrom(users).Draw(t, "user")
+	texts := rapid.Custom(func(t *rapid.T) string { return drawQuery(t, 2).text })
+	for i := range long.Pick(20, 200) {
+		who := users[i%2]
 		q := Query{
-			Text: drawQuery(t, 2).text, Since: rapid.SampledFrom([]string{"12h", "100h"}).Draw(t, "since"), Now: time.Now(),
+			Text: texts.Example(i), Since: []string{"12h", "100h"}[i/2%2], Now: time.Now(),
 			Rows: 20, Bars: 10, Top: []string{"node", "rule", "data.srcip"}, Values: 3,
 		}
-		if rapid.IntRange(0, 4).Draw(t, "groups") == 4 {
+		if i%3 == 0 {
 			q.Groups = 500
 		}
 		got, want := w.ask(who, q), twin.ask(who, q)
 		if describe(got) != describe(want) || got.Older != want.Older {
 			t.Fatalf("%s finds\n%s, want\n%s", q.Text, describe(got), describe(want))
 		}
-	})
+	}
 	if got, want := w.allPages(users[1], Query{Rows: 17}), twin.allPages(users[1], Query{Rows: 17}); !slices.Equal(got, want) {
 		t.Errorf("the pages show %q, want %q", got, want)
 	}
