@@ -1,8 +1,11 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
+	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"testudo/internal/platform/objectstore/storeconfig"
@@ -53,9 +56,10 @@ func (b Bucket) Holds(store storeconfig.Config) bool {
 	return outer.IsDirectory() || serverOf(b.Store) == serverOf(store)
 }
 
+// serverOf returns "" for AWS, where a bucket is the same at every endpoint.
 func serverOf(store storeconfig.Config) string {
-	endpoint, err := storeconfig.ParseEndpoint(store.Endpoint)
-	if err != nil {
+	endpoint, err := storeconfig.ParseEndpoint(cmp.Or(store.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL")))
+	if err != nil || strings.HasSuffix(strings.TrimSuffix(endpoint.Host, ".cn"), ".amazonaws.com") {
 		return ""
 	}
 	return endpoint.Host

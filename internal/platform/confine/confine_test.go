@@ -91,6 +91,8 @@ func TestDir_RefusesServedLinksToCredentials(t *testing.T) {
 	const key = "-----BEGIN CERTIFICATE-----\n-----BEGIN EC " + "PRIVATE KEY-----\n"
 	check.Must(t, os.MkdirAll(dir+"/etc/shared/web", 0o700), os.Mkdir(dir+"/etc/rules", 0o700), os.WriteFile(dir+"/etc/ossec.conf", nil, 0o600),
 		os.WriteFile(away+"/keys", nil, 0o600), os.WriteFile(away+"/tls.pem", []byte(key), 0o600), os.WriteFile(away+"/plain", nil, 0o600))
+	settings := "bucket:\n  credentials_file: etc/s3 # ours\nbackup: {credentials_file: '" + away + "/s3', alerts: true}\n"
+	check.Must(t, os.WriteFile(dir+"/etc/testudo.yaml", []byte(settings), 0o600), os.WriteFile(dir+"/etc/s3", nil, 0o600), os.WriteFile(away+"/s3", nil, 0o600))
 	d, err := Open(dir)
 	check.Must(t, err, os.Symlink(away+"/keys", dir+"/etc/client.keys"))
 	defer d.Close()
@@ -103,6 +105,7 @@ func TestDir_RefusesServedLinksToCredentials(t *testing.T) {
 	}{
 		{"etc/rules/a.xml", "../ossec.conf", true}, {"etc/rules/b.xml", dir + "/etc/client.keys", true},
 		{"etc/shared/web/c", away + "/keys", true}, {"etc/shared/web/d", away + "/tls.pem", true},
+		{"etc/shared/web/f", "../../s3", true}, {"etc/shared/web/g", away + "/s3", true},
 		{"etc/shared/web/e", away + "/plain", false}, {"etc/sslmanager.key", away + "/tls.pem", false},
 	} {
 		check.Must(t, os.Symlink(c.target, filepath.Join(dir, c.link)))

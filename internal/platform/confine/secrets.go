@@ -22,7 +22,7 @@ var secretFiles = strings.Fields(`etc/client.keys etc/ossec.conf etc/authd.pass 
 	api/configuration/security/rbac.db etc/identity.json queue/db/testudo-identity.json queue/db/testudo-shared-key.json`)
 
 // refuseSecret returns an error if name is a file that the node sends to others (see
-// served) and is a symbolic link to one of secretFiles or to a private key.
+// served) and is a symbolic link to one of secretFiles, to a store's keys or to a private key.
 func (d *linked) refuseSecret(name string) error {
 	link := filepath.Join(d.path, name)
 	if !served.MatchString(strings.TrimLeft(strings.TrimPrefix(link, d.home), "/")) {
@@ -36,13 +36,29 @@ func (d *linked) refuseSecret(name string) error {
 		return nil //nolint:nilerr // the caller's own operation reports the error
 	}
 	isTarget := func(secret string) bool {
-		info, err := os.Stat(filepath.Join(d.home, secret))
+		if !filepath.IsAbs(secret) {
+			secret = filepath.Join(d.home, secret)
+		}
+		info, err := os.Stat(secret)
 		return err == nil && os.SameFile(info, target)
 	}
-	if slices.ContainsFunc(secretFiles, isTarget) || hasPrivateKey(link) {
+	if slices.ContainsFunc(slices.Concat(secretFiles, storeKeyFiles(d.home)), isTarget) || hasPrivateKey(link) {
 		return fmt.Errorf("%w: the link %s leads to credentials, which agents and the API's readers must not get; remove it", fs.ErrPermission, link)
 	}
 	return nil
+}
+
+var keysSetting = lazyregexp.New(`credentials_file["']?\s*:\s*("[^"]*"|'[^']*'|[^,}#\n]*)`)
+
+// storeKeyFiles returns the files of keys that a home's settings name. It only scans the text, so
+// the files stay protected while the settings have an error.
+func storeKeyFiles(home string) (paths []string) {
+	const maxSettings = 1 << 20
+	text := readHead(filepath.Join(home, "etc/testudo.yaml"), maxSettings)
+	for _, match := range keysSetting.FindAllStringSubmatch(string(text), -1) {
+		paths = append(paths, strings.Trim(strings.TrimSpace(match[1]), `"'`))
+	}
+	return paths
 }
 
 var privateKey = lazyregexp.New(`(?m)^-----BEGIN [A-Z ]*PRIVATE KEY-----`)
@@ -50,11 +66,16 @@ var privateKey = lazyregexp.New(`(?m)^-----BEGIN [A-Z ]*PRIVATE KEY-----`)
 // hasPrivateKey reports whether a file is in PEM format and holds a private key.
 func hasPrivateKey(path string) bool {
 	const maxPEM = 32 << 10 // enough for a chain of certificates before the key
+	return privateKey.Match(readHead(path, maxPEM))
+}
+
+// readHead returns as much of a file as it can read, up to a limit.
+func readHead(path string, limit int64) []byte {
 	file, _, err := openfile.Regular(os.OpenFile, path)
 	if err != nil {
-		return false
+		return nil
 	}
 	defer file.Close()
-	head, _ := io.ReadAll(io.LimitReader(file, maxPEM)) // ignore the error: an unreadable file can't be leaked either
-	return privateKey.Match(head)
+	head, _ := io.ReadAll(io.LimitReader(file, limit)) // ignore the error: an unreadable file can't be leaked either
+	return head
 }
