@@ -37,7 +37,7 @@ type Indexer struct {
 	mu      sync.Mutex
 	files   map[fileKey]*fileState
 	inUse   map[fileKey]*fileState
-	noted   chan struct{} // many notes wait
+	noted   chan struct{} // much work waits in the files in use
 	changed chan struct{} // a round is due
 }
 
@@ -178,7 +178,10 @@ func (x *Indexer) look(ctx context.Context, s *fileState, now stamp, r *Reader) 
 	s.index, s.err = x.index(ctx, s, now.isGrowing, r)
 	s.seen.indexSize = s.indexSize()
 	s.lookedAt = time.Now()
-	if ctx.Err() != nil || errors.Is(s.err, reserve.ErrReached) { // the node reports its full disk
+	if errors.Is(s.err, errPaused) {
+		wakeup.Notify(x.noted)
+	}
+	if ctx.Err() != nil || errors.Is(s.err, errPaused) || errors.Is(s.err, reserve.ErrReached) { // the node reports its full disk
 		s.seen, s.err = stamp{}, nil
 		return
 	}
@@ -191,7 +194,7 @@ func (s *fileState) isDue(now stamp) bool {
 	switch {
 	case s.err == nil, s.seen.inode != now.inode:
 		return s.seen != now || time.Since(s.lookedAt) >= 24*time.Hour // a disk damages an index unseen
-	case errors.Is(s.err, errUnreadable) && s.seen == now: // it may be damaged near its end
+	case errors.Is(s.err, errUnreadable) && !errors.Is(s.err, errUnopened) && s.seen == now: // it may be damaged near its end
 		return time.Since(s.lookedAt) >= 60*retryInterval
 	}
 	return time.Since(s.lookedAt) >= retryInterval
@@ -201,7 +204,7 @@ func (s *fileState) isDue(now stamp) bool {
 func (x *Indexer) index(ctx context.Context, s *fileState, isGrowing bool, r *Reader) (name string, err error) {
 	f, err := s.dir.Open(s.id)
 	if err != nil {
-		return "", errUnreadable
+		return s.index, errUnopened
 	}
 	defer f.Close()
 	if f.Compressed && blockgzip.NeedsBlocks(f.data, f.Stored) {
@@ -222,7 +225,7 @@ func (x *Indexer) index(ctx context.Context, s *fileState, isGrowing bool, r *Re
 	if err != nil {
 		return name, err
 	}
-	w := writer{file: f, out: out, isGrowing: isGrowing, pacer: x.Pacer, reader: r, at: f.Indexed()}
+	w := writer{file: f, out: out, isGrowing: isGrowing, pacer: x.Pacer, reader: r, began: time.Now(), at: f.Indexed()}
 	w.progress = func(left int64) {
 		x.report.setLag(s.fileKey, left)
 		x.report.publish(x)

@@ -2,9 +2,11 @@ package alertindex
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -255,4 +257,28 @@ func BenchmarkDraft(b *testing.B) {
 		d.batch(0, alerts, "")
 	}
 	b.ReportMetric(float64(b.Elapsed())/float64(b.N*alerts), "ns/alert")
+}
+
+func TestIndexer_KeepsTheLagOfAGrowingFileWhileItPauses(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.write(today, blocks(0, 3))
+		file, err := f.dir.Open(today)
+		check.Must(t, err)
+		defer file.Close()
+		out, err := file.openIndex()
+		check.Must(t, err)
+		defer out.Close()
+		var lag int64
+		w := writer{file: file, out: out, isGrowing: true, began: time.Now(), progress: func(left int64) {
+			lag = left
+			time.Sleep(2 * stepTime)
+		}}
+		if err := w.writePlain(t.Context(), nil); !errors.Is(err, errPaused) || lag != int64(len(blocks(2, 2))) {
+			t.Errorf("got %v with a lag of %d", err, lag)
+		}
+		f.round()
+		f.expect(today, "[0 1] [2 3] [4 5]")
+	})
 }

@@ -105,6 +105,7 @@ func (x *Indexer) update(ctx context.Context, d Dir) (isDone bool, failure error
 			failure = cmp.Or(failure, err)
 		}
 	}
+	isDone = isDone && time.Now().Before(end) // the last look may have paused
 	if !isDone || listErr != nil || ctx.Err() != nil {
 		return isDone, failure
 	}

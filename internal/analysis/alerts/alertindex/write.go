@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"testudo/internal/installation/reserve"
 	"testudo/internal/platform/blockgzip"
@@ -17,7 +18,12 @@ import (
 
 // This file completes the index of one file. It reads only the text that nobody has described.
 
-var errUnreadable = errors.New("the file can't be read in blocks")
+var (
+	errUnreadable = errors.New("the file can't be read in blocks")
+	errUnopened   = fmt.Errorf("%w: it can't be opened", errUnreadable)
+	// errPaused ends a long look at a growing file, so that its lag is measured again, and other files get a turn.
+	errPaused = errors.New("the indexing goes on later")
+)
 
 // openIndex opens the index for appending. It replaces one that doesn't fit the file, so that
 // searches that have it open keep its old content.
@@ -52,6 +58,7 @@ type writer struct {
 	reader    *Reader
 	progress  func(left int64) // gets the bytes of text that still lack an index
 
+	began  time.Time
 	at     int64 // the end of the last indexed block
 	record []byte
 }
@@ -125,6 +132,9 @@ func (w *writer) writeUnnoted(ctx context.Context, notes *Notes) error {
 	read := func(b *block) error {
 		if !w.file.lacksIndex(stream.at, w.isGrowing) || stream.at > start && notes.block(stream.at) != nil {
 			return io.EOF
+		}
+		if w.isGrowing && time.Since(w.began) > stepTime {
+			return errPaused
 		}
 		err := b.read(stream)
 		if err == nil && w.isGrowing && b.extent.Size < blockgzip.BlockSize {
