@@ -46,8 +46,11 @@ func TestAdd_WritersMeet(t *testing.T) {
 				runtime.Gosched()
 			}
 		}
-		finish(writers*each - left)
+		finish(writers * each)
 		adding.Wait()
+		for writer := range left {
+			r.add(message(writer, each))
+		}
 		r.restart(nil)
 		if st := r.Statistics(); st.Waiting != left || st.Damaged != 0 {
 			t.Fatalf("after a restart: %+v", st)
