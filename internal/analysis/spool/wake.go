@@ -25,6 +25,7 @@ type waker struct {
 	due     int64       // Unix nanoseconds from which the next wake-up is allowed
 	timer   *time.Timer // calls endGathering; nil until it is needed
 	isArmed bool
+	stored  uint64 // Spool.stored when the timer was armed
 }
 
 // Arrived returns a channel that is signalled at most wakeInterval after a worker had no waiting
@@ -64,6 +65,7 @@ func (s *Spool) announce(q *queue, size int, now int64) {
 	w.isArmed = early > 0
 	if w.isArmed { // the event has to wait anyway, so let it gather as many others as it may
 		early = wakeInterval
+		w.stored = s.stored
 	}
 	w.due = now + int64(early+wakeInterval)
 	switch {
@@ -80,6 +82,9 @@ func (s *Spool) endGathering() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.waker.isArmed = false
+	if s.stored == s.waker.stored { // waiting has gathered nothing, so the next event needn't wait
+		s.waker.due -= int64(wakeInterval)
+	}
 	s.wakeWorkers()
 }
 

@@ -70,3 +70,23 @@ func TestRest_WaitsForWorkersThatWereWoken(t *testing.T) {
 		t.Errorf("the first worker is the last: %v; the second: %v", first, second)
 	}
 }
+
+func TestArrived_RareEventsDoNotWaitAfterABurst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, 64<<20)
+		var delay time.Duration
+		for i := range 3 * spareWakeUps {
+			start := time.Now()
+			r.add("a 1")
+			<-r.Arrived(0)
+			r.take(1)
+			delay = time.Since(start)
+			if i > 2*spareWakeUps {
+				time.Sleep(wakeInterval*3/2 - delay)
+			}
+		}
+		if delay > 0 {
+			t.Errorf("the last event has waited for %v", delay)
+		}
+	})
+}
