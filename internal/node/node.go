@@ -70,7 +70,7 @@ type Options struct {
 	// Doctor returns the report of "testudo doctor" on this node, for users of the API. It may be nil.
 	Doctor func(context.Context, remotectl.DoctorQuery) any
 	// BackUp makes a daily backup of this node. If it is nil, the node makes none.
-	BackUp func(context.Context, config.DailyBackup) (dailybackup.Saved, error)
+	BackUp func(context.Context, dailybackup.Job) (dailybackup.Saved, error)
 	// Mounted names the directories whose files a master takes over, and Standing the invitations
 	// that it accepts besides those in its register.
 	Mounted  mounted.Dirs

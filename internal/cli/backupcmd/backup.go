@@ -40,7 +40,7 @@ func (c *Backup) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	source, err := recovery.OpenSource(e.Ctx, dir, c.Alerts)
+	source, err := recovery.OpenSource(e.Ctx, dir, recovery.SourceOptions{Alerts: c.Alerts})
 	if err != nil {
 		return err
 	}
@@ -103,6 +103,9 @@ func archiveText(r *recovery.Archive) string {
 		lacks = append(lacks, "the replicated state, because this node has no copy")
 	case r.Kind == backup.Worker:
 		lacks = append(lacks, "the API's users and the certificate authority; back up the master for those")
+	}
+	for _, name := range r.LeftOut.Unreadable {
+		lacks = append(lacks, screen.Printable(name)+", which the node couldn't read")
 	}
 	for _, link := range r.LeftOut.Links {
 		lacks = append(lacks, screen.Printable(link)+", a link to a directory")

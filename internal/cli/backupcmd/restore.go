@@ -93,6 +93,8 @@ func (c *Restore) Run(e *command.Env) error {
 	switch {
 	case c.Check && c.JSON:
 		return command.WriteJSON(e.Out, archive)
+	case c.Check && len(archive.LeftOut.Names()) > 0:
+		return e.Print(c.source() + " is intact, but incomplete.\n" + archiveText(archive))
 	case c.Check:
 		return e.Print(c.source() + " is intact.\n" + archiveText(archive))
 	case c.Cluster:
@@ -111,7 +113,8 @@ func (c *Restore) restoreNode(e *command.Env, archive *recovery.Archive, content
 	if err != nil {
 		return err
 	}
-	explanation := listFiles("replaces", plan.Replaced) + listFiles("deletes", plan.Deleted) + explain(plan, archive)
+	explanation := listFiles("replaces", plan.Replaced) + listFiles("deletes", plan.Deleted) +
+		listFiles("has no copy of", archive.LeftOut.Names()) + explain(plan, archive)
 	if err := c.Confirm(e, explanation, "Restore it?"); err != nil {
 		return err
 	}
@@ -121,7 +124,7 @@ func (c *Restore) restoreNode(e *command.Env, archive *recovery.Archive, content
 	}
 	if report.AwaitsLedger {
 		report.Next = append(report.Next, "The node gets the replicated state from the other master-eligible nodes. If none has survived, start it and run 'testudo restore "+
-			command.EscapeArg(c.File)+" --cluster'.")
+			command.EscapeArg(c.File)+c.arguments()+" --cluster'.")
 	}
 	return errors.Join(err, e.Report(c.JSON, report, restoredText(report), true))
 }

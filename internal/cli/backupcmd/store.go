@@ -39,6 +39,23 @@ func (f StoreFlags) check(archive string) error {
 	return nil
 }
 
+// arguments returns the given flags for a suggested command, each after a space.
+func (f StoreFlags) arguments() (text string) {
+	add := func(flag, value string) {
+		if value != "" {
+			text += " " + flag + " " + command.EscapeArg(value)
+		}
+	}
+	add("--endpoint", f.Endpoint)
+	add("--region", f.Region)
+	add("--credentials-file", f.CredentialsFile)
+	add("--ca-file", f.CAFile)
+	if f.CloudRole {
+		text += " --cloud-role"
+	}
+	return text
+}
+
 // config returns the store at url. The settings fill in what the flags leave out, but the keys of
 // the alerts' bucket are never used.
 func (f StoreFlags) config(url string, settings *config.Config) objectstore.Config {
@@ -73,6 +90,8 @@ func withRemedy(err error) error {
 		return fmt.Errorf("%w; give another name", err)
 	case errors.Is(err, objectstore.ErrNotFound):
 		return fmt.Errorf("%w; --list shows the backups", err)
+	case e.Cause == objectstore.Denied && objectstore.IsRefusal(err):
+		return fmt.Errorf("%w. %s Or name other keys with --credentials-file", err, objectstore.Remedy(err))
 	case e.Cause == objectstore.NoKeys:
 		return fmt.Errorf("%w. %s Name the file with --credentials-file", err, objectstore.Remedy(err))
 	}

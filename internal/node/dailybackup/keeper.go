@@ -14,6 +14,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/objectstore"
+	"testudo/internal/platform/pace"
 	"testudo/internal/platform/screen"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -32,18 +33,28 @@ const (
 	maxRest    = 6 * time.Hour
 )
 
+// Job is one daily backup.
+type Job struct {
+	Settings config.DailyBackup
+	Store    objectstore.Store // at Settings.Store
+	Pacer    *pace.Pacer
+}
+
 // Config holds the arguments of New.
 type Config struct {
 	Home     confine.Dir
 	Settings config.DailyBackup
-	Save     func(context.Context, config.DailyBackup) (Saved, error)
+	Save     func(context.Context, Job) (Saved, error)
+	Pacer    *pace.Pacer // may be nil
 	Log      *slog.Logger
 }
 
 // Keeper outlives the node's roles. Each role runs RunMaster or RunStandby.
 type Keeper struct {
 	home    confine.Dir
-	save    func(context.Context, config.DailyBackup) (Saved, error)
+	save    func(context.Context, Job) (Saved, error)
+	pacer   *pace.Pacer
+	target  target // belongs to the running role
 	log     *slog.Logger
 	wake    chan struct{}
 	trouble logging.Recurring
@@ -58,7 +69,7 @@ type Keeper struct {
 // New returns a Keeper that knows this node's last backup.
 func New(c Config) *Keeper {
 	last, _ := recordFile.Load(c.Home) // without it, a backup is due
-	return &Keeper{home: c.Home, save: c.Save, log: c.Log, wake: make(chan struct{}, 1), settings: c.Settings, record: last, failures: map[string]uint64{}}
+	return &Keeper{home: c.Home, save: c.Save, pacer: c.Pacer, log: c.Log, wake: make(chan struct{}, 1), settings: c.Settings, record: last, failures: map[string]uint64{}}
 }
 
 // Use applies reloaded settings, and retries a failure at once.
@@ -98,7 +109,7 @@ func (k *Keeper) RunMaster(ctx context.Context, health *status.Board) error {
 func (k *Keeper) RunStandby(ctx context.Context, health *status.Board, isEligible func() bool) error {
 	k.repeat(ctx, health, probeTime, func(settings config.DailyBackup, failures int) (err error) {
 		if isEligible() {
-			err = probe(ctx, settings.Store)
+			err = k.target.probe(ctx, settings.Store)
 		}
 		cause := objectstore.CauseOf(err)
 		mayPass := failures < 5 && (cause == objectstore.Unreachable || cause == objectstore.Throttled)
@@ -139,11 +150,11 @@ func (k *Keeper) repeat(ctx context.Context, health *status.Board, interval time
 
 func (k *Keeper) backUpIfDue(ctx context.Context, settings config.DailyBackup) error {
 	if _, last := k.state(); !last.isDue(settings, time.Now()) {
-		return nil
+		return k.target.probeIfUnproven(ctx, settings.Store)
 	}
 	limited, cancel := context.WithTimeout(ctx, TimeLimit)
 	defer cancel()
-	saved, err := k.save(limited, settings)
+	saved, err := k.attempt(limited, settings)
 	if err == nil {
 		k.remember(record{Store: storeOf(settings), Last: saved})
 		return nil
@@ -168,11 +179,11 @@ func (k *Keeper) remember(r record) {
 	}
 }
 
-func probe(ctx context.Context, c objectstore.Config) error {
-	store, err := objectstore.Open(c)
-	if err != nil {
-		return err
+// attempt probes the store before the backup copies anything.
+func (k *Keeper) attempt(ctx context.Context, settings config.DailyBackup) (Saved, error) {
+	if err := k.target.probe(ctx, settings.Store); err != nil {
+		return Saved{}, err
 	}
-	defer store.Close()
-	return objectstore.Probe(ctx, store, "testudo-probe")
+	defer k.target.store.Close()
+	return k.save(ctx, Job{Settings: settings, Store: k.target.store, Pacer: k.pacer})
 }

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/objectstore"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 )
@@ -31,12 +32,13 @@ type master struct {
 
 	mu       sync.Mutex
 	attempts int
+	stores   []objectstore.Store // of all attempts
 	work     func(context.Context) error
 }
 
 func newMaster(t *testing.T) *master {
 	m := &master{t: t, dir: t.TempDir(), health: status.NewBoard(), work: context.Context.Err}
-	m.wanted.Store.URL, m.wanted.Time = "file:///share/a", time.Now().Add(6*time.Hour).Format("15:04")
+	m.wanted.Store.URL, m.wanted.Time = "file://"+t.TempDir(), time.Now().Add(6*time.Hour).Format("15:04")
 	check.Must(t, os.MkdirAll(filepath.Join(m.dir, layout.DatabaseDir), 0o750))
 	m.start()
 	return m
@@ -57,12 +59,13 @@ func (m *master) start() {
 	m.t.Cleanup(m.stop)
 }
 
-func (m *master) attempt(ctx context.Context, settings config.DailyBackup) (Saved, error) {
+func (m *master) attempt(ctx context.Context, job Job) (Saved, error) {
 	m.mu.Lock()
 	m.attempts++
+	m.stores = append(m.stores, job.Store)
 	work := m.work
 	m.mu.Unlock()
-	return Saved{URL: settings.Store.URL + "/archive", Made: time.Now()}, work(ctx)
+	return Saved{URL: job.Settings.Store.URL + "/archive", Made: time.Now()}, work(ctx)
 }
 
 func (m *master) setWork(work func(context.Context) error) {
@@ -96,16 +99,19 @@ func TestKeeper_BacksUpOnceADay(t *testing.T) {
 		m.want(72*time.Hour, 3, "")
 
 		m.stop()
+		if m.stores[1] != m.stores[4] {
+			t.Error("each backup has a new store, which doesn't know the share's mount")
+		}
 		time.Sleep(50 * time.Hour)
 		m.start()
 		m.want(time.Minute, 1, "")
-		m.wanted.Store.URL = "file:///share/b"
+		m.wanted.Store.URL = "file://" + t.TempDir()
 		m.Use(m.wanted)
 		m.want(time.Second, 1, "")
 
 		m.stop()
 		time.Sleep(48 * time.Hour)
-		check.Must(t, NoteRestore(m.dir))
+		check.Must(t, NoteRestore(m.dir, m.wanted))
 		m.start()
 		m.want(20*time.Hour, 0, "")
 		m.want(4*time.Hour, 1, "")
@@ -131,6 +137,25 @@ func TestKeeper_ReportsAndRetriesFailures(t *testing.T) {
 		}
 		m.Use(config.DailyBackup{})
 		m.want(48*time.Hour, 0, "")
+	})
+}
+
+func TestKeeper_ProbesAfterARestore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMaster(t)
+		m.stop()
+		m.wanted.Store.URL += "/missing"
+		check.Must(t, NoteRestore(m.dir, m.wanted))
+		m.start()
+		m.want(time.Minute, 0, "missing doesn't exist")
+
+		// In another store a backup is due, but begins only after a successful probe.
+		other := filepath.Join(t.TempDir(), "other")
+		m.wanted.Store.URL = "file://" + other
+		m.Use(m.wanted)
+		m.want(time.Minute, 0, "other doesn't exist")
+		check.Must(t, os.Mkdir(other, 0o750))
+		m.want(probeTime, 1, "")
 	})
 }
 

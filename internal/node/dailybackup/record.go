@@ -16,13 +16,14 @@ type Saved struct {
 	Made       time.Time `json:"made"`
 	Bytes      int64     `json:"bytes"`
 	Unreadable []string  `json:"unreadable,omitempty"` // the first files of the home that it lacks
+	Links      []string  `json:"links,omitempty"`      // the first linked directories that it lacks
 }
 
 // record keeps a restart from making another backup. It isn't replicated: a new master makes one at
 // once, and so shows that it can.
 type record struct {
 	Version  int       `json:"version"`
-	Store    string    `json:"store,omitempty"` // that has Last
+	Store    string    `json:"store,omitempty"` // to which Last and Restored apply
 	Last     Saved     `json:"last,omitzero"`
 	Restored time.Time `json:"restored,omitzero"`
 }
@@ -49,18 +50,18 @@ func (r record) in(settings config.DailyBackup) Saved {
 // isDue ignores times in the future, which come from a clock that was wrong.
 func (r record) isDue(settings config.DailyBackup, now time.Time) bool {
 	isCurrent := func(t time.Time) bool { return !t.Before(settings.LastDue(now)) && t.Before(now.Add(time.Hour)) }
-	return !isCurrent(r.in(settings).Made) && !isCurrent(r.Restored)
+	return r.Store != storeOf(settings) || !isCurrent(r.Last.Made) && !isCurrent(r.Restored)
 }
 
 // NoteRestore makes the stopped node in dir wait for the time of the next backup. Otherwise an old
 // state, or a trial on another machine, would become the newest backup at once.
-func NoteRestore(dir string) error {
+func NoteRestore(dir string, settings config.DailyBackup) error {
 	root, err := home.Open(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
 	r, _ := recordFile.Load(root) // a new disk has none
-	r.Restored = time.Now()
+	r = record{Store: storeOf(settings), Last: r.in(settings), Restored: time.Now()}
 	return r.save(home.ForNode(root))
 }

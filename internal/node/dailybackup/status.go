@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"testudo/internal/cluster/exchange/why"
@@ -12,11 +13,12 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// condFailing means that the daily backup is due, and the master can't make it
+// condFailing means that the daily backup fails, or that its store fails the master's probe
 // (docs/reference/backup.md#the-daily-backup).
 var condFailing = status.Declaration{Name: "backup-failing", Severity: status.Warning, Title: "The daily backup fails", Shared: true}
 
-// condIncomplete means that the last daily backup lacks files that the node's account can't read.
+// condIncomplete means that the last daily backup lacks files that the node's account can't read, or
+// linked directories.
 var condIncomplete = status.Declaration{Name: "backup-incomplete", Severity: status.Warning, Title: "The daily backup lacks files"}
 
 // condUnprepared means that a standby lacks the keys for the daily backup, or can't reach its store.
@@ -38,10 +40,10 @@ func conditions(last Saved, err error) (list status.Conditions) {
 		}
 		list = append(list, condFailing.With(fmt.Sprintf("The daily backup fails, and %s: %s.", before, screen.Printable(err.Error())), remedyFor(err)))
 	}
-	if len(last.Unreadable) > 0 {
+	if lacked := slices.Concat(last.Unreadable, last.Links); len(lacked) > 0 {
 		list = append(list, condIncomplete.With(
-			fmt.Sprintf("The last daily backup lacks the files that the node can't read, such as %.300s.", screen.Printable(strings.Join(last.Unreadable, ", "))),
-			"Let the node's group read them, or move them out of the home. This warning ends with the next backup."))
+			fmt.Sprintf("The last daily backup lacks unreadable files or linked directories, such as %.300s.", screen.Printable(strings.Join(lacked, ", "))),
+			"Let the node's group read the files and replace the links with directories, or move them out of the home. This warning ends with the next backup."))
 	}
 	return list
 }

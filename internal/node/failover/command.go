@@ -35,7 +35,8 @@ type Request struct {
 	Name    string `json:"name,omitempty"`
 	Address string `json:"address,omitempty"`
 	Force   bool   `json:"force,omitempty"`
-	File    string `json:"file,omitempty"` // an absolute path, which the node itself opens
+	File    string `json:"file,omitempty"`  // an absolute path, which the node itself opens
+	Daily   bool   `json:"daily,omitempty"` // OpBackup is a step of the daily backup
 	// Survivors names the members that must still answer for OpPromote.
 	Survivors []string `json:"survivors,omitempty"`
 	Addresses []string `json:"addresses,omitempty"` // HOST or HOST:PORT
@@ -101,6 +102,9 @@ func (c *Controller) withRevocation(s replica.Status) *replica.Status {
 func (c *Controller) Handle(ctx context.Context, request Request) (Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, commandTime)
 	defer cancel()
+	if request.Op == OpBackup && request.Daily {
+		return c.Report(), c.copyForDailyBackup(ctx, request.File)
+	}
 	var message string
 	if request.Op != OpStatus {
 		var err error
@@ -115,6 +119,16 @@ func (c *Controller) Handle(ctx context.Context, request Request) (Report, error
 	}
 	report.Message = message
 	return report, nil
+}
+
+// copyForDailyBackup only reads the ledger, so it may run beside an operator's command.
+func (c *Controller) copyForDailyBackup(ctx context.Context, path string) error {
+	e := c.election.Load()
+	if e == nil {
+		return errNotEligible
+	}
+	c.cfg.Log.Info("Copying the replicated state for the daily backup.", slog.String("file", path))
+	return c.backup(ctx, e.replica, path)
 }
 
 // change runs a command and returns a message about its outcome. Only one command can run

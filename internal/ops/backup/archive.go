@@ -75,7 +75,8 @@ type Contents struct {
 	AlertBytes int64 `json:"alert_bytes"`
 	Ledger     bool  `json:"replicated_state"`
 
-	Keys    []byte `json:"-"` // client.keys
+	Keys    []byte  `json:"-"` // client.keys
+	Omitted Omitted `json:"-"`
 	entries map[string]entry
 }
 
@@ -190,6 +191,10 @@ func (c *Contents) add(name string, size int64, data io.Reader) (err error) {
 			return fmt.Errorf("%s is damaged: %w", name, err)
 		} else if c.Format != format {
 			return fmt.Errorf("it has format %d, which this release can't read; upgrade Testudo", c.Format)
+		}
+	case omittedName:
+		if err := json.NewDecoder(io.LimitReader(data, maxOmitted)).Decode(&c.Omitted); err != nil {
+			return fmt.Errorf("%s is damaged: %w", name, err)
 		}
 	case ledgerName:
 		c.Ledger = true

@@ -238,7 +238,8 @@ func (r *restorer) plan() error {
 		root: r.root,
 		wants: func(name string) bool { // other directories hold nothing that a node would mistake for its state
 			class := r.archive.Kind.classOf(name)
-			return isBelow(name, "api", "etc", "queue", "ruleset", "var") && class == layout.Archived && !slices.Contains(r.Keep, name)
+			stays := slices.Contains(r.Keep, name) || r.archive.Omitted.has(name) && !slices.Contains(r.Drop, name)
+			return isBelow(name, "api", "etc", "queue", "ruleset", "var") && class == layout.Archived && !stays
 		},
 		visit: func(name string, info fs.FileInfo) error {
 			e, isArchived := r.archive.entries[name]

@@ -15,13 +15,13 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
-
-	"golang.org/x/sys/unix"
+	"time"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/pace"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -35,22 +35,15 @@ const wholeFile = 1 << 20
 type Source struct {
 	Dir      string
 	Manifest Manifest
-	Ledger   string // a file in Dir with the replicated state, or ""
-	TempDir  string // has room for a copy of the largest database
+	Ledger   string      // a file in Dir with the replicated state, or ""
+	TempDir  string      // has room for a copy of the largest database
+	Pacer    *pace.Pacer // may be nil
 
 	// SkipsUnreadable leaves out files that this account may not read, such as an operator's copies.
 	SkipsUnreadable bool
 
 	// Flush has the node in dir upload the archived alerts to its bucket. It may be nil.
 	Flush func(ctx context.Context, dir string)
-}
-
-// Omitted lists the operator's data that an archive lacks.
-type Omitted struct {
-	AlertBytes int64    `json:"alert_bytes"`
-	Links      []string `json:"links,omitempty"` // to directories that a node doesn't follow
-
-	Unreadable []string `json:"unreadable,omitempty"` // the first few; see Source.SkipsUnreadable
 }
 
 type writer struct {
@@ -67,7 +60,7 @@ func Write(ctx context.Context, to io.Writer, s Source) (_ Omitted, err error) {
 		return Omitted{}, err
 	}
 	zipped, _ := gzip.NewWriterLevel(to, gzip.BestSpeed) // the level is valid
-	w := &writer{Source: s, archive: tar.NewWriter(zipped)}
+	w := &writer{Source: s, archive: tar.NewWriter(&pacedWriter{ctx, zipped, s.Pacer, time.Now()})}
 	if w.root, err = confine.Open(s.Dir); err != nil {
 		return Omitted{}, err
 	}
@@ -116,22 +109,10 @@ func (w *writer) addAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := w.addOmitted(); err != nil {
+		return err
+	}
 	return w.addText(sumsName, w.sums)
-}
-
-// skips reports whether to leave out an unreadable file or directory, and notes it. A backup
-// without keys or databases would be useless, so those remain errors.
-func (w *writer) skips(name string) bool {
-	const maxNamed = 5
-	isVital := name == layout.Keys || name == layout.Identity || isDatabase(name)
-	if !w.SkipsUnreadable || isVital || !errors.Is(unix.Access(filepath.Join(w.Dir, name), unix.R_OK), fs.ErrPermission) {
-		return false
-	}
-	isUnwanted := !w.Manifest.Alerts && w.Manifest.Kind.classOf(name) == layout.History || backupName.MatchString(filepath.Base(name))
-	if !isUnwanted && len(w.omitted.Unreadable) < maxNamed {
-		w.omitted.Unreadable = append(w.omitted.Unreadable, name)
-	}
-	return true
 }
 
 func (w *writer) addEntry(ctx context.Context, name string, info fs.FileInfo) error {
@@ -140,12 +121,12 @@ func (w *writer) addEntry(ctx context.Context, name string, info fs.FileInfo) er
 		h.Uid, h.Gid = int(stat.Uid), int(stat.Gid)
 	}
 	switch {
-	case info.Mode().Type() == fs.ModeSymlink:
-		w.omitted.Links = append(w.omitted.Links, name)
 	case !w.Manifest.Alerts && w.Manifest.Kind.classOf(name) == layout.History:
-		if isAlertFile(name) && !info.IsDir() {
+		if isAlertFile(name) && info.Mode().IsRegular() {
 			w.omitted.AlertBytes += info.Size()
 		}
+	case info.Mode().Type() == fs.ModeSymlink:
+		w.omitted.Links = append(w.omitted.Links, name)
 	case info.IsDir():
 		h.Typeflag, h.Name = tar.TypeDir, name+"/"
 		return w.archive.WriteHeader(h)
@@ -212,4 +193,17 @@ func (w *writer) add(h *tar.Header, data io.Reader) error {
 	}
 	w.sums = appendSum(w.sums, h.Name, hash.Sum(nil))
 	return nil
+}
+
+// pacedWriter pauses while the analysis needs the processors.
+type pacedWriter struct {
+	ctx   context.Context
+	to    io.Writer
+	pacer *pace.Pacer
+	since time.Time
+}
+
+func (w *pacedWriter) Write(p []byte) (int, error) {
+	w.pacer.Rest(w.ctx, &w.since)
+	return w.to.Write(p)
 }

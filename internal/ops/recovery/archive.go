@@ -29,7 +29,7 @@ func Verify(ctx context.Context, f *os.File) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Archive{File: f.Name(), Bytes: size, Contents: contents}, nil
+	return &Archive{File: f.Name(), Bytes: size, Contents: contents, LeftOut: contents.Omitted}, nil
 }
 
 // CountAgents returns the number of agents' keys in the archive.

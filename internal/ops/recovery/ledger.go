@@ -24,10 +24,10 @@ func ledgerTemp() string {
 }
 
 // saveLedger writes the replicated state to s.Ledger: through the node, or from its files if it is stopped.
-func saveLedger(ctx context.Context, s backup.Source) error {
+func saveLedger(ctx context.Context, s backup.Source, isDaily bool) error {
 	_, running, err := ctl.FindProcess(ctx, s.Dir)
 	if running {
-		_, err = ctl.New(s.Dir).Masters(ctx, failover.Request{Op: failover.OpBackup, File: filepath.Join(s.Dir, s.Ledger)})
+		_, err = ctl.New(s.Dir).Masters(ctx, failover.Request{Op: failover.OpBackup, File: filepath.Join(s.Dir, s.Ledger), Daily: isDaily})
 	}
 	if running || err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"testudo/internal/installation/config"
@@ -56,7 +57,7 @@ func (p *Plan) Apply(ctx context.Context, content io.ReadSeeker) (*Restored, err
 	}
 	report := &Restored{Home: p.Dir, Node: p.archive.Node, Result: result}
 	report.Next = nextSteps(ctx, before, p.archive, p.IsRunning() && p.process.IsRoot())
-	report.Next = append(report.Next, postponeBackup(p.Dir, p.archive.Kind)...)
+	report.Next = append(report.Next, prepareStores(p.Dir, p.archive.Kind)...)
 	report.AwaitsLedger = p.archive.Ledger && p.target.Extra[failover.AddressPath] != nil
 	if !p.IsRunning() {
 		return report, nil
@@ -105,24 +106,31 @@ func nextSteps(ctx context.Context, before *config.Config, archive *Archive, sta
 	if notice := grace.Notice(cfg.Testudo.Retention.Limits()); notice != "" {
 		steps = append(steps, notice)
 	}
+	if lacked := archive.LeftOut.Names(); len(lacked) > 0 {
+		steps = append(steps, fmt.Sprintf("The backup lacks these paths, so they weren't restored (--check lists all): %.300s.", strings.Join(lacked, ", ")))
+	}
 	if !archive.Alerts {
 		steps = append(steps, "The backup has no alerts. On a new machine, their destinations begin with the next alert.")
 	}
 	return steps
 }
 
-// postponeBackup keeps a restored master from making a daily backup at once, and returns what its
-// operator must know.
-func postponeBackup(dir string, kind backup.Kind) []string {
+// prepareStores keeps a restored master from making a daily backup at once, and tells the operator
+// which stores the node will write to.
+func prepareStores(dir string, kind backup.Kind) (notes []string) {
 	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // nextSteps reports the problems
-	daily := cfg.DailyBackup
-	if !daily.IsUsed() || kind != backup.Master && kind != backup.Eligible {
+	if daily := cfg.DailyBackup; daily.IsUsed() && (kind == backup.Master || kind == backup.Eligible) {
+		when := "at " + daily.Time
+		if dailybackup.NoteRestore(dir, daily) != nil {
+			when = "at once"
+		}
+		notes = append(notes, fmt.Sprintf("As the master, the node adds a daily backup to %s %s.", daily.Store.URL, when))
+	}
+	if cfg.Bucket.IsUsed() && kind != backup.Witness {
+		notes = append(notes, "The node uploads its alerts to "+cfg.Bucket.Store.URL+".")
+	}
+	if len(notes) == 0 {
 		return nil
 	}
-	when := "at " + daily.Time
-	if dailybackup.NoteRestore(dir) != nil {
-		when = "at once"
-	}
-	return []string{fmt.Sprintf("As the master, the node adds a daily backup to %s %s. If this is only a trial, remove the sections backup and bucket from %s.",
-		daily.Store.URL, when, layout.Settings)}
+	return append(notes, "If this is only a trial, remove the sections backup and bucket from "+layout.Settings+".")
 }

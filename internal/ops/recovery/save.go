@@ -28,11 +28,17 @@ const bufferSize = 256 << 10
 // Source is a node that is ready to be saved. It may be running.
 type Source struct{ backup.Source }
 
-// OpenSource prepares a backup of the node in dir, with or without its alerts. On a
-// master-eligible node it copies the replicated state; Close removes that copy.
-func OpenSource(ctx context.Context, dir string, withAlerts bool) (*Source, error) {
-	s := &Source{backup.Source{Dir: dir, Manifest: localnode.Describe(dir), Flush: uploadAlerts}}
-	s.Manifest.Alerts = withAlerts
+// SourceOptions are the options of OpenSource.
+type SourceOptions struct {
+	Alerts  bool
+	IsDaily bool // no operator has asked for the backup, so it skips unreadable files
+}
+
+// OpenSource prepares a backup of the node in dir. On a master-eligible node it copies
+// the replicated state; Close removes that copy.
+func OpenSource(ctx context.Context, dir string, o SourceOptions) (*Source, error) {
+	s := &Source{backup.Source{Dir: dir, Manifest: localnode.Describe(dir), Flush: uploadAlerts, SkipsUnreadable: o.IsDaily}}
+	s.Manifest.Alerts = o.Alerts
 	_, isRunning, err := ctl.FindProcess(ctx, dir)
 	s.Manifest.Stopped = err == nil && !isRunning
 	if s.Manifest.Kind == "" {
@@ -42,7 +48,7 @@ func OpenSource(ctx context.Context, dir string, withAlerts bool) (*Source, erro
 		return s, nil
 	}
 	s.Ledger = ledgerTemp()
-	if err := saveLedger(ctx, s.Source); err != nil {
+	if err := saveLedger(ctx, s.Source, o.IsDaily); err != nil {
 		s.Close()
 		if !strings.Contains(err.Error(), replica.ErrNoState.Error()) { // the node sends only the text
 			return nil, fmt.Errorf("back up the replicated state: %w", ctl.WithRemedy(err, dir))

@@ -2,26 +2,22 @@ package recovery
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
-	"time"
 
 	"testudo/internal/api/functions/managerapi"
-	"testudo/internal/installation/config"
-	"testudo/internal/installation/layout"
-	"testudo/internal/node/dailybackup"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/backup"
 	"testudo/internal/platform/objectstore"
 	"testudo/internal/platform/objectstore/storeconfig"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/openfile"
 )
 
 // Shelf is the folder of a store that holds backups.
@@ -37,8 +33,7 @@ func OpenShelf(c objectstore.Config) (_ *Shelf, name string, err error) {
 	if err != nil {
 		return nil, "", err
 	}
-	switch filepath.Ext(at.Path) {
-	case ".gz", ".tgz", ".tar":
+	if isArchive(at) {
 		at, name = at.Split()
 	}
 	c.URL = at.String()
@@ -47,6 +42,11 @@ func OpenShelf(c objectstore.Config) (_ *Shelf, name string, err error) {
 		return nil, "", err
 	}
 	return &Shelf{store, at}, name, nil
+}
+
+func isArchive(at storeconfig.Location) bool {
+	ending := filepath.Ext(at.Path)
+	return ending == ".gz" || ending == ".tgz" || ending == ".tar"
 }
 
 // Close closes the store.
@@ -105,57 +105,45 @@ func (s *Shelf) has(ctx context.Context, name string, want []byte) bool {
 
 // storedName returns a name that says whose backup this is (docs/reference/backup.md#in-a-store).
 func (s *Source) storedName() (string, error) {
-	role := string(s.Manifest.Kind)
-	if kind := s.Manifest.Kind; kind == backup.Master || kind == backup.Eligible {
-		id, err := managerapi.InstallationID(s.Dir, kind == backup.Master)
-		if err != nil {
-			return "", fmt.Errorf("name the backup after the cluster's UUID: %w", err)
-		}
-		role = standbyRole // it has never been the master
-		if id != "" {
-			role = fmt.Sprintf("master-%.4x", sha256.Sum256([]byte(id)))
-		}
+	role, id, err := s.roleInCluster()
+	if err != nil {
+		return "", fmt.Errorf("name the backup after the cluster's UUID: %w", err)
+	}
+	if id != "" {
+		role += fmt.Sprintf("-%.4x", sha256.Sum256([]byte(id)))
 	}
 	return fmt.Sprintf("testudo-%s-%s-%s.tar.gz", s.Manifest.Node, role, s.Manifest.Made.UTC().Format(storedTime)), nil
 }
 
-// SaveDaily makes the daily backup of the master in dir, which runs in this process.
-func SaveDaily(ctx context.Context, dir string, settings config.DailyBackup) (dailybackup.Saved, error) {
-	shelf, name, err := OpenShelf(settings.Store)
+// roleInCluster returns the node's role, and its cluster's UUID if it has that. A standby has never
+// been the master.
+func (s *Source) roleInCluster() (role, id string, err error) {
+	kind := s.Manifest.Kind
+	if kind != backup.Master && kind != backup.Eligible {
+		return string(kind), "", nil
+	}
+	own, err := managerapi.InstallationID(s.Dir, kind == backup.Master)
 	if err != nil {
-		return dailybackup.Saved{}, err
+		return "", "", err
 	}
-	defer shelf.Close()
-	if name != "" {
-		return dailybackup.Saved{}, errors.New("backup.url names a file; name the folder for all backups")
+	replicated, err := s.replicatedID()
+	id = cmp.Or(replicated, own)
+	if own != "" && own == id {
+		return "master", id, err
 	}
-	if err := prepareScratch(filepath.Join(dir, layout.DatabaseBackupDir)); err != nil {
-		return dailybackup.Saved{}, err
-	}
-	source, err := OpenSource(ctx, dir, settings.Alerts)
-	if err != nil {
-		return dailybackup.Saved{}, err
-	}
-	defer source.Close()
-	source.SkipsUnreadable = true
-	archive, err := source.Upload(ctx, shelf, "")
-	if err != nil {
-		return dailybackup.Saved{}, err
-	}
-	return dailybackup.Saved{URL: archive.File, Made: archive.Made, Bytes: archive.Bytes, Unreadable: archive.LeftOut.Unreadable}, nil
+	return "standby", id, err
 }
 
-// prepareScratch creates the directory for copies of databases, or deletes those of killed backups.
-func prepareScratch(dir string) error {
-	entries, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return owned.MkdirAll(dir, 0o750)
+// replicatedID returns the UUID in the copy of the replicated state, or "".
+func (s *Source) replicatedID() (string, error) {
+	if s.Ledger == "" {
+		return "", nil
 	}
-	for _, e := range entries {
-		info, err := e.Info()
-		if err == nil && strings.HasPrefix(e.Name(), backup.TempPrefix) && time.Since(info.ModTime()) > dailybackup.TimeLimit {
-			_ = os.RemoveAll(filepath.Join(dir, e.Name())) // it may be root's
-		}
+	f, _, err := openfile.Regular(os.OpenFile, filepath.Join(s.Dir, s.Ledger))
+	if err != nil {
+		return "", err
 	}
-	return err
+	defer f.Close()
+	id, err := replica.ValueInBackup(f, ledger.Cluster, managerapi.IDKey)
+	return string(id), err
 }

@@ -15,13 +15,12 @@ import (
 )
 
 const (
-	storedTime  = "20060102-150405"
-	standbyRole = "standby"
-	maxStored   = 100_000
+	storedTime = "20060102-150405"
+	maxStored  = 100_000
 )
 
 // storedForm also matches the default name of a backup in a file, which has no role.
-var storedForm = lazyregexp.New(`^testudo-(.+?)(?:-(master-[0-9a-f]{8}|standby|worker|witness))?-(\d{8}-\d{6})\.tar\.gz$`)
+var storedForm = lazyregexp.New(`^testudo-(.+?)(?:-((?:master|standby)-[0-9a-f]{8}|standby|worker|witness))?-(\d{8}-\d{6})\.tar\.gz$`)
 
 // Stored is a backup on a shelf, as its name describes it.
 type Stored struct {
@@ -31,7 +30,7 @@ type Stored struct {
 	Made  time.Time `json:"made"`
 	Bytes int64     `json:"bytes"`
 
-	role string // a master's includes its cluster's mark
+	role string // ends in the cluster's mark, if the node knew it
 }
 
 // List returns the backups that have a default name, the oldest first. It fails if there are none.
@@ -71,19 +70,21 @@ func (s *Shelf) Newest(ctx context.Context) (Stored, error) {
 	}
 	latest := map[string]string{} // by origin
 	for _, b := range all {
-		summary := fmt.Sprintf("%s (%s)", screen.Printable(b.URL), screen.Size(b.Bytes))
-		switch {
-		case strings.HasPrefix(b.role, "master-"):
-			latest[b.role] = summary
-		case b.role != standbyRole:
-			latest[b.Node] = summary
-		}
+		latest[b.origin()] = fmt.Sprintf("%s (%s)", screen.Printable(b.URL), screen.Size(b.Bytes))
 	}
 	if len(latest) > 1 {
 		return Stored{}, fmt.Errorf("%s has backups of %d clusters or nodes, and a later one may be empty; give the URL of one. The newest of each: %s",
 			s.at, len(latest), strings.Join(slices.Sorted(maps.Values(latest)), ", "))
 	}
 	return all[len(all)-1], nil
+}
+
+// origin tells clusters apart, or nodes if their cluster is unknown.
+func (b Stored) origin() string {
+	if _, mark, ok := strings.Cut(b.role, "-"); ok {
+		return "cluster " + mark
+	}
+	return "node " + b.Node
 }
 
 func (b Stored) lacksMaster() bool {

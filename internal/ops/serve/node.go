@@ -178,8 +178,8 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 		}
 		return doctor.Examine(ctx, dir)
 	}
-	o.BackUp = func(ctx context.Context, settings config.DailyBackup) (dailybackup.Saved, error) {
-		return recovery.SaveDaily(ctx, dir, settings)
+	o.BackUp = func(ctx context.Context, job dailybackup.Job) (dailybackup.Saved, error) {
+		return recovery.SaveDaily(ctx, dir, job)
 	}
 	r.mergeSetAside(process)
 	if r.Failure != nil {

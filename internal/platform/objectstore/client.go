@@ -204,7 +204,7 @@ func (c *client) adapt(err error) bool {
 	case r.region != "" && c.config.Region == "":
 		c.region.Store(&r.region)
 		return true
-	case r.status == http.StatusNotImplemented && r.wasConditional:
+	case r.wasConditional && (r.status == http.StatusNotImplemented || r.code == "NotImplemented"):
 		c.unconditional.Store(true)
 		return true
 	}

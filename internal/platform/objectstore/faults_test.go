@@ -71,6 +71,21 @@ func TestBucket_AdaptsWithAddOnlyKeys(t *testing.T) {
 	}
 }
 
+func TestBucket_DropsAnUnimplementedCondition(t *testing.T) {
+	mock := storetest.Mock(t)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("If-None-Match") != "" {
+			http.Error(w, "<Error><Code>NotImplemented</Code></Error>", http.StatusBadRequest)
+			return
+		}
+		mock.ServeHTTP(w, r)
+	}))
+	defer server.Close()
+	config := mock.Config("")
+	config.Endpoint = server.URL
+	check.Must(t, add(t, storetest.Open(t, config), "a", "x"))
+}
+
 func TestBucket_ReusesConnections(t *testing.T) {
 	const parallel, rounds = 32, 10
 	server := storetest.Mock(t)
@@ -118,6 +133,8 @@ func TestBucket_DistrustsOddAnswers(t *testing.T) {
 		{list, 200, "<Error><Code>InternalError</Code></Error>", objectstore.Unreachable, "InternalError"},
 		{list, 200, strings.ReplaceAll(endless, "#", ""), objectstore.Failed, "doesn't continue"},
 		{list, 200, endless, objectstore.Failed, "doesn't continue"},
+		{write, 403, "<Error><Code>AccessDenied</Code><Details>no storage.objects.delete access</Details></Error>", objectstore.Failed, objectstore.ErrExists.Error()},
+		{write, 403, "<Error><Code>AccessDenied</Code><Details>no storage.objects.create access</Details></Error>", objectstore.Denied, "denies"},
 		{write, 403, "<Error><Code>QuotaExceeded</Code></Error>", objectstore.Full, "quota"},
 		{write, 400, "<Error><Code>Odd</Code><Message>token " + secret + "\n</Message></Error>", objectstore.Failed, `"token ***\n"`},
 	} {

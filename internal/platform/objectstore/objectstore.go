@@ -39,7 +39,7 @@ type Store interface {
 	// List yields entries in the order of their names, and fetches them as they are needed. An
 	// error ends the sequence.
 	List(ctx context.Context, q Query) iter.Seq2[Entry, error]
-	// Close closes idle connections.
+	// Close closes idle connections. The store stays usable.
 	Close()
 }
 

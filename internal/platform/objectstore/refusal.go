@@ -26,6 +26,7 @@ type refusal struct {
 	region         string        // the bucket's, if the request was signed for another one
 	clockOffset    time.Duration // how far this machine is ahead of the server; 0 if unknown
 	wasConditional bool
+	wouldReplace   bool // the write was denied only because the object exists
 }
 
 func (r *refusal) Error() string {
@@ -33,10 +34,14 @@ func (r *refusal) Error() string {
 }
 
 func parseRefusal(response *http.Response, body []byte) *refusal {
-	var document struct{ Code, Message, Region string }
+	var document struct{ Code, Message, Details, Region string }
 	_ = xml.Unmarshal(body, &document) // a proxy's page has none of the fields
 	sent := response.Request.Header
 	r := &refusal{status: response.StatusCode, message: document.Message, wasConditional: sent.Get("If-None-Match") != ""}
+	// Google ignores If-None-Match, and demands the right to delete from a write that would replace.
+	isWrite := response.Request.Method == http.MethodPut || response.Request.Method == http.MethodPost
+	lacks := func(right string) bool { return strings.Contains(document.Message+document.Details, right) }
+	r.wouldReplace = isWrite && r.status == http.StatusForbidden && lacks("storage.objects.delete") && !lacks("storage.objects.create")
 	if isWord(document.Code) {
 		r.code = document.Code
 	}
@@ -86,7 +91,7 @@ func (r *refusal) explain() *Error {
 		return because(Unreachable, "the store couldn't complete the request")
 	}
 	switch {
-	case r.status == http.StatusPreconditionFailed:
+	case r.status == http.StatusPreconditionFailed, r.wouldReplace:
 		return &Error{Cause: Failed, err: ErrExists}
 	case r.region != "":
 		return because(WrongRegion, "the bucket is in the region "+r.region)
@@ -122,6 +127,9 @@ func (r *refusal) describeClock() string {
 	}
 	return "this machine's clock differs from the store's"
 }
+
+// IsRefusal reports whether err is the answer of an S3 server.
+func IsRefusal(err error) bool { return statusOf(err) != 0 }
 
 // statusOf returns the HTTP status of a refusal, and 0 for any other error.
 func statusOf(err error) int {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/cli/command"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/mocks3"
@@ -55,6 +56,7 @@ func TestDailyBackup_GoesOnAfterAFailover(t *testing.T) {
 	}})
 	master, standby, worker := f.Master(), f.Workers()[0], f.Nodes()[2]
 	mustRun(t, master, "groups", "add", "saved")
+	check.Must(t, os.Mkdir(filepath.Join(master.Home, "etc/own"), 0o750), os.Symlink(t.TempDir(), filepath.Join(master.Home, "etc/own/linked")))
 
 	server.Set(mocks3.Faults{ClockSkew: time.Hour})
 	put(t, master, keysFile, keys.File())
@@ -74,6 +76,21 @@ func TestDailyBackup_GoesOnAfterAFailover(t *testing.T) {
 	awaitInStatus(t, master, url+"/testudo-"+master.Name, true)
 	awaitInStatus(t, master, "backup-failing", false)
 	awaitInStatus(t, standby, "backup-unprepared", false)
+	awaitInStatus(t, master, "backup-incomplete", true)
+	readerKeys := server.Config("").CredentialsFile
+	reader := "--credentials-file=" + readerKeys
+	wantOutput(t, true, "etc/own/linked, a link", "restore", url, reader, "--check", "--home", master.Home)
+	if strings.Contains(logText(master), "command: Saved the replicated state") {
+		t.Error("the daily backup is logged as an operator's command")
+	}
+
+	// A standby's backup counts for its own cluster.
+	folder := t.TempDir()
+	wantOutput(t, true, "-master-", "backup", "file://"+folder, "--home", master.Home)
+	wantOutput(t, true, "-standby-", "backup", "file://"+folder, "--home", standby.Home)
+	wantOutput(t, true, "is intact", "restore", "file://"+folder, "--check", "--home", master.Home)
+	check.Must(t, os.WriteFile(filepath.Join(folder, "testudo-worker1-standby-00000000-20260101-000000.tar.gz"), nil, 0o600))
+	wantOutput(t, false, "has backups of 2 clusters", "restore", "file://"+folder, "--check", "--home", master.Home)
 
 	mustRun(t, master, "ctl", "masters", "transfer", standby.Name)
 	awaitInStatus(t, standby, url+"/testudo-"+standby.Name, true)
@@ -82,14 +99,13 @@ func TestDailyBackup_GoesOnAfterAFailover(t *testing.T) {
 	}
 
 	mustRun(t, standby, "groups", "add", "later")
-	reader := "--credentials-file=" + server.Config("").CredentialsFile
-	wantOutput(t, false, "s3:ListBucket", "restore", url, "--check", "--home", standby.Home)
+	wantOutput(t, false, "s3:ListBucket to read. Or name other keys with --credentials-file", "restore", url, "--check", "--home", standby.Home)
 	wantOutput(t, true, "Took the cluster back to "+url+"/testudo-"+standby.Name, "restore", url, reader, "--cluster", "--yes", "--home", standby.Home)
 	check.Eventually(t, "the groups have gone back", func() bool {
 		return isInHome(standby, "etc/shared/saved/agent.conf") && !isInHome(standby, "etc/shared/later/agent.conf")
 	})
 	fresh := shortdir.New(t)
-	wantOutput(t, true, "If this is only a trial", "restore", url, reader, "--endpoint", server.Endpoint(), "--yes", "--home", fresh)
+	wantOutput(t, true, "--endpoint "+server.Endpoint()+" --credentials-file "+command.EscapeArg(readerKeys)+" --cluster", "restore", url, reader, "--endpoint", server.Endpoint(), "--yes", "--home", fresh)
 	for _, n := range f.Nodes() {
 		if strings.Contains(logText(n), keys.Secret) {
 			t.Errorf("%s has logged the secret key", n.Name)
@@ -148,6 +164,18 @@ func backUpAndRestore(t *testing.T, url string, flags ...string) {
 	check.Must(t, json.Unmarshal([]byte(mustRun(t, empty, append([]string{"restore", url, "--list", "--json"}, flags...)...)), &listed))
 	if len(listed) != 3 {
 		t.Errorf("listed %v", listed)
+	}
+}
+
+func TestRestore_WarnsATrialOfEachStore(t *testing.T) {
+	t.Parallel()
+	n := newCluster(t, fleet.Options{}).Master()
+	base := readFile(n, layout.Settings)
+	for _, section := range []string{"bucket", "backup"} {
+		archive := filepath.Join(t.TempDir(), "a.tar.gz")
+		put(t, n, layout.Settings, base+fmt.Sprintf("%s: {url: %q}\n", section, "file://"+t.TempDir()))
+		mustRun(t, n, "backup", archive)
+		wantOutput(t, true, "If this is only a trial", "restore", archive, "--yes", "--home", shortdir.New(t))
 	}
 }
 

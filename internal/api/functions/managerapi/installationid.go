@@ -25,8 +25,8 @@ const (
 	// idFile holds the UUID that identifies this installation to the dashboard.
 	idFile     = "api/configuration/security/installation_uid"
 	maxIDBytes = 256
-	// idKey is the key of the UUID in the table ledger.Cluster.
-	idKey = "installation_uid"
+	// IDKey is the key of the UUID in the table ledger.Cluster.
+	IDKey = "installation_uid"
 	// askIDTime is how long a worker waits for the master's UUID.
 	askIDTime = 5 * time.Second
 )
@@ -37,14 +37,14 @@ func (a *API) AdoptID(ctx context.Context, lease ledger.Lease) error {
 	a.idLock.Lock()
 	defer a.idLock.Unlock()
 	own, _ := a.readID() // an unreadable file is replaced below
-	record, committed := lease.Get(ledger.Cluster, idKey)
+	record, committed := lease.Get(ledger.Cluster, IDKey)
 	a.electedID = string(record.Value)
 	if !committed {
 		a.electedID = own
 		if own == "" {
 			a.electedID = uuid.NewString()
 		}
-		if err := lease.Commit(ctx, ledger.Put(ledger.Cluster, idKey, []byte(a.electedID))); err != nil {
+		if err := lease.Commit(ctx, ledger.Put(ledger.Cluster, IDKey, []byte(a.electedID))); err != nil {
 			return fmt.Errorf("replicate the installation's UUID: %w", err)
 		}
 	}

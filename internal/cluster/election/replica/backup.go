@@ -114,9 +114,22 @@ func addToArchive(archive *tar.Writer, name string, size int64, data io.Reader) 
 	return err
 }
 
-// readBackup verifies a whole backup, and stores its contents.
-func (r *Replica) readBackup(ctx context.Context, from io.Reader) (header backupHeader, t *tables, err error) {
-	archive := tar.NewReader(from)
+// ValueInBackup returns the value of one record of a backup, or nil if it has no such record.
+func ValueInBackup(from io.Reader, table ledger.Table, key string) ([]byte, error) {
+	_, t, err := readBackupTables(tar.NewReader(from))
+	if err != nil {
+		return nil, err
+	}
+	for c := range t.all() {
+		if c.Table == table && c.Key == key {
+			return c.Value, nil
+		}
+	}
+	return nil, nil
+}
+
+// readBackupTables verifies a backup up to its contents.
+func readBackupTables(archive *tar.Reader) (header backupHeader, t *tables, err error) {
 	if member, err := archive.Next(); err != nil || member.Name != backupHeaderName {
 		return header, nil, errors.New("it isn't a backup of the replicated state; an archive of 'testudo backup' needs 'testudo restore FILE --cluster'")
 	}
@@ -134,7 +147,15 @@ func (r *Replica) readBackup(ctx context.Context, from io.Reader) (header backup
 	t, err = readTables(io.TeeReader(archive, hasher))
 	if _, unread := io.Copy(hasher, io.LimitReader(archive, member.Size)); unread != nil || hasher.Digest().String() != header.Tables {
 		return header, nil, errors.New("the tables are damaged")
-	} else if err != nil {
+	}
+	return header, t, err
+}
+
+// readBackup verifies a whole backup, and stores its contents.
+func (r *Replica) readBackup(ctx context.Context, from io.Reader) (backupHeader, *tables, error) {
+	archive := tar.NewReader(from)
+	header, t, err := readBackupTables(archive)
+	if err != nil {
 		return header, nil, err
 	}
 	if err := r.storeContents(ctx, archive); err != nil {

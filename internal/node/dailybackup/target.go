@@ -1,0 +1,42 @@
+package dailybackup
+
+import (
+	"context"
+	"fmt"
+
+	"testudo/internal/platform/objectstore"
+)
+
+// target keeps one store for as long as its settings stay the same. A new one wouldn't know that
+// its directory was on a share, and would write to the local disk after an unmount.
+type target struct {
+	config objectstore.Config
+	store  objectstore.Store
+	works  bool // at the last probe
+}
+
+// probe opens the store if necessary, and checks it.
+func (t *target) probe(ctx context.Context, c objectstore.Config) error {
+	if t.config != c {
+		store, err := objectstore.Open(c)
+		if err != nil {
+			return err
+		}
+		*t = target{config: c, store: store}
+	}
+	defer t.store.Close()
+	err := objectstore.Probe(ctx, t.store, "testudo-probe")
+	t.works = err == nil
+	if err != nil {
+		return fmt.Errorf("check %s: %w", c.URL, err)
+	}
+	return nil
+}
+
+// probeIfUnproven probes unless the last probe has succeeded with these settings.
+func (t *target) probeIfUnproven(ctx context.Context, c objectstore.Config) error {
+	if t.config == c && t.works {
+		return nil
+	}
+	return t.probe(ctx, c)
+}
