@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// condFailing means that the daily backup fails, or that its store fails the master's probe
+// condFailing means that the daily backup fails, or its store fails the master's probe
 // (docs/reference/backup.md#the-daily-backup).
 var condFailing = status.Declaration{Name: "backup-failing", Severity: status.Warning, Title: "The daily backup fails", Shared: true}
 

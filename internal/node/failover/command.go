@@ -103,7 +103,7 @@ func (c *Controller) Handle(ctx context.Context, request Request) (Report, error
 	ctx, cancel := context.WithTimeout(ctx, commandTime)
 	defer cancel()
 	if request.Op == OpBackup && request.Daily {
-		return c.Report(), c.copyForDailyBackup(ctx, request.File)
+		return Report{}, c.copyForDailyBackup(ctx, request.File)
 	}
 	var message string
 	if request.Op != OpStatus {
