@@ -89,7 +89,8 @@ func (r *CompareReport) Table(width int) string {
 	if r.Wazuh == "" {
 		columns = tableColumns(1, "CPU us an event", "by day", "with the night")
 	}
-	var costs, runs [][]string
+	costs := make([][]string, 0, len(r.Rows))
+	var runs [][]string
 	for _, row := range r.Rows {
 		costs = append(costs, row.costCells())
 		if row.Wazuh != nil {
@@ -122,10 +123,10 @@ func (r CompareRow) runCells(manager string, m *CompareResult) []string {
 		r.Name, manager, fmt.Sprintf("%d x %d", len(m.Runs), r.Events), rounded(m.Seconds.Median()) + "s",
 		strings.Join(slices.Compact([]string{rounded(slices.Min(m.Runs)), rounded(slices.Max(m.Runs))}), "-"),
 	}
-	if r.Events == 0 {
-		return cells
+	if r.Events > 0 {
+		cells = append(cells, fmt.Sprint(m.Analysed), fmt.Sprint(m.Alerts), screen.Size(m.Bytes))
 	}
-	return append(cells, fmt.Sprint(m.Analysed), fmt.Sprint(m.Alerts), screen.Size(m.Bytes))
+	return cells
 }
 
 func rounded(value float64) string {

@@ -84,7 +84,7 @@ func Remedy(err error) string {
 	return remedies[CauseOf(err)]
 }
 
-var remedies = map[Cause]string{
+var remedies = map[Cause]string{ //nolint:gosec // advice about keys, but no keys
 	Unreachable:  "Check that the store runs, and that this machine can reach its endpoint.",
 	Untrusted:    "Name the certificate of the store's authority as the CA file, and use a host name that the store's certificate has.",
 	NoKeys:       "Write the lines AWS_ACCESS_KEY_ID=ID and AWS_SECRET_ACCESS_KEY=SECRET into the credentials file on this machine, with mode 0640.",

@@ -168,7 +168,7 @@ func (r *rangeReader) Read(p []byte) (int, error) {
 	if r.left == 0 {
 		return n, nil
 	}
-	if err == io.EOF {
+	if err == io.EOF { //nolint:errorlint // a wrapped one is a failure with its own text
 		err = failure(Unreachable, "the last %d bytes didn't arrive", r.left)
 	}
 	return n, during(r.ctx, "read", r.at, err)

@@ -89,7 +89,7 @@ func (b *responseBody) Read(p []byte) (int, error) {
 	b.watch.restart()
 	defer b.watch.pause()
 	n, err := b.body.Read(p)
-	if err != nil && err != io.EOF {
+	if err != nil && err != io.EOF { //nolint:errorlint // only this very value ends a body
 		err = b.watch.explain(err)
 	}
 	return n, err

@@ -63,10 +63,8 @@ func (x *Indexer) waitForChange(ctx context.Context, before []int64, interval ti
 // last changed.
 func (x *Indexer) directoryTimes() (times []int64) {
 	for _, d := range x.dirs() {
-		names := []string{d.String() + "/" + indexDir}
-		for _, day := range []time.Time{time.Now().AddDate(0, 0, -1), time.Now()} {
-			names = append(names, filepath.Dir(d.Name(dayfile.ID{Day: dayfile.DayOf(day)})))
-		}
+		monthOf := func(t time.Time) string { return filepath.Dir(d.Name(dayfile.ID{Day: dayfile.DayOf(t)})) }
+		names := []string{d.String() + "/" + indexDir, monthOf(time.Now().AddDate(0, 0, -1)), monthOf(time.Now())}
 		for _, name := range slices.Compact(names) {
 			if info, err := os.Stat(d.path(name)); err == nil {
 				times = append(times, info.ModTime().UnixNano())

@@ -145,8 +145,9 @@ func (w *Worker) alert(e *event.Event, v *event.Verdict, labels *alert.Labels, a
 }
 
 func (w *Worker) addJSON(e *event.Event, v *event.Verdict, labels *alert.Labels, form alert.Form, files journal.Files) {
-	text, gap := w.out.renderer.AppendOutlined(w.batch.Text, e, v, labels, form, &w.outline)
-	w.batch.Text = append(text, '\n')
+	var gap int
+	w.batch.Text, gap = w.out.renderer.AppendOutlined(w.batch.Text, e, v, labels, form, &w.outline)
+	w.batch.Text = append(w.batch.Text, '\n')
 	w.batch.EndJSON(files, gap, &w.outline)
 }
 

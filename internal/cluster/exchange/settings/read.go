@@ -59,7 +59,7 @@ func (h *home) inHome(name string) string {
 // master; each node needs its own copy of the files outside etc/.
 func (h *home) credentials(local Set) (shared, outside []string) {
 	values := local.values()
-	var named, own []string //nolint:prealloc // most settings name no file
+	var named, own []string
 	for _, setting := range credentialSettings {
 		named = append(named, values[setting]...)
 	}
