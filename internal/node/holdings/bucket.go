@@ -1,7 +1,10 @@
 package holdings
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -53,6 +56,57 @@ func (m *Master) inBucket(node string, l loss) (_ lossIn, ok bool) {
 		Folder: alertbucket.Folder{Node: node}, From: l.From, Until: l.Until, Started: l.Started, Day: l.File.Day, Key: l.File.Key, Last: l.File.Last,
 	}}
 	return in, in.bucket != nil && l.Cause != alertapi.Unanalysed && node != others
+}
+
+// savedOf returns the time up to which the bucket is known to have the alerts of a loss, or 0.
+func (m *Master) savedOf(node string, l loss) int64 {
+	in, ok := m.inBucket(node, l)
+	if !ok {
+		return 0
+	}
+	m.verdicts.mu.Lock()
+	defer m.verdicts.mu.Unlock()
+	return m.verdicts.byLoss[in].saved
+}
+
+// mayExpire reports whether a loss ends with the nodes' retention. Searches of a bucket reach back further.
+func (m *Master) mayExpire(node string, l loss) bool {
+	return m.cfg.Bucket.Reader() == nil || m.savedOf(node, l) >= l.Until
+}
+
+// accepted returns a loss after an operator has accepted the part that the bucket lacks.
+func (m *Master) accepted(node string, l loss) loss {
+	var from int64
+	if saved := m.savedOf(node, l); saved > 0 {
+		from = saved + 1
+	}
+	if l.Accepted {
+		from = min(from, l.AcceptedFrom)
+	}
+	l.Accepted, l.AcceptedFrom = true, from
+	return l
+}
+
+// adoptCutOffs records the gaps that only searches have shown, because the node has crashed in an earlier
+// cluster. It does nothing if the operator can mean one of the listed gaps.
+func (m *Master) adoptCutOffs(ctx context.Context, node string, listed []alertapi.Loss) error {
+	if node == "" || slices.ContainsFunc(listed, func(l alertapi.Loss) bool { return l.Node == node && !l.Accepted }) {
+		return nil
+	}
+	known := cmp.Or(m.snapshot()[node], &record{facts: facts{HasLeft: true}})
+	tails, err := m.cfg.Bucket.CutOffs(ctx, node, !known.HasLeft, known.periods(node))
+	if err != nil {
+		return fmt.Errorf("look for the node's gaps in the bucket: %w", err)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, tail := range tails {
+		next := cmp.Or(m.records[node], known).clone()
+		next.Losses = append(next.Losses, loss{From: tail.From.UnixMilli(), Until: tail.Until.UnixMilli(), Cause: alertapi.Left})
+		next.tidy()
+		m.records[node] = next
+	}
+	return nil
 }
 
 // unsavedOf returns a record without the lost alerts that the bucket is known to have. It reports whether
@@ -109,6 +163,13 @@ func (m *Master) Saved(ctx context.Context) *alertapi.Saved {
 	s := &alertapi.Saved{Unsaved: rest.periods(), Started: map[string]int64{}}
 	for node, r := range rest {
 		s.Started[node] = r.Started
+	}
+	for node, r := range m.snapshot() {
+		whole := r.clone()
+		for i := range whole.Losses {
+			whole.Losses[i].AcceptedFrom = 0
+		}
+		s.Accepted = append(s.Accepted, slices.DeleteFunc(whole.periods(node), func(l alertapi.Loss) bool { return !l.Accepted })...)
 	}
 	return s
 }

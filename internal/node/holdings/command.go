@@ -34,6 +34,10 @@ func (m *Master) Handle(ctx context.Context, q Request) (Report, error) {
 		return Report{m.awaitUnsaved(ctx).periods()}, nil
 	}
 	m.round(ctx, roundTime)
+	listed := m.awaitUnsaved(ctx).periods()
+	if err := m.adoptCutOffs(ctx, q.Accept, listed); err != nil {
+		return Report{}, err
+	}
 	if err := m.accept(q); err != nil {
 		return Report{}, err
 	}
@@ -54,8 +58,8 @@ func (m *Master) accept(q Request) error {
 			continue
 		}
 		next := r.clone()
-		for i := range next.Losses {
-			next.Losses[i].Accepted = true
+		for i, l := range next.Losses {
+			next.Losses[i] = m.accepted(node, l)
 		}
 		if !next.equals(r) {
 			m.records[node] = next

@@ -235,7 +235,7 @@ func (m *Master) followRoster(askers map[string]asker) {
 		if r.HasLeft {
 			keepDays = m.cfg.Shelf.keepDays()
 		}
-		m.records[node] = r.retained(keepDays, m.cfg.Bucket.Reader() != nil)
+		m.records[node] = r.retained(keepDays, func(l loss) bool { return m.mayExpire(node, l) })
 	}
 	m.limitFormer(expected)
 	maps.DeleteFunc(m.digests, func(node string, _ *lastDigest) bool { return !expected[node] })

@@ -38,10 +38,28 @@ type loss struct {
 	Until    int64          `json:"until"`         // inclusive
 	Cause    alertapi.Cause `json:"cause"`
 	Accepted bool           `json:"accepted,omitempty"`
+	// AcceptedFrom limits Accepted: the bucket had the earlier alerts, so the operator never saw their loss.
+	AcceptedFrom int64 `json:"accepted_from,omitempty"`
 	// Started is the node's last known start. An earlier clean stop doesn't end the loss.
 	Started int64 `json:"started,omitempty"`
 	// IsGuess is set if the node had no alerts at its last report, and has left without another.
 	IsGuess bool `json:"is_guess,omitempty"`
+}
+
+// splitAccepted returns the losses in parts that are wholly accepted or wholly open.
+func splitAccepted(losses []loss) (parts []loss) {
+	for _, l := range losses {
+		if l.From < l.AcceptedFrom {
+			head := l
+			head.Until, head.Accepted = min(l.Until, l.AcceptedFrom-1), false
+			parts = append(parts, head)
+			l.From = l.AcceptedFrom
+		}
+		if l.AcceptedFrom <= l.Until {
+			parts = append(parts, l)
+		}
+	}
+	return parts
 }
 
 func (r *record) clone() *record {
@@ -191,12 +209,11 @@ func (r *record) without(isOver func(loss) bool) *record {
 	return next
 }
 
-// retained returns the record without the losses that a retention would have deleted by now. With a
-// bucket it keeps the accepted ones, or searches of the bucket would report them again.
-func (r *record) retained(keepDays int, hasBucket bool) *record {
+// retained returns the record without the losses that a retention would have deleted by now.
+func (r *record) retained(keepDays int, mayExpire func(loss) bool) *record {
 	first := horizon(keepDays)
 	return r.without(func(l loss) bool {
-		return dayfile.DayOf(time.UnixMilli(l.Until)) < first && (!hasBucket || !l.Accepted)
+		return dayfile.DayOf(time.UnixMilli(l.Until)) < first && mayExpire(l)
 	})
 }
 
@@ -206,13 +223,13 @@ func (r *record) tidy() {
 	for len(r.Losses) > maxFiles {
 		a, b := r.Losses[0], r.Losses[1]
 		r.Losses = r.Losses[1:]
-		r.Losses[0] = loss{From: a.From, Until: max(a.Until, b.Until), Cause: b.Cause, Accepted: a.Accepted && b.Accepted}
+		r.Losses[0] = loss{From: a.From, Until: max(a.Until, b.Until), Cause: b.Cause, Accepted: a.Accepted && b.Accepted, AcceptedFrom: max(a.AcceptedFrom, b.AcceptedFrom)}
 	}
 }
 
 // periods returns the losses as users see them: neighbours of one kind are joined.
 func (r *record) periods(node string) (periods []alertapi.Loss) {
-	for _, l := range r.Losses {
+	for _, l := range splitAccepted(r.Losses) {
 		next := alertapi.Loss{
 			Node: node, From: timeOf(l.From), Until: timeOf(l.Until), Newest: timeOf(l.File.Last.Time), Cause: l.Cause, Accepted: l.Accepted,
 		}

@@ -34,6 +34,8 @@ import (
 const (
 	floodRule = `<group name="shop,"><rule id="100550" level="3"><match>^counted </match><description>Count.</description></rule></group>`
 	keysPath  = "etc/bucket.keys"
+
+	floodCrashes = 3 // floodAndLose kills the first machines
 )
 
 // TestTruth_Stories has the same step on the mock.
@@ -142,7 +144,7 @@ func (w *truth) floodAndLose(victim *machine) {
 		}
 	}
 	faults := []func(){crash(w.machines[1]), b.kill, crash(w.machines[0]), b.start, crash(w.machines[2])}
-	sent := 0
+	sent, began := 0, time.Now()
 	for _, fault := range faults {
 		sent = w.flood(sent, b.floodSize/len(faults))
 		fault()
@@ -153,18 +155,53 @@ func (w *truth) floodAndLose(victim *machine) {
 	for _, m := range w.machines {
 		uploaded[m] = w.awaitUpload(m, last)
 	}
+	w.checkSent(uploaded, last, len(faults))
 	b.isDropping.Store(false)
 	b.isCut.Store(true)
 	sendEvent(w.t, victim.Node, fmt.Sprint("1:flood:counted ", sent))
 	awaitStatus(w.t, victim.Node, "Can't deliver alerts to bucket")
+	lostAt := time.Now()
 	w.loseDisk(victim)
 	b.isCut.Store(false)
 	w.settle()
 	w.askFlood(victim, uploaded)
+	w.checkGapStart(victim, began, lostAt)
 	w.forget(victim)
 	if output, _ := w.master().command("alerts", "gaps"); !strings.Contains(output, victim.Name) {
 		w.t.Errorf("the gaps lack the last alert: %s", output)
 	}
+}
+
+// checkSent compares the alerts with the numbers below sent. A node is killed at most once, which can
+// cost only events that it has just got: those of its last two rounds at most.
+func (w *truth) checkSent(uploaded map[*machine][]int, sent, rounds int) {
+	share := sent / rounds / len(w.machines)
+	for i, m := range w.machines {
+		missing := 0
+		for n := range sent {
+			_, isStored := slices.BinarySearch(uploaded[m], n)
+			if n/share%len(w.machines) == i && !isStored {
+				missing++
+			}
+		}
+		if missing > 2*share || missing > 0 && i >= floodCrashes {
+			w.t.Errorf("%s lacks %d of its %d events", m.Name, missing, share*rounds)
+		}
+	}
+}
+
+// checkGapStart checks that the victim's gap begins between the start of the flood and its loss.
+func (w *truth) checkGapStart(victim *machine, began, lostAt time.Time) {
+	check.Within(w.t, settleTime, func() string {
+		output, _ := w.master().command("alerts", "count", "node:"+victim.Name)
+		output = strings.Join(strings.Fields(output), " ")
+		for at := began.Add(-time.Minute).Truncate(time.Minute); at.Before(lostAt); at = at.Add(time.Minute) {
+			if strings.Contains(output, "last upload, from "+at.UTC().Format("2006-01-02 15:04")) {
+				return ""
+			}
+		}
+		return "the gap has another start: " + output
+	})
 }
 
 // flood spreads about count events over the nodes. It returns the next number.

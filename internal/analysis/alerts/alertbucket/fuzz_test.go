@@ -76,7 +76,7 @@ func FuzzIndex(f *testing.F) {
 func FuzzNames(f *testing.F) {
 	piece, _ := somePiece(1)
 	summary, _ := piece.Summary()
-	valid := []string{piece.Name(), summary, someBatch.Mark(Life{Started: 1}), someBatch.Mark(Life{1, 2, 3, Link{4, 5, 6, 7}})}
+	valid := []string{piece.Name(), summary, someBatch.Mark(Life{Started: 1}), someBatch.Mark(Life{Started: 1, Disk: 2, Stopped: 3, Last: Link{4, 5, 6, 7}})}
 	for _, name := range valid {
 		f.Add(name)
 	}

@@ -13,7 +13,7 @@ import (
 const (
 	maxMarks = 2000 // the newest of a folder
 
-	startedForm = "%015d-%x-started.gz"
+	startedForm = "%015d-%x-started-%d.gz"
 	stoppedForm = "%015d-%x-stopped-%d-%d-%d-%x-%d.gz"
 )
 
@@ -21,6 +21,7 @@ const (
 type Life struct {
 	Started int64
 	Disk    uint64 // differs after the node's home was lost
+	Renewal uint64 // gives each mark of its start another name
 	Stopped int64  // 0 unless the node has stopped with everything uploaded
 	Last    Link   // its newest file at that stop
 }
@@ -30,7 +31,7 @@ func (f Folder) marksPath() string { return f.Below("marks/" + f.Kind() + "/") }
 // Mark returns the name of the empty object that records a life. The newest sorts first.
 func (f Folder) Mark(l Life) string {
 	if l.Stopped == 0 {
-		return f.marksPath() + fmt.Sprintf(startedForm, maxTime-l.Started, l.Disk)
+		return f.marksPath() + fmt.Sprintf(startedForm, maxTime-l.Started, l.Disk, l.Renewal)
 	}
 	return f.marksPath() + fmt.Sprintf(stoppedForm, maxTime-l.Started, l.Disk, l.Stopped, l.Last.Day, l.Last.Number, l.Last.Token, l.Last.Size)
 }
@@ -39,6 +40,7 @@ func (f Folder) parseMark(name string) (l Life, ok bool) {
 	var left int64
 	base := strings.TrimPrefix(name, f.marksPath())
 	_, _ = fmt.Sscanf(base, stoppedForm, &left, &l.Disk, &l.Stopped, &l.Last.Day, &l.Last.Number, &l.Last.Token, &l.Last.Size) // a start ends early
+	_, _ = fmt.Sscanf(base, startedForm, &left, &l.Disk, &l.Renewal)                                                           // and here a stop does
 	l.Started = maxTime - left
 	return l, 0 <= left && left <= maxTime && 0 <= l.Stopped && l.Stopped <= maxTime && f.Mark(l) == name
 }

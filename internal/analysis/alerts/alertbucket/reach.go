@@ -72,6 +72,23 @@ func (b *Bucket) Oldest(ctx context.Context, f Folder, firstDay int) (int64, err
 	return slices.MinFunc(indexes, func(a, b *Index) int { return cmp.Compare(a.Oldest, b.Oldest) }).Oldest, nil
 }
 
+// HasBeginning reports whether the bucket has the first piece of the first file that is left of a day.
+func (b *Bucket) HasBeginning(ctx context.Context, f Folder, day int) (bool, error) {
+	objects, err := b.Objects(ctx, f, day)
+	if err != nil || len(objects) == 0 {
+		return false, err
+	}
+	file := slices.MinFunc(objects, func(a, b Object) int { return a.File.Compare(b.File) }).File
+	var firsts []Batch
+	for _, o := range objects {
+		if o.File == file && o.From == 0 {
+			firsts = append(firsts, o.Batch)
+		}
+	}
+	pieces, err := b.pieces(ctx, firsts) // a summary outlives them
+	return slices.ContainsFunc(pieces, func(o Object) bool { return o.From == 0 }), err
+}
+
 // Lost describes records that a node no longer has.
 type Lost struct {
 	Folder
@@ -83,6 +100,9 @@ type Lost struct {
 	Key  uint64
 	Last alertindex.Landmark
 }
+
+// lastSeen returns the time before which a stop can't have been the node's last.
+func (l Lost) lastSeen() int64 { return cmp.Or(max(l.Started, l.Last.Time), l.From) }
 
 // Saved returns the time up to which the bucket has the lost records. It is l.Until if the bucket has all.
 // Only the node's own folder counts.
@@ -106,7 +126,7 @@ func (b *Bucket) Saved(ctx context.Context, l Lost) (until int64, _ error) {
 		switch {
 		case e.Until < max(l.From, l.Started), e.Stopped != 0 && !e.IsLast():
 			continue
-		case e.Stopped != 0 && e.Stopped >= max(l.Started, l.Last.Time):
+		case e.Stopped != 0 && e.Stopped >= l.lastSeen():
 			return l.Until, nil
 		}
 		days, err := b.Days(ctx, l.Folder)

@@ -70,7 +70,7 @@ func (u *Uploader) Try(ctx context.Context) (answer string, err error) {
 	if err := u.openStore(); err != nil {
 		return "", err
 	}
-	name := u.folder.Below(fmt.Sprintf("tests/%s-%d.gz", u.folder.Kind(), time.Now().UnixNano()))
+	name := u.testName()
 	if err := u.add(ctx, name, alertbucket.Empty()); err != nil {
 		return "", err
 	}
@@ -82,6 +82,10 @@ func (u *Uploader) Try(ctx context.Context) (answer string, err error) {
 		answer = "stored " + name + "; the keys can search too"
 	}
 	return answer, nil
+}
+
+func (u *Uploader) testName() string {
+	return u.folder.Below(fmt.Sprintf("tests/%s-%d.gz", u.folder.Kind(), time.Now().UnixNano()))
 }
 
 func (u *Uploader) openStore() (err error) {

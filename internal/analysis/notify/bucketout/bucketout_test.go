@@ -22,6 +22,7 @@ import (
 	"testudo/internal/platform/objectstore"
 	"testudo/internal/platform/pace"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/storetest"
 )
 
 var today, earlier = dayfile.ID{Day: 20200514}, dayfile.ID{Day: 20200510}
@@ -165,9 +166,10 @@ func TestUploader_CompressedFiles(t *testing.T) {
 	}
 	check.Must(t, os.WriteFile(s.path(earlier)+".gz", packed[:len(packed)-6], 0o600))
 	want = s.write(today, 1, 0)
-	if err := s.Flush(t.Context()); err == nil || !s.Needs(earlier) || !bytes.Equal(s.stored(today), want) {
+	if err := s.Flush(t.Context()); err != nil || !s.Needs(earlier) || !bytes.Equal(s.stored(today), want) {
 		t.Errorf("with a damaged file: %v", err)
 	}
+	check.Must(t, s.Close(t.Context(), forward.Finished))
 	other := s.o.Settings
 	other.Store.URL += "/other"
 	if !ShelfOf(other, false).Needs(today) {
@@ -202,4 +204,41 @@ func TestSaved_EndsAtTheLastUpload(t *testing.T) {
 	want("with another record", lost.Last.Time-1)
 	lost.Node = "other"
 	want("for another node", 0)
+	uploaded := lost.Last.Time
+	lost = alertbucket.Lost{Folder: s.folder, From: lost.Started, Until: lost.Started + 1000}
+	want("for a backup after the stop", uploaded)
+}
+
+func TestUploader_FollowsTheEndpointOfItsEnvironment(t *testing.T) {
+	s := newSite(t)
+	s.write(today, 1, 0)
+	for range 2 {
+		o := s.o
+		o.Store = storetest.Mock(t).Config("prod")
+		t.Setenv("AWS_ENDPOINT_URL_S3", o.Store.Endpoint)
+		o.Store.Endpoint = ""
+		u := New(o, false)
+		if !u.Needs(today) {
+			t.Error("a new store doesn't need the file")
+		}
+		check.Must(t, u.Close(t.Context(), forward.Finished))
+		t.Setenv("AWS_ENDPOINT_URL_S3", "")
+		if ShelfOf(o.Settings, false).Needs(today) {
+			t.Error("a command without the variable misses the upload")
+		}
+	}
+}
+
+func TestUploader_RenewsItsMarkUnderANewName(t *testing.T) {
+	s := newSite(t)
+	s.flush()
+	s.conclude(io.ErrUnexpectedEOF)
+	s.flush()
+	s.announced = s.announced.Add(-markTime)
+	s.flush()
+	marks, _ := filepath.Glob(filepath.Join(s.share, "node/marks/alerts/*.gz"))
+	lives, err := s.bucket.Lives(t.Context(), s.folder)
+	if len(marks) != 2 || len(lives) != 1 {
+		t.Errorf("%q give %v, %v", marks, lives, err)
+	}
 }

@@ -46,8 +46,9 @@ type file struct {
 	batch  int64 // the start of the batch that new records continue
 	pieces int   // in that batch; 0 if new records begin another one
 
-	failure  error // why it can't be read
-	failedAt time.Time
+	failure   error // why it can't be read
+	failedAt  time.Time
+	isDamaged bool // its spans remain, in case it is repaired
 }
 
 // survey looks at all files, the oldest first. If plans is set, it turns their new text into spans.
@@ -148,6 +149,7 @@ func (u *Uploader) follow(source *alertindex.File) (*file, error) {
 		f.Size = max(f.Size, size)
 	}
 	f.stored, f.changed, f.isCompressed = source.Stored, source.Changed, source.Compressed
+	f.isDamaged = false
 	f.isPlanned = f.Packed == source.Stored || !source.Compressed && f.Planned == size
 	f.waitingSince = cmp.Or(f.waitingSince, time.Now())
 	if f.isPlanned {

@@ -20,6 +20,7 @@ type shelved struct {
 	isCompressed bool
 	isLinked     bool
 	isSizeKnown  bool
+	unsent       int64 // see alertbucket.HeldFile
 }
 
 // read returns alertindex.ErrNoRecord for an empty file.
@@ -48,6 +49,10 @@ func (s Shelf) read(id dayfile.ID) (*shelved, error) {
 		found.isSizeKnown = !slices.ContainsFunc(found.Spans, (*span).isOpenEnded)
 	default:
 		found.Size, found.isSizeKnown = max(size, found.Planned+1), false
+	}
+	if found.Planned == 0 || slices.ContainsFunc(found.Spans, func(s *span) bool { return s.From == 0 }) {
+		first, _ := f.First() // zero after an error
+		found.unsent = first.Time
 	}
 	return found, nil
 }
@@ -122,7 +127,7 @@ func (s Shelf) Held(listing *alertindex.Listing) (held alertbucket.Held, failure
 		}
 		token := alertbucket.Token(s.folder.Node, f.Key)
 		tokens[token] = true
-		held.Files = append(held.Files, alertbucket.HeldFile{Day: id.Day, Token: token, Size: f.Size, Runs: f.Runs})
+		held.Files = append(held.Files, alertbucket.HeldFile{Day: id.Day, Token: token, Size: f.Size, Runs: f.Runs, Unsent: f.unsent})
 		if f.Previous != nil {
 			links = append(links, *f.Previous)
 		}

@@ -98,7 +98,12 @@ type Shelf struct {
 }
 
 // ShelfOf returns the Shelf of a home's alerts or archives.
-func ShelfOf(s Settings, archives bool) Shelf {
+func ShelfOf(s Settings, archives bool) Shelf { return shelfAt(s, archives, recordedEndpoint(s.Dir)) }
+
+func shelfAt(s Settings, archives bool, defaultEndpoint string) Shelf {
+	if s.usesEnvironment() {
+		s.Store.Endpoint = defaultEndpoint
+	}
 	folder := alertbucket.Folder{Node: s.Node, Archives: archives}
 	target := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", strings.TrimRight(s.Store.URL, "/"), strings.TrimRight(s.Store.Endpoint, "/"), s.Node))
 	return Shelf{
@@ -126,7 +131,7 @@ func (s Shelf) load(id dayfile.ID, key uint64) (state, error) {
 // keyOf returns the key of a file, or alertindex.ErrNoRecord if it is empty.
 func (s Shelf) keyOf(f *alertindex.File) (uint64, error) {
 	first, err := f.First()
-	if errors.Is(err, alertindex.ErrNoRecord) && hasText(f) { // its beginning is damaged
+	if errors.Is(err, alertindex.ErrNoRecord) && hasText(f) || isDamage(f, err) { // its beginning is damaged
 		return uint64(f.ID.Number) + 1, nil
 	} else if err != nil {
 		return 0, err
@@ -136,6 +141,12 @@ func (s Shelf) keyOf(f *alertindex.File) (uint64, error) {
 		return first.Sum, err
 	}
 	return first.Sum + uint64(f.ID.Number) + 1, nil // two files begin alike
+}
+
+// isDamage reports whether an error comes from the content of a compressed file, and not from its disk.
+func isDamage(f *alertindex.File, err error) bool {
+	_, isFromDisk := errors.AsType[*fs.PathError](err)
+	return f.Compressed && err != nil && !isFromDisk && !isEmpty(err)
 }
 
 func hasText(f *alertindex.File) bool {

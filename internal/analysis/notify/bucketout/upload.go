@@ -43,6 +43,11 @@ func (u *Uploader) step(ctx context.Context, f *file, s *span) error {
 		s.close()
 		f.Spans = slices.DeleteFunc(f.Spans, func(other *span) bool { return other == s })
 	case readErr != nil:
+		if isDamage(s.source, readErr) && !f.isDamaged {
+			f.isDamaged = true
+			f.Size = max(f.Size, s.From+1) // so that links to it reveal the hole
+			u.report.Lost(u.dir.StoredName(f.File), readErr)
+		}
 		s.close()
 		f.failure = readErr
 	}

@@ -48,7 +48,8 @@ type Uploader struct {
 	indexes    alertindex.Cache
 	unreadable error // found by the last survey
 
-	announced  time.Time // when the bucket last got the mark of this life; zero after each failure
+	announced  time.Time // when the bucket last got the mark of this life
+	isWorking  bool      // the last turn has succeeded
 	isFlushing bool
 	plannedAt  time.Time
 	nextPlan   time.Time
@@ -65,8 +66,12 @@ func New(o Options, archives bool) *Uploader {
 	if o.Backlog == nil {
 		o.Backlog = func() time.Duration { return 0 }
 	}
+	shelf := ShelfOf(o.Settings, archives)
+	if o.Home != nil { // this process uploads, so its own environment counts
+		shelf = shelfAt(o.Settings, archives, endpointOfEnvironment())
+	}
 	return &Uploader{
-		Shelf: ShelfOf(o.Settings, archives), o: o, wake: make(chan struct{}, 1),
+		Shelf: shelf, o: o, wake: make(chan struct{}, 1),
 		files: map[dayfile.ID]*file{}, drafts: map[alertbucket.Batch]*alertbucket.Draft{},
 	}
 }
@@ -160,14 +165,23 @@ func (u *Uploader) stepGently(ctx context.Context, f *file, s *span) (pause time
 	return pause, err
 }
 
-// announce adds the mark of this life. After a failure, that is also the cheapest test of the bucket.
+// announce adds a mark of this life if that is due. Otherwise, after a failure, it tests the bucket with
+// an empty object. No name is used twice, because some stores would replace the object.
 func (u *Uploader) announce(ctx context.Context) error {
-	if time.Since(u.announced) < markTime {
+	isMarked := time.Since(u.announced) < markTime
+	if isMarked && u.isWorking {
 		return nil
 	}
 	if err := u.openStore(); err != nil {
 		return err
 	}
+	if isMarked {
+		return u.add(ctx, u.testName(), alertbucket.Empty())
+	}
+	if err := u.recordEndpoint(); err != nil {
+		return err
+	}
+	u.life.Renewal++
 	err := u.add(ctx, u.folder.Mark(u.life), alertbucket.Empty())
 	if err == nil {
 		u.announced = time.Now()
@@ -188,13 +202,16 @@ func (u *Uploader) newestSpan() (newest *file, s *span) {
 
 // conclude publishes the outcome of a turn.
 func (u *Uploader) conclude(failure error) {
+	u.isWorking = failure == nil
 	if failure != nil {
-		u.announced = time.Time{}
 		u.closeSpans() // an open file would keep its space through an outage
 	}
 	var w forward.Waiting
 	isComplete := failure == nil
 	for id, f := range u.files {
+		if f.isDamaged { // waiting can't help
+			continue
+		}
 		if f.failure != nil && len(f.Spans) > 0 && !isEmpty(f.failure) {
 			u.unreadable = fmt.Errorf("%s: %w", u.dir.StoredName(id), f.failure)
 		}
@@ -295,7 +312,7 @@ func (u *Uploader) Close(ctx context.Context, how forward.Ending) error {
 	for _, f := range u.files {
 		f.pieces = 0
 	}
-	if !u.announced.IsZero() {
+	if u.isWorking {
 		_ = u.summarise(ctx) // without summaries, searches are only slower
 	}
 	if how != forward.Finished {

@@ -207,15 +207,25 @@ func (b *openBucket) outline(ctx context.Context, o *folderOutline) error {
 	}
 	o.Oldest, _ = b.Oldest(ctx, f, days[0]) // 0 if that day is archived
 	o.Newest = map[uint64]int64{}
-	end := midnightOf(days[len(days)-1]).Add(2 * day).UnixMilli() // in any time zone
 	endings := lives.Endings()
 	if len(endings) == 0 {
-		o.Newest[unknownDisk] = end
+		o.Newest[unknownDisk] = endOfDays(days)
 	}
 	for _, e := range endings[max(len(endings)-2, 0):] {
-		o.Newest[e.Disk] = cmp.Or(e.Stopped, min(e.Until, end))
+		o.Newest[e.Disk] = cmp.Or(e.Stopped, latestOf(e, days))
 	}
 	return nil
+}
+
+// endOfDays returns a time after the last of some days, in any time zone.
+func endOfDays(days []int) int64 { return midnightOf(days[len(days)-1]).Add(2 * day).UnixMilli() }
+
+// latestOf returns the time up to which a disk without a clean stop can matter to a search.
+func latestOf(e alertbucket.Ending, days []int) int64 {
+	if e.IsLast() {
+		return endOfDays(days)
+	}
+	return e.Until
 }
 
 // midnightOf returns the start of a day, as in dayfile.ID.

@@ -166,8 +166,19 @@ func TestBucket_AnswersAsTheFilesDo(t *testing.T) {
 	if got, want := w.allPages(users[1], Query{Rows: 17}), twin.allPages(users[1], Query{Rows: 17}); !slices.Equal(got, want) {
 		t.Errorf("the pages show %q, want %q", got, want)
 	}
-	w.nodes[0].cfg.IsFormer = func(id agent.ID, _ agent.NameHash) bool { return id != 0 }
-	wantNote(t, w.ask(users[1], Query{Text: "node:a absentword", Rows: 1}), formersNote)
+}
+
+func TestBucket_HasAFixedNoteOnFormerHolders(t *testing.T) {
+	w := withBucket(t, newWorld(t, "master", "worker"))
+	w.upload(w.nodes[1], 0, "hidden")
+	w.stop(w.nodes[1])
+	w.nodes[0].cfg.IsFormer = func(agent.ID, agent.NameHash) bool { return true }
+	for _, text := range []string{"hidden", "absentword"} {
+		r := w.ask(user(t, onlyAgent1), Query{Text: text, Rows: 1})
+		wantNames(t, r, "")
+		wantNote(t, r, bucketFormersNote)
+		wantFormersNote(t, r, false)
+	}
 }
 
 func TestBucket_StandsInForAbsentNodes(t *testing.T) {
@@ -350,6 +361,7 @@ func TestBucket_FindsEachAlertOnce(t *testing.T) {
 			s.upload(s.n, 0, "b", "c")
 			s.n.write(fileID{Day: daysAgo(0).Day, Number: 1}, cut(s))
 			s.start(s.n)
+			s.want("a b b c c", "may count twice")
 			s.upload(s.n, 0)
 		}},
 		"a renumbered file": {play: func(s story) {

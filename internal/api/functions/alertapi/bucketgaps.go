@@ -19,6 +19,8 @@ import (
 // maxSupplied bounds coverage.Supplied, which becomes clauses for the indexer.
 const maxSupplied = 16
 
+const maxHoles = 4 // of one folder; further ones are joined
+
 // bucketDay is one day of a folder.
 type bucketDay struct {
 	folder  *bucketFolder
@@ -78,12 +80,25 @@ func (s *bucketScan) closeDay(d *bucketDay) {
 			p := period{b.Oldest, b.Newest}
 			if p.First <= p.Last && p.overlaps(s.asked) && !x.held.has(b.End()-1, b.Oldest) {
 				f.supplied[x.Run] = p.join(cmp.Or(f.supplied[x.Run], p))
+				s.checkUnsent(f, p)
 			}
 		}
 		x.others = nil
 	}
 	f.links = slices.Compact(f.links)
 	d.objects, d.indexes = nil, nil
+}
+
+// checkUnsent reports a file that a restore may have split off from records that the bucket supplies.
+// dropDoubles can compare their lines only once it is uploaded.
+func (s *bucketScan) checkUnsent(f *bucketFolder, supplied period) {
+	held := s.request.Bucket.Held[f.Node]
+	beginsWithin := func(file alertbucket.HeldFile) bool {
+		return file.Unsent != 0 && supplied.overlaps(period{file.Unsent, file.Unsent})
+	}
+	if held != nil && slices.ContainsFunc(held.Files, beginsWithin) {
+		f.problems.report("Some of its %s may count twice until it has uploaded a restored file; search again.", f.Kind())
+	}
 }
 
 func (p period) join(other period) period {
@@ -129,14 +144,23 @@ func (p period) loss() Loss {
 	return l
 }
 
-// reportHole leaves out a hole that an operator has accepted. The times of a hole can be a day too wide.
-func (s *bucketScan) reportHole(f *bucketFolder, p period) {
+// isAccepted reports whether an operator has accepted a hole. Its times can be a day too wide.
+func (s *bucketScan) isAccepted(f *bucketFolder, p period) bool {
 	hole := p.loss()
-	isAccepted := slices.ContainsFunc(s.request.Bucket.Unsaved, func(l Loss) bool {
+	return slices.ContainsFunc(s.request.Bucket.Unsaved, func(l Loss) bool {
 		return l.Node == f.Node && l.Accepted && l.overlaps(hole.From, hole.Until) && l.From.Sub(hole.From) < day && hole.Until.Sub(l.Until) < day
 	})
-	if p.overlaps(s.asked) && !isAccepted {
-		f.problems.report("The bucket lacks some or all of its %s %s; they were never uploaded, or were deleted there.", f.Kind(), hole.Period())
+}
+
+func (s *bucketScan) reportHole(f *bucketFolder, p period) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch {
+	case !p.overlaps(s.asked) || s.isAccepted(f, p) || slices.Contains(f.Holes, p):
+	case len(f.Holes) == maxHoles:
+		f.Holes[maxHoles-1] = p.join(f.Holes[maxHoles-1])
+	default:
+		f.Holes = append(f.Holes, p)
 	}
 }
 
@@ -187,15 +211,46 @@ func (s *bucketScan) checkLink(f *bucketFolder, link alertbucket.Link, present [
 		return
 	case file != nil:
 		hole.First = min(file.settled, hole.Last)
-	case isInBucket:
+	case d.hasFileBefore(int(link.Number)):
 	case earlier > 0: // the missing file had the link to those before it
 		hole.First = midnightOf(present[earlier-1]).AddDate(0, 0, 1).UnixMilli()
+		last := f.read[present[earlier-1]].lastFile()
+		if last != nil && !last.isHeld && !s.isAccepted(f, hole) { // nothing says where that file has ended
+			hole.First = min(hole.First, last.settled+1)
+		}
 	case s.filter.since.IsZero() && len(present) > 0 && present[0] > date: // as with a node's files, all means all that are kept
 		return
 	default:
 		hole.First = 0
 	}
 	s.reportHole(f, hole)
+}
+
+// hasFileBefore reports whether the day has a file with a lower number. d may be nil.
+func (d *bucketDay) hasFileBefore(number int) bool {
+	return d != nil && slices.ContainsFunc(slices.Collect(maps.Values(d.files)), func(f *storedFile) bool { return f.number < number })
+}
+
+// lastFile returns the file with the day's newest records, or nil. d may be nil.
+func (d *bucketDay) lastFile() *storedFile {
+	if d == nil || len(d.files) == 0 {
+		return nil
+	}
+	return slices.MaxFunc(slices.Collect(maps.Values(d.files)), func(a, b *storedFile) int {
+		return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.settled, b.settled))
+	})
+}
+
+// skipExpiring lets an unlimited period begin after a day that a lifecycle rule has partly deleted. The
+// last objects of a day are uploaded after midnight, so they outlive the others.
+func (s *bucketScan) skipExpiring(ctx context.Context, f *bucketFolder) {
+	if !s.filter.since.IsZero() || len(f.days) < 2 || slices.ContainsFunc(s.heldDays(f), func(held int) bool { return held <= f.days[0] }) {
+		return
+	}
+	hasBeginning, err := s.bucket.HasBeginning(ctx, f.Folder, f.days[0])
+	if err == nil && !hasBeginning { // reading the day reports an error
+		f.Expiring, f.days = f.days[0], f.days[1:]
+	}
 }
 
 // find returns the file of a link, or nil. d may be nil.
@@ -246,6 +301,7 @@ func (s *bucketScan) checkAbsent(ctx context.Context, f *bucketFolder, e alertbu
 	reach, err := s.bucket.Reach(ctx, f.Folder, f.days, e.Until)
 	f.Replaces = err == nil && reach.Settled > 0
 	if s.asked.Last > reach.Settled {
+		f.Settled = reach.Settled
 		f.Tail = fmt.Sprintf("Its %s after its last upload, from %s on, are missing.", f.Kind(), minute(time.UnixMilli(reach.Settled)))
 	}
 	return err
@@ -253,16 +309,54 @@ func (s *bucketScan) checkAbsent(ctx context.Context, f *bucketFolder, e alertbu
 
 // checkCutOff handles a disk that is gone without a clean stop, unless the master knows of that loss.
 func (s *bucketScan) checkCutOff(ctx context.Context, f *bucketFolder, e alertbucket.Ending) error {
-	if len(f.days) == 0 || s.asked.First > min(e.Until, midnightOf(f.days[len(f.days)-1]).Add(2*day).UnixMilli()) {
+	if len(f.days) == 0 || s.asked.First > latestOf(e, f.days) {
 		return nil
 	}
 	reach, err := s.bucket.Reach(ctx, f.Folder, f.days, e.Until)
-	tail := period{reach.Settled + 1, min(reach.Newest+2*s.bucket.settings.Interval.Milliseconds(), e.Until)}
+	tail := s.bucket.tailOf(e, reach)
 	isKnown := isLost(s.request.Bucket.Known, f.Node, time.UnixMilli(reach.Settled), time.UnixMilli(e.Until))
 	if reach.Newest > 0 && tail.overlaps(s.asked) && !isKnown && s.holders.partOf(reach.Batch).end < reach.End {
-		f.problems.report("Its uploads end at %s without a clean stop, so its last %s may be missing.", minute(time.UnixMilli(reach.Settled)), f.Kind())
+		f.problems.report("Its uploads end at %s without a clean stop, so its last %s may be missing.%s", minute(time.UnixMilli(reach.Settled)), f.Kind(), howToAccept)
 	}
 	return err
+}
+
+// tailOf returns the period that a disk without a clean stop may have failed to upload.
+func (b *openBucket) tailOf(e alertbucket.Ending, reach alertbucket.Reach) period {
+	if e.IsLast() {
+		return period{reach.Settled + 1, reach.Newest + 2*b.settings.Interval.Milliseconds()}
+	}
+	return period{reach.Settled + 1, e.Until}
+}
+
+// CutOffs returns what a node's disks may have failed to upload because they had no clean stop, unless
+// a known loss covers that. The last disk of a member is still in use.
+func (b *Bucket) CutOffs(ctx context.Context, node string, isMember bool, known []Loss) (tails []Loss, _ error) {
+	open, f := b.open(), alertbucket.Folder{Node: node}
+	if open == nil {
+		return nil, nil
+	}
+	days, err := open.Days(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	lives, err := open.Lives(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range lives.Endings() {
+		if e.Stopped != 0 || e.IsLast() && isMember {
+			continue
+		}
+		reach, err := open.Reach(ctx, f, days, e.Until)
+		if err != nil {
+			return nil, err
+		}
+		if reach.Newest > 0 && !isLost(known, node, time.UnixMilli(reach.Settled), time.UnixMilli(e.Until)) {
+			tails = append(tails, open.tailOf(e, reach).loss())
+		}
+	}
+	return tails, nil
 }
 
 func (s *bucketScan) checkLoss(ctx context.Context, f *bucketFolder, l Loss) {

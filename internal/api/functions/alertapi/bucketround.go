@@ -31,6 +31,14 @@ type bucketRoster struct {
 type Saved struct {
 	Unsaved []Loss           `json:"unsaved"` // the parts of the losses that the bucket lacks too
 	Started map[string]int64 `json:"started"` // each node's last known start, in milliseconds
+	// Accepted also has the parts of accepted losses whose alerts the bucket has. It may lack their archives.
+	Accepted []Loss `json:"accepted,omitempty"`
+}
+
+// acceptsArchives reports whether an operator has accepted a loss of archives. s may be nil.
+func (s *Saved) acceptsArchives(l Loss) bool {
+	covers := func(a Loss) bool { return a.Node == l.Node && !l.From.Before(a.From) && !l.Until.After(a.Until) }
+	return s != nil && slices.ContainsFunc(s.Accepted, covers)
 }
 
 // roster returns nil if there is no bucket.
@@ -73,6 +81,8 @@ func (q *bucketRequest) isValid() bool {
 type bucketReply struct {
 	Nodes   map[string]*coverage `json:"nodes"` // those that have a folder
 	Failure string               `json:"failure,omitempty"`
+	// HidesFormers says that the search leaves out the alerts of former holders, if there are any.
+	HidesFormers bool `json:"hides_formers,omitempty"`
 }
 
 // coverage says what the bucket has supplied for one node, and what it lacks.
@@ -80,8 +90,11 @@ type coverage struct {
 	Supplied []period `json:"supplied,omitempty"` // whatever the query is
 	Problems []string `json:"problems,omitempty"`
 	Unsaved  []Loss   `json:"unsaved,omitempty"`
+	Holes    []period `json:"holes,omitempty"`
+	Expiring int      `json:"expiring,omitempty"` // the day that skipExpiring has left out
 
 	// Only for an absent node.
+	Settled  int64  `json:"settled,omitempty"`  // the time in Tail
 	Replaces bool   `json:"replaces,omitempty"` // the bucket stands in for it
 	Tail     string `json:"tail,omitempty"`     // a sentence, if the period reaches beyond its last upload
 }
@@ -212,7 +225,7 @@ func (b *bucketPart) coverages() map[string]*coverage {
 // isWhole reports whether the bucket has all that a node's answer lacks.
 func (b *bucketPart) isWhole(p *part) bool {
 	c := b.coverages()[p.node.Name]
-	return c != nil && len(c.Problems) == 0 && (p.err == nil || c.Replaces && c.Tail == "")
+	return c != nil && len(c.Problems)+len(c.Holes) == 0 && (p.err == nil || c.Replaces && c.Tail == "")
 }
 
 // unsaved returns request.Lost without the parts that the bucket has.
@@ -225,6 +238,11 @@ func (r *round) unsaved() []Loss {
 			unsaved = slices.DeleteFunc(slices.Clone(r.bucket.Saved.Unsaved), func(l Loss) bool { return l.Node != node })
 		}
 		rest = append(rest, unsaved...)
+	}
+	for i, l := range rest {
+		if r.Archives && r.bucket != nil && r.bucket.Saved.acceptsArchives(l) {
+			rest[i].Accepted = true
+		}
 	}
 	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
 	return lossesIn(rest, r.Text, since, until)
@@ -261,7 +279,7 @@ func (b *bucketPart) suppliedNodes() []string {
 }
 
 // describe adds the bucket's gaps and notes to a result.
-func (b *bucketPart) describe(found *Result) {
+func (b *bucketPart) describe(found *Result, kind string) {
 	if b == nil {
 		return
 	}
@@ -273,7 +291,16 @@ func (b *bucketPart) describe(found *Result) {
 	}
 	covered := b.coverages()
 	for _, node := range slices.Sorted(maps.Keys(covered)) {
-		if problems := covered[node].Problems; len(problems) > 0 {
+		c := covered[node]
+		if c.Expiring != 0 {
+			date := midnightOf(c.Expiring).Format(time.DateOnly)
+			found.Notes = append(found.Notes, "The bucket has only the end of "+date+" for "+node+", so the search begins after that day.")
+		}
+		problems := slices.Clone(c.Problems)
+		for _, hole := range c.Holes {
+			problems = append(problems, "The bucket lacks some or all of its "+kind+" "+hole.loss().Period()+"; they were never uploaded, or were deleted there.")
+		}
+		if len(problems) > 0 {
 			found.Gaps = append(found.Gaps, Gap{Node: node, Partial: true, Reason: strings.Join(problems, " ")})
 		}
 	}
@@ -284,18 +311,10 @@ func (b *bucketPart) describe(found *Result) {
 	}
 	if nodes := b.suppliedNodes(); len(nodes) > 0 {
 		found.Notes = append(found.Notes, "Some or all alerts of "+listOf(nodes)+" come from the bucket.")
-	}
-}
-
-// notInBucket selects those of some documents of the indexer that the bucket hasn't supplied.
-func (f *fallback) notInBucket(documents object) object {
-	clauses := []object{documents}
-	for node, c := range f.fromBucket.coverages() {
-		for _, p := range c.Supplied {
-			clauses = append(clauses, not(f.in.ofLoss(Loss{Node: node, From: time.UnixMilli(p.First), Until: time.UnixMilli(p.Last)})))
+		if b.Bucket.HidesFormers {
+			found.Notes = append(found.Notes, bucketFormersNote)
 		}
 	}
-	return allOf(clauses...)
 }
 
 // heldOf returns a function that describes the listed files once, so that all repeats of a search agree.

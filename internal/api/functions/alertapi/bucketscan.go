@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	foldersAtOnce = 16  // likewise the days of folders
+	foldersAtOnce = 16
+	daysAtOnce    = 48  // each group of days costs about six round trips
 	objectsAtOnce = 128 // whose indexes are in memory, unless one date has more
 	// bucketScanners mostly wait for the bucket. Each needs the memory for a block.
 	bucketScanners = 32
@@ -36,6 +37,8 @@ type bucketScan struct {
 	request *request
 	holders holders
 
+	hidesFormers bool // see bucketReply
+
 	asked   period // unlike the filter's period, it ignores the cursor
 	folders []*bucketFolder
 	oldest  time.Time
@@ -50,6 +53,7 @@ type bucketFolder struct {
 	read map[int]*bucketDay
 	coverage
 	problems problems
+	mu       sync.Mutex // guards Holes while days are listed
 
 	links    []alertbucket.Link
 	supplied map[int64]period // by run
@@ -58,6 +62,8 @@ type bucketFolder struct {
 func (s *Store) newBucketScan(r *request, f *filter, visit func(*scanner) error) *bucketScan {
 	sc := &bucketScan{scan: &scan{filter: f, pacer: s.cfg.Pacer, visit: visit}, bucket: s.cfg.Bucket.open(), request: r, holders: newHolders(r.Bucket.Held)}
 	sc.asked.First, sc.asked.Last = f.period()
+	sc.hidesFormers = f.seeksFormers()
+	f.isForBucket = true
 	sc.floor.Store(sc.asked.First)
 	return sc
 }
@@ -119,6 +125,7 @@ func (s *bucketScan) findFolders(ctx context.Context) error {
 		days, err := s.bucket.Days(ctx, f.Folder)
 		f.days = days
 		s.check(f, err)
+		s.skipExpiring(ctx, f)
 	})
 	for _, f := range s.folders {
 		if len(f.days) > 0 && isBefore(midnightOf(f.days[0]), s.oldest) && !slices.Contains(s.heldDays(f), f.days[0]) {
@@ -128,19 +135,20 @@ func (s *bucketScan) findFolders(ctx context.Context) error {
 	return nil
 }
 
-// horizon returns the time before which no block is needed. As in job.findOlderFormers, a first page
-// looks for former holders in the whole period.
-func (s *bucketScan) horizon() int64 {
-	if s.request.Cursor == "" && s.filter.seeksFormers() {
-		return s.asked.First
-	}
-	return s.floor.Load()
+// isLongGone reports whether a folder is of a former node, and ends before the period.
+func (s *bucketScan) isLongGone(f *bucketFolder) bool {
+	_, hasAnswered := s.request.Bucket.Held[f.Node]
+	_, isAbsent := s.request.Bucket.Absent[f.Node]
+	return !hasAnswered && !isAbsent && len(f.days) > 0 && endOfDays(f.days) < s.asked.First
 }
 
 // daysLeft returns the unread days that can hold matches, the newest first.
 func (s *bucketScan) daysLeft() (left []*bucketDay) {
-	since := time.UnixMilli(max(s.horizon(), 0))
+	since := time.UnixMilli(max(s.floor.Load(), 0))
 	for _, f := range s.folders {
+		if s.isLongGone(f) {
+			continue
+		}
 		for _, date := range alertindex.DaysAround(f.days, since, s.filter.until.Local()) {
 			if f.read[date] == nil {
 				left = append(left, &bucketDay{folder: f, date: date})
@@ -158,19 +166,19 @@ func (s *bucketScan) scanDays(ctx context.Context) {
 		s.done.Store(int64(wholeProgress * finished / (finished + len(left))))
 		s.wait(ctx)
 		if s.request.readsAll() {
-			size = foldersAtOnce
+			size = daysAtOnce
 		}
 		days := firstDays(left, size, func(*bucketDay) int { return 1 })
-		inParallel(days, foldersAtOnce, func(d *bucketDay) { s.listDay(ctx, d) })
+		inParallel(days, daysAtOnce, func(d *bucketDay) { s.listDay(ctx, d) })
 		s.scanListed(ctx, days)
-		size, finished = min(4*size, foldersAtOnce), finished+len(days)
+		size, finished = min(4*size, daysAtOnce), finished+len(days)
 	}
 }
 
 func (s *bucketScan) scanListed(ctx context.Context, left []*bucketDay) {
 	for len(left) > 0 {
 		days := firstDays(left, objectsAtOnce, func(d *bucketDay) int { return len(d.objects) })
-		inParallel(days, foldersAtOnce, func(d *bucketDay) { s.openDay(ctx, d) })
+		inParallel(days, daysAtOnce, func(d *bucketDay) { s.openDay(ctx, d) })
 		s.scanBlocks(ctx, s.chooseBlocks(ctx, days))
 		for _, d := range days {
 			s.closeDay(d)
@@ -229,14 +237,11 @@ func (s *bucketScan) chooseIn(ctx context.Context, x *bucketIndex) (chosen []*bu
 			}
 		}
 	}
-	if s.filter.seeksFormers() { // the note about them must not depend on the words of hidden alerts
-		return chosen, nil
-	}
 	return slices.DeleteFunc(chosen, func(b *bucketBlock) bool { return m.Rows(1, b.fill)[0] == alertquery.No }), nil
 }
 
 func (s *bucketScan) isPast(b *alertbucket.Block) bool {
-	return b.Oldest <= b.Newest && b.Newest < s.horizon()
+	return b.Oldest <= b.Newest && b.Newest < s.floor.Load()
 }
 
 func (s *bucketScan) scanBlocks(ctx context.Context, blocks []*bucketBlock) {
@@ -276,8 +281,7 @@ func (s *bucketScan) scanBlock(ctx context.Context, sc *scanner, b *bucketBlock)
 	if err := sc.adopt(b, columns); err != nil {
 		return fmt.Errorf("read %s: %w", b.index.Name(), err)
 	}
-	if b.Oldest <= b.Newest && b.Newest < s.floor.Load() {
-		sc.noteFormers()
+	if s.isPast(b.Block) {
 		return nil
 	}
 	if err := sc.matchRows(); err != nil {
@@ -297,11 +301,11 @@ func (s *bucketScan) result() *bucketReply {
 	if s.failure != nil {
 		return &bucketReply{Failure: cantReadBucket(s.failure)}
 	}
-	r := &bucketReply{Nodes: map[string]*coverage{}}
+	r := &bucketReply{Nodes: map[string]*coverage{}, HidesFormers: s.hidesFormers}
 	for _, f := range s.folders {
 		c := f.coverage
 		c.Problems = f.problems.all()
-		if len(f.days) > 0 || len(c.Problems) > 0 || c.Replaces {
+		if len(f.days) > 0 || len(c.Problems)+len(c.Holes) > 0 || c.Replaces {
 			r.Nodes[f.Node] = &c
 		}
 	}

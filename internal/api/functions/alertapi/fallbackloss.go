@@ -62,6 +62,12 @@ func (f *fallback) accountForLosses(trouble string) {
 			head := l
 			head.Until = held.first.Add(-time.Millisecond)
 			rest = append(rest, head)
+			l.From = held.first
+		}
+		for _, p := range f.shadowed(l.Node, period{l.From.UnixMilli(), l.Until.UnixMilli()}) {
+			unsettled := l
+			unsettled.From, unsettled.Until = time.UnixMilli(p.First), time.UnixMilli(p.Last)
+			rest = append(rest, unsettled)
 		}
 		if held.last.Before(l.Newest) {
 			l.From = held.last.Add(time.Millisecond)

@@ -65,6 +65,7 @@ func (f *fallback) account(s *indexerSearch) {
 	if s == nil {
 		return
 	}
+	f.fillHoles()
 	f.notes = append(f.notes, s.notes.all()...)
 	if r := f.census.reduced; f.Text+strings.Join(f.Top, "") != "" && !r.first.IsZero() && isBefore(r.first, f.until) && !r.last.Before(f.since) {
 		f.notes = append(f.notes, "The indexer may have alerts of this period in a reduced form. Search for their words, because some of their fields are missing.")
@@ -89,6 +90,7 @@ func (f *fallback) accountFor(p *part) {
 	case p.err != nil:
 		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s come from the indexer. %v The newest one there is of %s; later ones that it hasn’t delivered are missing.", name, p.err, minute(held.last)))
 		*p = (part{node: p.node, reply: reply{Done: true, Progress: 1}})
+		f.keepUnsettled(p)
 		if beginsLate {
 			p.fails(fmt.Sprintf("The indexer has none of its alerts before %s.", minute(held.first)))
 		}

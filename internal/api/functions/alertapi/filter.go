@@ -25,9 +25,10 @@ type filter struct {
 	visible func(agent.ID) bool            // nil if all agents are visible
 	members map[string]func(agent.ID) bool // of the groups that the query names
 
-	isFormer   func(id agent.ID, name string) bool
-	clearance  clearance
-	hasFormers atomic.Bool // set by the scanners; see reply.HasFormers
+	isFormer    func(id agent.ID, name string) bool
+	clearance   clearance
+	isForBucket bool        // see bucketFormersNote
+	hasFormers  atomic.Bool // set by the scanners; see reply.HasFormers
 }
 
 // newFilter returns the filter of a valid query. It ignores q.Level, which counts need to do.

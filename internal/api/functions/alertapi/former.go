@@ -19,6 +19,9 @@ const maxFormerHolders = 100
 const formersNote = "Some alerts of this period have an agent’s id but another name: the agent was renamed, or another agent had its id. " +
 	"They match no group, and only users who may read all agents see them."
 
+// bucketFormersNote is always given, because finding such alerts would fetch the index of the whole period.
+const bucketFormersNote = "If alerts in the bucket have an agent’s id but another name, they match no group, and only users who may read all agents see them."
+
 // isFormer reports whether an alert is from a former holder of its agent's id.
 func (s *Store) isFormer(id agent.ID, name string) bool {
 	return s.cfg.IsFormer(id, agent.HashName(name))
@@ -38,7 +41,7 @@ func (s *scanner) isFromFormer(row int) bool {
 
 // seeksFormers reports whether f can leave out alerts of former holders, and hasn't met one yet.
 func (f *filter) seeksFormers() bool {
-	return (f.visible != nil || len(f.members) > 0) && !f.hasFormers.Load()
+	return (f.visible != nil || len(f.members) > 0) && !f.isForBucket && !f.hasFormers.Load()
 }
 
 // isSelected reports whether a limited user may read an id. For other users, it reports whether

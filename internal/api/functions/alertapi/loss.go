@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/analysis/alerts/alertquery"
 )
 
@@ -63,6 +64,8 @@ func lossesIn(all []Loss, text string, since, until time.Time) []Loss {
 	return slices.DeleteFunc(slices.Clone(all), func(l Loss) bool { return !l.overlaps(since, until) || !mayMatchOn(query, l.Node) })
 }
 
+const howToAccept = " An operator can accept this with 'testudo alerts gaps accept NODE'."
+
 // describeLosses returns a gap for each open loss, and a note for each accepted one.
 func describeLosses(losses []Loss) (gaps []Gap, notes []string) {
 	for _, l := range losses {
@@ -72,7 +75,7 @@ func describeLosses(losses []Loss) (gaps []Gap, notes []string) {
 		case l.Accepted:
 			notes = append(notes, "The alerts of "+l.Node+" "+l.Period()+" are gone. An operator has accepted this gap.")
 		default:
-			gaps = append(gaps, Gap{Node: l.Node, Partial: true, Reason: l.reason() + " An operator can accept this with 'testudo alerts gaps accept NODE'."})
+			gaps = append(gaps, Gap{Node: l.Node, Partial: true, Reason: l.reason() + howToAccept})
 		}
 	}
 	return gaps, notes
@@ -81,7 +84,7 @@ func describeLosses(losses []Loss) (gaps []Gap, notes []string) {
 // merge combines the answers of the nodes, as the function merge does, and adds the losses.
 func (r *round) merge() (*Result, wanted) {
 	found, more := merge(r.request, r.withBucket(), r.unknown)
-	r.fromBucket.describe(found)
+	r.fromBucket.describe(found, alertbucket.Folder{Archives: r.Archives}.Kind())
 	losses := r.unfilled
 	if !r.isFilled {
 		losses = r.unsaved()

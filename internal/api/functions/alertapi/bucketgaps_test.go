@@ -1,0 +1,101 @@
+package alertapi
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"testudo/internal/testkit/check"
+)
+
+func TestBucket_AMissingFileHidesNoEarlierHole(t *testing.T) {
+	t.Run("the end of the day before", func(t *testing.T) {
+		w := withBucket(t, newWorld(t, "master"))
+		n := w.nodes[0]
+		morning := midnightOf(daysAgo(5).Day).Add(8 * time.Hour)
+		n.raise(daysAgo(5), testAlert{name: "a", age: time.Since(morning)})
+		w.upload(n, 4, "b")
+		w.upload(n, 0, "c")
+		w.prune(n, 5)
+		w.prune(n, 4)
+		q := Query{Since: morning.Add(time.Hour).Format(time.RFC3339), Until: morning.Add(2 * time.Hour).Format(time.RFC3339), Count: true}
+		wantGaps(t, w.ask(admin, q))
+		w.server.Delete(w.keys(".json.gz")[1])
+		wantGaps(t, w.ask(admin, q), "The bucket lacks")
+	})
+	t.Run("the days before a first file", func(t *testing.T) {
+		w := withBucket(t, newWorld(t, "master", "worker"))
+		n := w.nodes[1]
+		w.upload(n, 6, "a")
+		w.upload(n, 0, "b")
+		n.raise(fileID{Day: daysAgo(0).Day, Number: 1}, testAlert{name: "c"})
+		w.stop(n)
+		for _, key := range w.keys(".json.gz")[:2] {
+			w.server.Delete(key)
+		}
+		wantGaps(t, w.ask(admin, Query{Since: "8d", Until: "3d", Count: true}), "The bucket lacks")
+	})
+}
+
+func TestBucket_ACutOffLastsUntilTheNextDisk(t *testing.T) {
+	w := withBucket(t, newWorld(t, "master"))
+	n := w.nodes[0]
+	w.upload(n, 8, "a")
+	check.Must(t, os.RemoveAll(n.cfg.Home), os.Mkdir(n.cfg.Home, 0o700))
+	w.start(n)
+	w.upload(n, 0, "b")
+	w.survey()
+	q := Query{Since: "3d", Until: "2d", Count: true}
+	wantGaps(t, w.ask(admin, q), "Its uploads end at")
+
+	tails, err := w.cfg.Bucket.CutOffs(t.Context(), n.Name, true, nil)
+	if err != nil || len(tails) != 1 {
+		t.Fatalf("got %v, %v", tails, err)
+	}
+	tails[0].Node, tails[0].Accepted = n.Name, true
+	w.losses, w.saved.Unsaved = tails, tails
+	wantGaps(t, w.ask(admin, q))
+}
+
+func TestBucket_AllBeginsAfterAnExpiringDay(t *testing.T) {
+	w := withBucket(t, newWorld(t, "master", "worker"))
+	n := w.nodes[1]
+	w.upload(n, 5, "a")
+	w.upload(n, 5, "b")
+	w.upload(n, 0, "c")
+	w.stop(n)
+	wantNames(t, w.ask(admin, Query{Rows: 5}), "c b a")
+	w.server.Delete(w.keys(".json.gz")[0])
+	r := w.ask(admin, Query{Rows: 5, Count: true})
+	wantNames(t, r, "c")
+	wantGaps(t, r)
+	wantNote(t, r, "only the end of")
+}
+
+func TestBucket_LeavesLongGoneNodesUnread(t *testing.T) {
+	w := withBucket(t, newWorld(t, "master", "former"))
+	w.upload(w.nodes[1], 30, "a")
+	w.stop(w.nodes[1])
+	w.nodes = w.nodes[:1]
+	w.server.Put(w.keys(".json.gz")[0], []byte("damaged"))
+	w.want("")
+	wantGaps(t, w.ask(admin, Query{Since: "40d", Count: true}), "can’t be read")
+}
+
+func TestBucket_SharesAPeriodWithTheIndexer(t *testing.T) {
+	w := withBucket(t, newWorld(t, "master", "dead"))
+	n := w.nodes[1]
+	n.raise(daysAgo(5), testAlert{})
+	w.prune(n, 5)
+	w.upload(n, 1, "a")
+	n.Connected = false
+	q := Query{Since: "10d", Rows: 5}
+	wantGaps(t, w.ask(admin, q), "after its last upload", "The bucket lacks")
+	url, _ := fakeIndexer(t, answerWithOneAlert(healthy))
+	w.useIndexer(url)
+	wantGaps(t, w.ask(admin, q))
+
+	n.raise(daysAgo(0), testAlert{name: "unsettled", age: -time.Minute})
+	w.upload(n, 0)
+	wantGaps(t, w.ask(admin, q), "still uploading")
+}

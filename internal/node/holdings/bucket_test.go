@@ -1,0 +1,71 @@
+package holdings
+
+import (
+	"testing"
+	"time"
+
+	"testudo/internal/analysis/notify/bucketout"
+	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/objectstore"
+	"testudo/internal/testkit/check"
+)
+
+// upload puts the worker's files into a new bucket, without a clean stop. The next master has no bucket.
+func (w *world) upload(node string) {
+	set := bucketout.Settings{Store: objectstore.Config{URL: "file://" + w.TempDir()}, Dir: w.home, Node: node, Interval: time.Hour}
+	home, err := confine.Open(w.home)
+	check.Must(w, err)
+	defer home.Close()
+	u := bucketout.New(bucketout.Options{Settings: set, Home: home}, false)
+	u.Open(forward.Reporter{})
+	w.cfg.Bucket = alertapi.NewBucket()
+	check.Must(w, u.Flush(w.Context()), u.Close(w.Context(), forward.Interrupted), w.cfg.Bucket.Use(set))
+}
+
+// loseUploaded loses the hours 1 to 30, of which the bucket has those up to 27.
+func (w *world) loseUploaded() {
+	w.raise(1, 25, 27)
+	w.want()
+	w.at(30)
+	w.upload("w")
+	w.forget()
+	w.round(w.Context(), time.Second)
+	w.checkLosses(w.Context())
+}
+
+func TestMaster_AcceptsOnlyWhatTheBucketLacks(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.loseUploaded()
+		report, err := w.Handle(w.Context(), Request{AcceptAll: true})
+		if err != nil || len(report.Gaps) != 1 || !report.Gaps[0].Accepted {
+			w.Errorf("got %v, %v", report, err)
+		}
+		w.want("w left 1-27", "w left 27-30 accepted")
+		check.Must(w, w.accept(Request{AcceptAll: true}))
+		w.want("w left 1-30 accepted")
+	})
+}
+
+func TestMaster_WithABucketOnlySavedLossesExpire(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.keepDays = 3
+		w.loseUploaded()
+		w.at(240)
+		w.want("w left 25-30")
+	})
+}
+
+func TestMaster_AcceptsTheCrashOfAnEarlierCluster(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.raise(1)
+		w.at(5)
+		w.upload("earlier")
+		for range 2 {
+			_, err := w.Handle(w.Context(), Request{Accept: "earlier"})
+			check.Must(w, err)
+		}
+		w.want("earlier left 1-3 accepted")
+	})
+}
