@@ -223,7 +223,7 @@ func TestUploader_FollowsTheEndpointOfItsEnvironment(t *testing.T) {
 		}
 		check.Must(t, u.Close(t.Context(), forward.Finished))
 		t.Setenv("AWS_ENDPOINT_URL_S3", "")
-		if ShelfOf(o.Settings, false).Needs(today) {
+		if w, _ := New(o, false).Inspect(); w.Bytes > 0 {
 			t.Error("a command without the variable misses the upload")
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/statefile"
@@ -40,4 +41,9 @@ func (u *Uploader) recordEndpoint() error {
 		return err
 	}
 	return endpointFile.Save(u.o.Home, endpoint{endpointFile.Version, current})
+}
+
+// Inspect implements forward.Mirror. Commands call it, so it goes by the recorded endpoint.
+func (u *Uploader) Inspect() (forward.Waiting, error) {
+	return ShelfOf(u.o.Settings, u.folder.Archives).Inspect()
 }

@@ -70,7 +70,7 @@ func (s Shelf) Needs(id dayfile.ID) bool {
 	return f.waiting() > 0
 }
 
-// Inspect implements forward.Mirror.
+// Inspect returns what isn't uploaded.
 func (s Shelf) Inspect() (w forward.Waiting, _ error) {
 	listing, failure := s.dir.List()
 	for _, id := range listing.Files {
