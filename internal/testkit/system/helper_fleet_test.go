@@ -3,7 +3,6 @@ package system
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -181,12 +180,7 @@ func checkFileStateDB(t *testing.T, n *fleet.Node) {
 		t.Errorf("%s: cluster.db: %d bytes, %v", n.Name, len(head), err)
 		return
 	}
-	// Open expects a schema version and an application ID. Take both from the file's
-	// own header, so that only the file's integrity is checked.
-	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{
-		Path: path, ReadOnly: true, Migrations: make([]string, binary.BigEndian.Uint32(head[60:])),
-		AppID: int32(binary.BigEndian.Uint32(head[68:])),
-	})
+	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: path, ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil }})
 	if err != nil {
 		t.Errorf("%s: %v", n.Name, err)
 		return
