@@ -41,6 +41,9 @@ func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
 		if p.node.Name != "" {
 			p.nameRows()
 		}
+		if !mayMatchOn(query, p.node.Name) { // its deleted files can't have had a match
+			p.Pruned, p.Deleted = false, nil
+		}
 		out.add(p, r.Lost)
 		groups = append(groups, p.Groups)
 		for field, top := range p.Top[:min(len(p.Top), len(tops))] {
