@@ -79,6 +79,9 @@ func (c Client) Get(ctx context.Context, address string, known Version, w io.Wri
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	result, err := c.get(ctx, address, known, w)
+	if err == nil { // a server may end its answer early, but in good order, when the client hangs up
+		err = ctx.Err()
+	}
 	switch {
 	case err == nil:
 		return result, nil
