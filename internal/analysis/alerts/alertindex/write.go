@@ -16,7 +16,7 @@ import (
 	"testudo/internal/platform/pace"
 )
 
-// This file completes the index of one file. It reads only the text that nobody has described.
+// This file completes the index of one file. It reads only the blocks that Notes or a Packing lack.
 
 var (
 	errUnreadable = errors.New("the file can't be read in blocks")
