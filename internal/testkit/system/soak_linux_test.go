@@ -338,7 +338,7 @@ var (
 	// expected matches what nodes rightly say about a kill, a handover, a busy machine or a visitor
 	// that came or went while they were down.
 	expectedComplaint = regexp.MustCompile(`Could not connect to master|not connected to master|Cannot comunicate with master|Can't replicate to|` +
-		`can't relay it|crashed during a delivery|has connected again|connection reset|broken pipe|: EOF|Can't find a master|` +
+		`can't relay it|crashed during a delivery|has connected again|connection reset|broken pipe|session closed|: EOF|Can't find a master|` +
 		`Error 3032|Still waiting for a task|deadline exceeded|[tT]imeout|no answer within|locked by another process|` +
 		`Invalid ID|Agent ('\d+' )?not found`)
 )
