@@ -38,7 +38,7 @@ func (w *worker) compressDay(ctx context.Context, d *day) error {
 	return nil
 }
 
-// signAndCompress finishes a day of one file, which it reads only once. The plain file stays until
+// signAndCompress signs and compresses a day's only file in one pass. The plain file stays until
 // the day is signed.
 func (w *worker) signAndCompress(ctx context.Context, d, previous *day) error {
 	digest := NewDigest()
@@ -60,7 +60,7 @@ type compressed struct {
 	blocks *alertindex.Packing
 }
 
-// compress writes NAME.gz beside a file. Its text also passes further stages.
+// compress writes NAME.gz beside a file, and runs the extra stages on each block.
 func (w *worker) compress(ctx context.Context, d *day, p part, stages ...stage) (compressed, error) {
 	name := d.name(d.date, p.number)
 	file, info, err := openfile.Regular(os.OpenFile, w.path(name))
@@ -72,7 +72,7 @@ func (w *worker) compress(ctx context.Context, d *day, p part, stages ...stage) 
 	return compressed{info, blocks}, err
 }
 
-// dropPlain deletes a file that is compressed, unless it has changed meanwhile.
+// dropPlain deletes the original of a compressed file, unless it has changed meanwhile.
 func (w *worker) dropPlain(d *day, p *part, c compressed) error {
 	name, before := d.name(d.date, p.number), c.plain
 	after, err := os.Stat(w.path(name))

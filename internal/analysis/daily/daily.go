@@ -80,7 +80,7 @@ const (
 // worker holds the state of one job.
 type worker struct {
 	Options
-	isOverLimit bool // of size
+	isOverLimit bool // the files exceed their size limit
 	lag         lag
 	retention   retention
 	turns       turns

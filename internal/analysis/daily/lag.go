@@ -20,7 +20,7 @@ var behindCondition = status.Declaration{
 
 const (
 	maxCompressionTime = 12 * time.Hour
-	// sampleTime is how long the compression runs before its speed counts.
+	// sampleTime is how long the compression runs before its total time is estimated.
 	sampleTime = 10 * time.Minute
 )
 
@@ -30,7 +30,7 @@ type lag struct {
 	done, left int64 // bytes
 }
 
-// measureLag begins to count the uncompressed files of past days.
+// measureLag resets w.lag to the size of past days' uncompressed files, and clears the warning.
 func (w *worker) measureLag(st stock) {
 	w.lag = lag{start: time.Now()}
 	for _, sh := range st {

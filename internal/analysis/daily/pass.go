@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/pace"
 )
 
-// This file reads a text once for all that is done with it, on several processors.
+// This file checksums and compresses a file in a single pass, on several processors.
 
 // block is a part of a text on its way through the stages.
 type block struct {
@@ -44,8 +44,8 @@ func (d Digest) stages() (stages []stage) {
 	return stages
 }
 
-// pack writes the compressed form of a text to the named file, on the disk of another file. The text
-// also passes further stages.
+// pack compresses text into the named file, and runs the extra stages on each block. It fails before
+// it uses the reserved space of the disk that holds the file "beside".
 func (w *worker) pack(ctx context.Context, p *pace.Pacer, name string, beside *os.File, text io.Reader, stages ...stage) (*alertindex.Packing, error) {
 	packing := new(alertindex.Packing)
 	content, out := io.Pipe()
@@ -72,7 +72,7 @@ func (w *worker) pack(ctx context.Context, p *pace.Pacer, name string, beside *o
 	return packing, w.write(name, sparing(beside, content))
 }
 
-// pacer returns nil while the files exceed their limit.
+// pacer returns w.Pacer, or nil for full speed while the files exceed their size limit.
 func (w *worker) pacer() *pace.Pacer {
 	if w.isOverLimit {
 		return nil

@@ -173,7 +173,7 @@ func (a *analyser) parse(stored spool.Event) bool {
 	return true
 }
 
-// result is an event with the answers of the rules.
+// result is an analysed event with its verdict and Sigma findings.
 type result struct {
 	event    *event.Event
 	message  string
@@ -209,7 +209,7 @@ func (a *analyser) analyseEvent(ctx context.Context, message string) {
 
 // write writes the alerts of the current event, triggers its responses, and counts it.
 func (a *analyser) write(ctx context.Context, r *result) {
-	a.writeJudged() // these events have come earlier
+	a.writeJudged() // earlier events must be written first
 	e, v := r.event, &r.verdict
 	responds := a.service.prepareResponse(a.ticket, e, v)
 	a.finish()

@@ -11,8 +11,8 @@ import (
 )
 
 // This file spreads a batch over a team, in three steps. All members prepare events. The batch's
-// worker then judges them in their order, which is the only step that depends on earlier events. At
-// last all members render them.
+// worker then judges them in their order, which is the only step that depends on earlier events.
+// Finally, all members render them.
 
 // job is an event on its way through these steps.
 type job struct {
@@ -41,8 +41,8 @@ func (s *Service) reuse(j *job) {
 	}
 }
 
-// prepareBatch returns a job for each event of w.batch, or nil for an event that the analyser must take
-// as it is. It returns no jobs unless a sender is busy and a worker idle. The caller holds w.busy.
+// prepareBatch returns a job for each event of w.batch, or nil for an event that the analyser must handle
+// unprepared. It returns no jobs unless a sender is busy and a worker idle. The caller holds w.busy.
 func (w *worker) prepareBatch() []*job {
 	if !w.batch.HasBusySender {
 		return nil
@@ -66,7 +66,7 @@ func (w *worker) prepareBatch() []*job {
 
 // prepare fills in the jobs of some events. It only reads joining, which belongs to their worker.
 func (w *worker) prepare(events []spool.Event, jobs []*job, joining *joining) {
-	// A slow search or a panic ends the preparation. The analyser meets it again, and deals with it.
+	// A slow search or a panic ends the preparation. The analyser redoes that event, and handles both cases.
 	defer func() { _ = recover() }()
 	if w.preparer == nil {
 		w.preparing.Pause = func(int) { panic(abandoned{}) }
@@ -87,7 +87,7 @@ func (w *worker) prepare(events []spool.Event, jobs []*job, joining *joining) {
 }
 
 // load fills a job from a message, and reports whether that is one whole event whose decoding has no
-// effects. It refuses a replay, because the spool must know which event a crash belongs to.
+// side effects. It refuses a replay, because the spool must know which event a crash belongs to.
 func (w *worker) load(j *job, stored spool.Event, joining *joining) bool {
 	s, e := w.service, &j.event
 	j.result = result{event: e, message: stored.Message}

@@ -11,7 +11,7 @@ import (
 // event counts as its size plus eventWork.
 const minShare, eventWork = 32 << 10, 1 << 10
 
-// team is a worker, followed by the idle workers that it has borrowed. It holds the lock busy of each.
+// team is a worker, followed by the idle workers that it has borrowed. It holds each member's busy lock.
 type team []*worker
 
 // recruit returns a team for an amount of work. The caller holds w.busy, and must call dismiss.

@@ -42,7 +42,7 @@ type State struct {
 type Table struct {
 	// JournalBytes, if above 0, shortens the journal of edits. Tests set it before they use the Table.
 	JournalBytes int
-	// Notifier, if set before Run, spares looks at the unchanged file.
+	// Notifier, if set before Run, avoids polling the unchanged file.
 	Notifier *filewatch.Notifier
 
 	access    sync.Mutex // held while the file is read or written; guards this group

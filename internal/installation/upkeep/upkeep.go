@@ -45,7 +45,7 @@ type Config struct {
 	StepAside bool // if a socket is taken over, return a *TakenError instead of reclaiming it
 	Log       *slog.Logger
 	Health    *status.Board
-	Notifier  *filewatch.Notifier // spares looks at unchanged files; may be nil
+	Notifier  *filewatch.Notifier // avoids polling unchanged files; may be nil
 }
 
 // Keeper restores a running node's directories, lock, pid files and sockets if another

@@ -46,7 +46,7 @@ var fillers = map[string]filler{
 	"again":     again,
 }
 
-// mark notes where a value begins or ends that the event has twice.
+// mark records the start or the end of a value that {{again}} will repeat.
 func mark(s *Source, dst []byte) []byte {
 	s.marks = append(s.marks, len(dst))
 	return dst

@@ -71,7 +71,7 @@ func eachCertificate(cfg *config.Config, add func(file, effect string, choose ch
 	}
 }
 
-// chooser returns the certificate of a file whose validity matters.
+// chooser picks, among a file's certificates, the one whose expiry matters.
 type chooser func([]*x509.Certificate) *x509.Certificate
 
 func leaf(chain []*x509.Certificate) *x509.Certificate { return chain[0] }

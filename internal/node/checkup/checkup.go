@@ -44,7 +44,7 @@ type Config struct {
 	Obstacles   func(*config.Config) []config.Problem // see preflight.Obstacles
 	Identity    *identity.Holder
 	Health      *status.Board
-	Notifier    *filewatch.Notifier // spares looks at unchanged files; may be nil
+	Notifier    *filewatch.Notifier // avoids polling unchanged files; may be nil
 }
 
 // Checker keeps the results of the checks on a node's board. It is safe for concurrent use.

@@ -20,7 +20,7 @@ var diskFilling = status.Declaration{Name: "disk-filling:", Subject: "DIRECTORY"
 const (
 	fewDays = 14
 
-	// routineRest is the pause between routine looks at the dated files, as a multiple of their duration.
+	// routineRest is the pause between routine scans of the dated files, as a multiple of a scan's duration.
 	routineRest = 20_000
 
 	// The space that other files take is sampled every hour, for a week.
@@ -61,7 +61,7 @@ type forecaster struct {
 // last look is older than maxAge.
 func (f *forecaster) disks(cfg *config.Config, maxAge time.Duration) []Disk {
 	now := time.Now()
-	// A routine look at years of files may wait up to ten times as long, to keep its share of the time.
+	// Scanning years of files is slow, so a routine scan may wait for up to 10*maxAge.
 	isDue := now.Sub(f.measured) >= max(maxAge, 20*f.cost, min(routineRest*f.cost, 10*maxAge))
 	if isDue {
 		f.growth = daily.MeasureGrowth(cfg, now)

@@ -30,7 +30,7 @@ func (d *onDisk) refresh(cfg *config.Config, force bool) {
 	d.undone = undoneConditions(cfg.Home)
 	d.unprotected = Unprotected(cfg.Home)
 	d.certificates = Certificates(cfg)
-	if len(d.undone) > 0 { // these warnings also end when the edit is in its place
+	if len(d.undone) > 0 { // these warnings also end when the edit is redone, in a file that may not be watched
 		d.watch.KeepPolling()
 	}
 }

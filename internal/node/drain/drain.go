@@ -85,7 +85,7 @@ type Keeper struct {
 	isOwed  bool      // the node has stopped taking agents, and hasn't got them back
 	opened  time.Time // with isOwed: when it began to take agents again
 	emptied time.Time // when the last agent had left the drained node; zero before
-	written time.Time // with emptied: when the alerts of their events are in the files
+	written time.Time // with emptied: when the agents' last alerts will be in the files
 }
 
 // New returns the Keeper of a node that doesn't serve its port yet. It resumes a drain.

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/filewatch"
 )
 
-// UseNotifier spares the Shelf its looks at unchanged directories and files. Call it before the first use.
+// UseNotifier lets the Shelf skip unchanged directories and files. Call it before the first use.
 func (s *Shelf) UseNotifier(n *filewatch.Notifier) { s.watch = n.Watch() }
 
 // relist updates s.ids, and forgets the files that have gone. The caller holds s.mu.

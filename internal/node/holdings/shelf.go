@@ -127,7 +127,7 @@ type Shelf struct {
 
 	mu      sync.Mutex
 	watch   *filewatch.Watch // of the directories and the older files
-	listed  time.Time        // when watch last asked for a look
+	listed  time.Time        // when relist last read the directories
 	ids     []dayfile.ID     // the keys of files, the oldest first
 	older   lastDigest
 	files   map[dayfile.ID]shelved

@@ -78,7 +78,8 @@ func NewWatch(plan Plan, provided []config.Service, log *slog.Logger, health *st
 	return &Watch{plan: plan, provided: provided, log: log, health: health, twice: map[string]bool{}}
 }
 
-// UseNotifier spares Run its looks while no daemon comes or matters. Call it before Run.
+// UseNotifier lets Run skip its checks while no daemon starts and no warning depends on one.
+// Call it before Run.
 func (w *Watch) UseNotifier(n *filewatch.Notifier) {
 	home := w.plan.cfg.Home
 	w.files = n.Watch(filepath.Join(home, layout.RunDir, "*.pid"), filepath.Join(home, filepath.Dir(layout.ControlScript), "*"))

@@ -34,14 +34,14 @@ type Writer struct {
 	err  error
 }
 
-// NewWriter begins a file. Its other methods report a failure.
+// NewWriter writes the gzip header. If that fails, Add and Close return the error.
 func NewWriter(out io.Writer) *Writer {
 	w := &Writer{out: out}
 	w.write([]byte(header))
 	return w
 }
 
-// Add writes a block, given in both forms, and returns its place.
+// Add writes packed, the compressed form of text, and returns its position in the file.
 func (w *Writer) Add(text, packed []byte) (Span, error) {
 	at := Span{w.size, len(packed)}
 	w.sum.add(text)
@@ -49,7 +49,7 @@ func (w *Writer) Add(text, packed []byte) (Span, error) {
 	return at, w.err
 }
 
-// Close ends the file.
+// Close writes the gzip trailer. It doesn't close the underlying writer.
 func (w *Writer) Close() error {
 	w.write(w.sum.ending())
 	return w.err

@@ -79,7 +79,7 @@ func (c Client) Get(ctx context.Context, address string, known Version, w io.Wri
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	result, err := c.get(ctx, address, known, w)
-	if err == nil { // a server may end its answer early, but in good order, when the client hangs up
+	if err == nil { // after a cancellation, a truncated response can end without an error
 		err = ctx.Err()
 	}
 	switch {

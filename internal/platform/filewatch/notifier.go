@@ -12,11 +12,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file uses inotify directly, because fsnotify can neither leave out the writes to a
-// directory's other files, nor tell that no event is still on its way.
+// This file uses inotify directly, because fsnotify can't ignore writes to a directory's other
+// files, and can't drain its queue synchronously. A "mark" is one inotify watch descriptor.
 
 const (
-	fileEvents = unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_MOVE_SELF | unix.IN_DELETE_SELF // losing a name changes an attribute
+	fileEvents = unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_MOVE_SELF | unix.IN_DELETE_SELF // an unlink causes IN_ATTRIB
 	dirEvents  = unix.IN_CREATE | unix.IN_DELETE | unix.IN_MOVE | unix.IN_ATTRIB | unix.IN_ONLYDIR
 
 	// A Notifier takes a quarter of the account's quota of watches, within these limits.
@@ -54,7 +54,7 @@ func markLimit() int {
 	return min(max(quota/4, minMarks), maxMarks)
 }
 
-// Close makes all Watches poll.
+// Close releases the inotify instance. All Watches fall back to polling.
 func (n *Notifier) Close() error {
 	defer n.reader.Wait()
 	n.giveUp()
@@ -96,7 +96,7 @@ func (n *Notifier) drainLocked() {
 	}
 }
 
-// handleLocked handles an event about an entry of a directory, or with "" about the inode itself.
+// handleLocked handles an event about a directory entry. If entry is "", it is about the inode itself.
 func (n *Notifier) handleLocked(mark int32, entry string) {
 	if mark < 0 { // the queue has overflowed
 		n.disarmAllLocked()
@@ -120,7 +120,7 @@ func (n *Notifier) disarmAllLocked() {
 	}
 }
 
-// mark makes w watch an entry of the directory at path, or with "" the file at path.
+// mark makes w watch an entry of the directory at path. If entry is "", w watches the file at path.
 func (n *Notifier) mark(w *Watch, path, entry string) error {
 	events := uint32(dirEvents)
 	if entry == "" {

@@ -110,8 +110,8 @@ func (k walker) step(dir, name string) (string, error) {
 	return k.steps[path], nil
 }
 
-// markEntry marks an entry of a directory, and returns its type. A file is marked itself. That
-// shows writes through its other names and mounts, and its busy neighbours cause no events.
+// markEntry marks an entry of a directory, and returns its type. For a file it marks the inode.
+// That catches writes through hard links and bind mounts, and ignores the directory's other files.
 func (k walker) markEntry(dir, name string) (kind fs.FileMode, err error) {
 	path := filepath.Join(dir, name)
 	switch kind = typeOf(path); kind {
@@ -128,7 +128,7 @@ func (k walker) markEntry(dir, name string) (kind fs.FileMode, err error) {
 	return kind, err
 }
 
-// These results of typeOf are no types of files.
+// typeOf returns these values if Lstat fails.
 const missing, unknown fs.FileMode = 1, 2
 
 func typeOf(path string) fs.FileMode {

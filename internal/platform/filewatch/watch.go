@@ -1,7 +1,7 @@
-// Package filewatch spares a task that polls files the looks that would find nothing
+// Package filewatch uses inotify to let a polling task skip unchanged files
 // (docs/internals/idle.md). The task still finds each change itself, at its usual tick.
 //
-// Whenever the kernel can't vouch for the files, the task polls: on a network file system, without
+// No poll is skipped if inotify could miss a change: on a network file system, without
 // permission, beyond the limits of inotify, and with a nil Notifier or Watch.
 package filewatch
 
@@ -18,7 +18,7 @@ const (
 	// pollTime is how long a task polls after a change. Busy files cause no events meanwhile.
 	pollTime = 5 * time.Second
 
-	// A look is due after scanInterval in any case, because a new mount causes no event. Each
+	// A poll is due after scanInterval in any case, because a new mount causes no event. Each
 	// marksPerScan watched inodes add another interval, so that the cost doesn't grow with them.
 	scanInterval = time.Minute
 	marksPerScan = 100
@@ -33,7 +33,7 @@ type Watch struct {
 
 	// Guarded by n.mu.
 	isArmed bool      // the kernel watches the files, and has reported no change
-	renewAt time.Time // when IsDue arms the Watch anew
+	renewAt time.Time // when IsDue renews the inotify watches
 	marks   []int32   // the kernel's watch descriptors
 }
 
@@ -48,7 +48,7 @@ func (n *Notifier) Watch(paths ...string) *Watch {
 	return &Watch{n: n, paths: paths, changed: make(chan struct{}, 1)}
 }
 
-// Set replaces the paths. If they differ, a look is due.
+// Set replaces the paths. If they differ, a poll is due.
 func (w *Watch) Set(paths ...string) {
 	if w == nil || slices.Equal(paths, w.paths) {
 		return
@@ -57,7 +57,7 @@ func (w *Watch) Set(paths ...string) {
 	w.disarm(0)
 }
 
-// IsDue reports whether the caller must look at the files now. It returns false only if the kernel
+// IsDue reports whether the caller must poll the files now. It returns false only if the kernel
 // has seen no change since the previous call.
 func (w *Watch) IsDue() bool {
 	if w == nil {
@@ -74,15 +74,14 @@ func (w *Watch) IsDue() bool {
 	return true
 }
 
-// KeepPolling makes the looks of the next seconds due. Call it after a look that leaves work which
-// no change of a file would announce, such as a retry.
+// KeepPolling makes IsDue return true for the next 5 s. Call it if the task must poll again even
+// without a file change, as for a retry.
 func (w *Watch) KeepPolling() { w.disarm(pollTime) }
 
 // Close releases the kernel's watches.
 func (w *Watch) Close() { w.disarm(0) }
 
-// quiet returns a channel that receives when a look has become due because of a change. It returns
-// nil if one is due already.
+// quiet returns a channel that receives when a file changes, or nil if a poll is already due.
 func (w *Watch) quiet() <-chan struct{} {
 	if w == nil {
 		return nil
@@ -109,7 +108,7 @@ func (w *Watch) WaitTick(ctx context.Context, interval, slower time.Duration) bo
 	return lifecycle.WaitTick(ctx, interval)
 }
 
-// Next waits for the next tick at which a look is due. It returns false if ctx ends first.
+// Next waits for the next tick at which a poll is due. It returns false if ctx ends first.
 func (w *Watch) Next(ctx context.Context, interval time.Duration) bool {
 	for w.WaitTick(ctx, interval, scanInterval/4) {
 		if w.IsDue() {
@@ -151,7 +150,7 @@ func (w *Watch) disarm(d time.Duration) {
 	w.disarmLocked(d)
 }
 
-// disarmLocked makes all looks due for the time d, and one after it.
+// disarmLocked removes the inotify watches. IsDue then returns true for the time d, and once after it.
 func (w *Watch) disarmLocked(d time.Duration) {
 	for _, mark := range w.marks {
 		w.n.unmarkLocked(w, mark)

@@ -27,7 +27,7 @@ func shell(t *testing.T, dir, script string) {
 	}
 }
 
-// settle skips the time of polling, and checks that w then asks for one last look.
+// settle skips pollTime, and checks that exactly one more poll is due.
 func settle(t *testing.T, w *Watch) {
 	t.Helper()
 	w.n.mu.Lock()

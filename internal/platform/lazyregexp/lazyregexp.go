@@ -16,7 +16,7 @@ type Regexp struct {
 	compiled *regexp.Regexp
 }
 
-// isTest makes any test of a package find its invalid patterns, also those that it doesn't use.
+// isTest makes New compile at once, so that tests also catch invalid patterns that they don't use.
 var isTest = len(os.Args) > 0 && strings.HasSuffix(os.Args[0], ".test")
 
 // New is like [regexp.MustCompile], but outside tests it leaves the work to the first use.

@@ -17,7 +17,7 @@ const (
 	spared = 5
 	// leastShare of the processors always goes to the paced work.
 	leastShare = 0.02
-	// Upkeep grows with the analysis, and would never catch up with these shares.
+	// Indexing and compression grow with the alerts, so they need larger shares; see Pacer.IsUpkeep.
 	sparedByUpkeep, leastUpkeepShare = 2, 0.125
 
 	// turn is how long a goroutine works between two pauses.

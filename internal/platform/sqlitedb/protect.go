@@ -37,7 +37,7 @@ type Protection struct {
 	Health *status.Board // gets a health condition while rebuilding fails; may be nil
 
 	Interval time.Duration       // between two checks of an idle database; 0 means 250 ms
-	Notifier *filewatch.Notifier // spares looks at unchanged files; may be nil
+	Notifier *filewatch.Notifier // avoids polling unchanged files; may be nil
 
 	// Refill is called during a rebuild if data may have been lost because a file was
 	// overwritten in place. It should write the lost data to the new database at path,

@@ -54,7 +54,7 @@ type Options struct {
 	Health   *status.Board    // may be nil
 	Metrics  *status.Registry // may be nil
 
-	Notifier *filewatch.Notifier // spares looks at unchanged files; may be nil
+	Notifier *filewatch.Notifier // avoids polling unchanged files; may be nil
 }
 
 // Spool stores events together with the positions in their logs; see spool.Spool.

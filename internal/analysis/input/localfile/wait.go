@@ -46,7 +46,7 @@ func (f *follower) waitForRound(ctx context.Context, files *filewatch.Watch) {
 	}
 }
 
-// needsPolling reports whether the file has left its location, or has text that waits for a timeout.
+// needsPolling reports whether the file was rotated, or has text that waits for a timeout.
 func (t *tail) needsPolling() bool {
 	return t.section != nil && (t.Rotated || t.group.lines > 0 || t.partial != "")
 }

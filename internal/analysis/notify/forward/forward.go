@@ -70,7 +70,7 @@ type Destination struct {
 
 	// Bulk, if set, takes the place of the filters, Send and the options below.
 	Bulk Bulk
-	// Mirror, if set, does so too.
+	// Mirror, if set, replaces the same fields as Bulk.
 	Mirror Mirror
 
 	// Unconfirmed, unless nil, reports whether the destination has to repeat deliveries that
@@ -164,7 +164,7 @@ type Options struct {
 	// then deletes no position, so that the destination finds its backlog once it is mended.
 	HasUnusable bool
 
-	Notifier *filewatch.Notifier // spares looks at unchanged files; may be nil
+	Notifier *filewatch.Notifier // avoids polling unchanged files; may be nil
 }
 
 // Numbered returns a copy of destinations with the unique names that a node gives them.

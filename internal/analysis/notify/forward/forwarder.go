@@ -150,7 +150,7 @@ func (f *Forwarder) runAlerts(ctx, sending context.Context) {
 // for retries and acknowledgements.
 func (f *Forwarder) waitForAlerts(ctx context.Context) {
 	f.current.WaitTick(ctx, pollInterval, time.Second)
-	_ = f.current.IsDue() // the caller looks in any case
+	_ = f.current.IsDue() // only renews the watch; the caller reads the file anyway
 }
 
 // deliverFrom delivers the alert "first", and the later ones that the destination's mode joins

@@ -15,7 +15,7 @@ const (
 	mirrorReplaceTime = 2 * time.Second
 )
 
-// Mirror is a destination that copies all day files, also those that are older than itself. It reads
+// Mirror is a destination that copies all day files, even from before it was configured. It reads
 // them itself, in any order, and keeps its own positions.
 type Mirror interface {
 	// Open is called before the analysis writes, then Run until the node stops, and then Close.
@@ -23,8 +23,8 @@ type Mirror interface {
 	Run(context.Context)
 	Close(context.Context, Ending) error
 
-	// Waiting and Hurry may be called during Run. Hurry asks for the records that are written before
-	// a time, and reports whether the destination has them.
+	// Waiting and Hurry may be called during Run. Hurry starts delivering the records written
+	// before until, and reports whether the destination has them all.
 	Waiting() Waiting
 	Hurry(until time.Time) (isDone bool)
 
@@ -129,8 +129,8 @@ func (f *Forwarder) warnOfRemoval() {
 	}
 }
 
-// Hurry asks the mirrors for the records that are written before a time. It returns words about one
-// that lacks some, or "".
+// Hurry makes the mirrors deliver the records written before until. It returns a description of one
+// mirror's remaining backlog, or "" if all are done.
 func (p *Pool) Hurry(until time.Time) (lacking string) {
 	all, _ := p.current()
 	for _, f := range all {

@@ -43,7 +43,7 @@ const maxCompared = 4
 // with classes, as time stamps do, because these get far in many logs before they fail.
 func (r *osRegex) requiredText() string {
 	first := &r.alternatives[0]
-	if first.prefix != "" || len(r.alternatives) == 1 && !first.start { // alternative.possible has a needle
+	if first.prefix != "" || len(r.alternatives) == 1 && !first.start { // alternative.possible already searches for a literal
 		return ""
 	}
 	common := first.texts()

@@ -69,7 +69,7 @@ func (r *osRegex) end(text string, alternatives []int32, meter *Meter) (end int,
 		if len(text) < len(a.prefix) || !a.possible(text) {
 			continue
 		}
-		if a.start && a.isFixed() { // possible has compared it
+		if a.start && a.isFixed() { // a.possible has matched the prefix
 			if a.end && len(text) > len(a.prefix) {
 				continue
 			}

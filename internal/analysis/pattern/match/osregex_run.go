@@ -157,7 +157,7 @@ func (a *alternative) skipSingles(p int, text string, s int) (step, position int
 // findPrefix returns the first position at or after s where the alternative's prefix
 // occurs, or -1.
 func (a *alternative) findPrefix(text string, s int) int {
-	if a.start && s == 0 { // possible has compared it
+	if a.start && s == 0 { // a.possible has matched the prefix
 		return 0
 	}
 	i := a.needle.Index(text[s:])

@@ -103,8 +103,8 @@ func (w *Worker) undoCounting() {
 	w.unlockGlobal()
 }
 
-// decide applies the scenarios to the result of a walk. It repeats both until no pause has come
-// after their first count.
+// decide applies the scenarios to the result of a walk. If the event pauses after it has read
+// a count, that count may be stale, so decide repeats the walk and the scenarios.
 func (w *Worker) decide(walked *rule.Rule) *rule.Rule {
 	p := &w.progress
 	for {

@@ -19,7 +19,7 @@ type Prepared struct {
 	matches       []sigma.Match
 }
 
-// Preparer returns a worker without a memory, which can only [Worker.Prepare]. It reports its
+// Preparer returns a stateless worker that supports only [Worker.Prepare]. It reports its
 // searches to meter.
 func (e *Engine) Preparer(meter *match.Meter) *Worker {
 	w := &Worker{engine: e, meter: meter}

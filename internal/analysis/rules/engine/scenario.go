@@ -107,7 +107,7 @@ func (w *Worker) beginLogin(fired *rule.Rule) bool {
 	l.Kind = noteKinds[fired.Login]
 	if l.Kind == scenario.Failure {
 		l.Products = w.product()
-		e.BuildText() // it will be remembered, and takes too long for the lock
+		e.BuildText() // failures are stored with their text; build it before taking the lock
 	}
 	l.Time = w.now
 	l.Delay = w.moment().Delay

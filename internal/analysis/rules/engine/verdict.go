@@ -51,8 +51,8 @@ func (w *Worker) conclude(r *rule.Rule, hits uint32) event.Verdict {
 	return v
 }
 
-// keep stores the current event for the scenarios, and if isCounted for the rules that count r. It
-// unlocks the shared memory as early as it can, because all workers need that for logins.
+// keep stores the current event for the scenarios and, if isCounted, for the rules that count r. It
+// unlocks the shared memory early, because every worker needs that lock for logins.
 func (w *Worker) keep(r *rule.Rule, isCounted bool) {
 	remembered := notRemembered
 	if isCounted {

@@ -45,7 +45,7 @@ func NewFileStamp(path string) FileStamp {
 	return FileStamp{path, info}
 }
 
-// Paths returns the files and directories that the stamp depends on, in the form of package filewatch.
+// Paths returns the files and directories that the stamp depends on, as patterns for package filewatch.
 func (s Stamp) Paths(home string) []string {
 	paths := make([]string, 0, len(s.files))
 	for _, dir := range slices.Concat(s.settings.decoders().directories(), s.settings.rules().directories()) {

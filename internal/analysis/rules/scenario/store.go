@@ -66,7 +66,7 @@ func (s *Store) Add(n *Note) {
 	}
 }
 
-// take returns a client, which may be new. It is then in s.clients, but neither in the ring nor counted.
+// take finds or creates a client, and removes it from the LRU ring and s.bytes. It stays in s.clients.
 func (s *Store) take(key uint64) *Client {
 	c := s.clients[key]
 	if c == nil {

@@ -106,7 +106,7 @@ func WithNodeLimit(n int) Option { return func(s *Store) { s.limit = n } }
 // file has vanished and can't be rebuilt.
 func WithHealth(b *status.Board) Option { return func(s *Store) { s.health = b } }
 
-// WithNotifier spares the Store its looks at the unchanged database file.
+// WithNotifier lets the Store skip polling its database file while that is unchanged.
 func WithNotifier(n *filewatch.Notifier) Option { return func(s *Store) { s.notifier = n } }
 
 // Open opens the database at path and starts the writer goroutine, which Close stops. A

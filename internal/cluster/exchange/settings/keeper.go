@@ -46,7 +46,7 @@ type Config struct {
 	Health *status.Board
 	Log    *slog.Logger
 
-	Notifier *filewatch.Notifier // spares looks at unchanged files; may be nil
+	Notifier *filewatch.Notifier // avoids polling unchanged files; may be nil
 }
 
 // Keeper reads, checks and replaces the settings files of one node. It outlives the node's roles.
@@ -67,7 +67,7 @@ type Keeper struct {
 	masterFaults int              // the master's number of faults; more mean that this node is the cause
 	undone       *time.Timer      // clears condUndone; nil before the first undone edit
 	files        *filewatch.Watch // see watch.look
-	alarms       int              // how often files has asked for a look
+	alarms       int              // how often files.IsDue has returned true
 
 	diskMu    sync.Mutex
 	disk      *config.Config // cached result of diskConfig
@@ -172,7 +172,7 @@ func (k *Keeper) CheckLoss() error {
 	return checkLoss(len(files), int(k.rulesetFiles.Load()), cfg.Integrity.ShrinkRatio)
 }
 
-// diskFiles decide whether a node follows.
+// diskFiles are the files that decide whether a node follows the master's settings.
 var diskFiles = []string{layout.Settings, layout.Overrides, layout.Identity, config.ConfPath}
 
 // diskConfig returns the last valid configuration on disk. It can differ from the running one,

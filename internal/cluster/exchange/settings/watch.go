@@ -84,7 +84,7 @@ func (w *watch) look(k *Keeper, scanInterval time.Duration) string {
 	return fmt.Sprint(k.stamp(files), err)
 }
 
-// isCurrent reports whether nothing has happened since the last scan.
+// isCurrent reports whether the last scan is still valid, because no file can have changed.
 func (w *watch) isCurrent(k *Keeper) bool {
 	return w.alarms == k.alarms && !w.scannedAt.IsZero() && slices.Equal(w.watched, w.credentials)
 }

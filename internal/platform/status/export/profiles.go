@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// SampleLocks starts or stops recording the waits for locks, which /debug/pprof/mutex shows. It
+// SampleLocks starts or stops sampling lock contention, which /debug/pprof/mutex shows. It
 // applies to the whole process.
 func SampleLocks(isOn bool) {
 	const oneIn = 10
