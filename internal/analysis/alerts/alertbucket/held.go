@@ -27,11 +27,11 @@ const Unlimited = maxOffset
 
 // HeldFile is one file of a node.
 type HeldFile struct {
-	Day    int    `json:"day"`
-	Token  uint64 `json:"token"`
-	Size   int64  `json:"size"`
-	Runs   []Run  `json:"runs,omitempty"`
-	Unsent int64  `json:"unsent,omitempty"` // the time of its first record, while its first upload is unfinished
+	Day    int     `json:"day"`
+	Token  uint64  `json:"token"`
+	Size   int64   `json:"size"`
+	Runs   []Run   `json:"runs,omitempty"`
+	Unsent *Unsent `json:"unsent_records,omitempty"` // nil if all are uploaded
 }
 
 // Run records the size of a file when a process began to upload it. Whatever earlier runs have

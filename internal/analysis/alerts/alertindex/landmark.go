@@ -1,6 +1,7 @@
 package alertindex
 
 import (
+	"bufio"
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
@@ -42,8 +43,13 @@ func landmarkOf(line []byte, end int64) (Landmark, bool) {
 	if !isWhole || !rec.Read(new(alertquery.Walker), text, nil) {
 		return Landmark{}, false
 	}
-	hash := sha256.Sum256(text)
-	return Landmark{End: end, Time: rec.Time, Sum: binary.BigEndian.Uint64(hash[:])}, true
+	return Landmark{End: end, Time: rec.Time, Sum: SumOf(line)}, true
+}
+
+// SumOf returns the Landmark.Sum of a line.
+func SumOf(line []byte) uint64 {
+	hash := sha256.Sum256(bytes.TrimSuffix(line, []byte("\n")))
+	return binary.BigEndian.Uint64(hash[:])
 }
 
 // Ends reports whether l is the last record of a text.
@@ -86,6 +92,18 @@ func (f *File) First() (Landmark, error) {
 		return Landmark{}, err
 	}
 	return firstIn(r.text)
+}
+
+// RecordAt returns the record that begins at an offset of an uncompressed file, or ErrNoRecord.
+func (f *File) RecordAt(start int64) (Landmark, error) {
+	line, err := bufio.NewReader(io.NewSectionReader(f.data, start, maxLine)).ReadBytes('\n')
+	if err != nil && !errors.Is(err, io.EOF) {
+		return Landmark{}, err
+	}
+	if found, ok := landmarkOf(line, start+int64(len(line))); ok {
+		return found, nil
+	}
+	return Landmark{}, ErrNoRecord
 }
 
 // beginning returns the first bytes of the text. It ignores errors, which reading the block reports.

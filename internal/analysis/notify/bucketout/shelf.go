@@ -20,7 +20,6 @@ type shelved struct {
 	isCompressed bool
 	isLinked     bool
 	isSizeKnown  bool
-	unsent       int64 // see alertbucket.HeldFile
 }
 
 // read returns alertindex.ErrNoRecord for an empty file.
@@ -49,10 +48,6 @@ func (s Shelf) read(id dayfile.ID) (*shelved, error) {
 		found.isSizeKnown = !slices.ContainsFunc(found.Spans, (*span).isOpenEnded)
 	default:
 		found.Size, found.isSizeKnown = max(size, found.Planned+1), false
-	}
-	if found.Planned == 0 || slices.ContainsFunc(found.Spans, func(s *span) bool { return s.From == 0 }) {
-		first, _ := f.First() // zero after an error
-		found.unsent = first.Time
 	}
 	return found, nil
 }
@@ -105,11 +100,57 @@ func (s Shelf) isCut(id dayfile.ID, f *shelved) bool {
 	return found != last && !source.Compressed
 }
 
+// maxLastRecords bounds the files for which Held looks up the last unsent record, which can cost a block each.
+const maxLastRecords = 32
+
+// unsent describes the records of a file that wait for their upload. It returns nil if it can't read them.
+func (s Shelf) unsent(id dayfile.ID, f *shelved, wantsLast bool) *alertbucket.Unsent {
+	source, err := s.dir.Open(id)
+	if err != nil {
+		return nil
+	}
+	defer source.Close()
+	from, to := f.unsentRange()
+	var u alertbucket.Unsent
+	if from == 0 || source.Compressed { // a compressed file is cheap to read only from its start
+		u.First, err = source.First()
+	} else {
+		u.First, err = source.RecordAt(from)
+	}
+	if err != nil {
+		return nil
+	}
+	u.First.Sum = alertbucket.Token(s.folder.Node, u.First.Sum)
+	if !wantsLast {
+		return &u
+	}
+	if u.Last, err = source.LastBefore(to); err == nil {
+		u.Last.Sum = alertbucket.Token(s.folder.Node, u.Last.Sum)
+	}
+	return &u
+}
+
+// unsentRange returns the offsets of the oldest records that wait. The range ends where the next run has
+// begun, so it doesn't mix restored records with new ones.
+func (s *state) unsentRange() (from, to int64) {
+	from = s.Planned
+	for _, span := range s.Spans {
+		from = min(from, span.From)
+	}
+	for _, run := range s.Runs {
+		if run.Size > from {
+			return from, run.Size
+		}
+	}
+	return from, alertbucket.Unlimited
+}
+
 // Held describes the listed files. After an error the result is usable, but not exact.
 func (s Shelf) Held(listing *alertindex.Listing) (held alertbucket.Held, failure error) {
 	held.Disk = DiskOf(s.dir.Home)
 	tokens := map[uint64]bool{}
 	links := []alertbucket.Link{s.linkBefore(afterAll, 0)}
+	waitingFiles := 0
 	for i, id := range listing.Files {
 		f, err := s.read(id)
 		isNewest := i == len(listing.Files)-1
@@ -122,12 +163,17 @@ func (s Shelf) Held(listing *alertindex.Listing) (held alertbucket.Held, failure
 		if s.isCut(id, f) {
 			failure = errCut
 		}
+		var unsent *alertbucket.Unsent
+		if f.waiting() > 0 {
+			waitingFiles++
+			unsent = s.unsent(id, f, waitingFiles <= maxLastRecords)
+		}
 		if !f.isSizeKnown || f.isLinked || isNewest && !f.isCompressed {
 			f.Size = alertbucket.Unlimited
 		}
 		token := alertbucket.Token(s.folder.Node, f.Key)
 		tokens[token] = true
-		held.Files = append(held.Files, alertbucket.HeldFile{Day: id.Day, Token: token, Size: f.Size, Runs: f.Runs, Unsent: f.unsent})
+		held.Files = append(held.Files, alertbucket.HeldFile{Day: id.Day, Token: token, Size: f.Size, Runs: f.Runs, Unsent: unsent})
 		if f.Previous != nil {
 			links = append(links, *f.Previous)
 		}

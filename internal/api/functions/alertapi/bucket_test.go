@@ -304,6 +304,7 @@ func TestBucket_FindsEachAlertOnce(t *testing.T) {
 		*bucketWorld
 		n *testNode
 	}
+	split := fileID{Day: daysAgo(0).Day, Number: 1}
 	backUp := func(s story) (restore func()) {
 		backup := s.t.TempDir()
 		check.Must(s.t, os.CopyFS(backup, os.DirFS(s.n.cfg.Home)))
@@ -359,10 +360,44 @@ func TestBucket_FindsEachAlertOnce(t *testing.T) {
 		}},
 		"a merged day": {zcat: "a b b c c d", play: func(s story) {
 			s.upload(s.n, 0, "b", "c")
-			s.n.write(fileID{Day: daysAgo(0).Day, Number: 1}, cut(s))
+			s.n.write(split, cut(s))
 			s.start(s.n)
-			s.want("a b b c c", "may count twice")
+			s.want("a b c")
+		}},
+		"a merged day from two uploads, compressed": {zcat: "a b b c c d", play: func(s story) {
+			s.upload(s.n, 0, "b")
+			s.start(s.n)
+			s.upload(s.n, 0, "c")
+			s.n.write(split, cut(s))
+			s.n.compress(split)
+			s.start(s.n)
+		}},
+		"a merged day of which the bucket has more": {zcat: "a b b c d", play: func(s story) {
+			s.upload(s.n, 0, "b", "c")
+			s.n.write(split, strings.SplitAfter(cut(s), "\n")[0])
+			s.start(s.n)
+		}},
+		"a merged day that the node continues": {zcat: "a b b c d", play: func(s story) {
+			s.upload(s.n, 0, "b")
+			s.n.write(split, cut(s))
+			s.start(s.n)
+			s.n.raise(split, testAlert{name: "c"})
+		}},
+		"a merged day of which the bucket has less": {zcat: "a b b c d", play: func(s story) {
+			s.upload(s.n, 0, "b")
+			s.n.raise(daysAgo(0), testAlert{name: "c"})
+			s.n.write(split, cut(s))
+			s.start(s.n)
+			s.want("a b b c", "may count twice")
 			s.upload(s.n, 0)
+		}},
+		"a completed file": {zcat: "a b b c c d", play: func(s story) {
+			s.upload(s.n, 0, "b", "c")
+			rest := cut(s)
+			s.start(s.n)
+			s.n.write(daysAgo(0), rest)
+			s.want("a b c")
+			s.start(s.n)
 		}},
 		"a renumbered file": {play: func(s story) {
 			s.upload(s.n, 0, "b", "c")

@@ -59,6 +59,7 @@ type bucketIndex struct {
 	*alertbucket.Index
 	folder *bucketFolder
 	held   heldPart
+	copies []heldRange    // further records that its node has; see findCopies
 	others []*bucketIndex // all of its date
 	lacks  [][]bool       // by test and block; nil for a test that doesn't use the filter
 }
@@ -116,7 +117,7 @@ func (s *scanner) adopt(b *bucketBlock, columns []byte) (err error) {
 // objects only after a restore or the like, so their lines are rarely compared.
 func (s *scanner) dropDoubles(ctx context.Context) error {
 	own := s.fetched.index
-	s.rows = slices.DeleteFunc(s.rows, func(row int) bool { return own.held.has(s.extent.Start+int64(s.block.Offset(row)), s.block.Time(row)) })
+	s.rows = slices.DeleteFunc(s.rows, func(row int) bool { return own.isHeld(s.extent.Start+int64(s.block.Offset(row)), s.block.Time(row)) })
 	rivals := 0
 	for _, other := range own.others {
 		if len(s.rows) == 0 || other == own || !s.fetched.mayShare(other, period{other.Oldest, other.Newest}, other.From, other.To) {
@@ -125,14 +126,15 @@ func (s *scanner) dropDoubles(ctx context.Context) error {
 		suppliesAll := other.Compare(own.Object) < 0
 		for i := range other.Blocks {
 			b := &other.Blocks[i]
-			if !suppliesAll && b.Start >= other.held.end || !s.fetched.mayShare(other, period{b.Oldest, b.Newest}, b.Start, b.End()) {
+			mayCount := suppliesAll || b.Start < other.held.end || len(other.copies) > 0
+			if !mayCount || !s.fetched.mayShare(other, period{b.Oldest, b.Newest}, b.Start, b.End()) {
 				continue
 			}
 			rivals++
 			if rivals > maxRivals {
 				return fmt.Errorf("more than %d blocks overlap one of %s", maxRivals, own.Name())
 			}
-			if err := s.dropLinesOf(ctx, b, func(offset, ms int64) bool { return suppliesAll || other.held.has(offset, ms) }); err != nil {
+			if err := s.dropLinesOf(ctx, b, func(offset, ms int64) bool { return suppliesAll || other.isHeld(offset, ms) }); err != nil {
 				return err
 			}
 		}

@@ -62,6 +62,7 @@ func (s *bucketScan) openDay(ctx context.Context, d *bucketDay) {
 	for _, x := range indexes {
 		d.indexes = append(d.indexes, &bucketIndex{Index: x, folder: d.folder, held: s.holders.partOf(x.Batch)})
 	}
+	s.findCopies(ctx, d, indexes)
 }
 
 func periodOfDays(first, last int) period {
@@ -80,25 +81,12 @@ func (s *bucketScan) closeDay(d *bucketDay) {
 			p := period{b.Oldest, b.Newest}
 			if p.First <= p.Last && p.overlaps(s.asked) && !x.held.has(b.End()-1, b.Oldest) {
 				f.supplied[x.Run] = p.join(cmp.Or(f.supplied[x.Run], p))
-				s.checkUnsent(f, p)
 			}
 		}
 		x.others = nil
 	}
 	f.links = slices.Compact(f.links)
 	d.objects, d.indexes = nil, nil
-}
-
-// checkUnsent reports a file that a restore may have split off from records that the bucket supplies.
-// dropDoubles can compare their lines only once it is uploaded.
-func (s *bucketScan) checkUnsent(f *bucketFolder, supplied period) {
-	held := s.request.Bucket.Held[f.Node]
-	beginsWithin := func(file alertbucket.HeldFile) bool {
-		return file.Unsent != 0 && supplied.overlaps(period{file.Unsent, file.Unsent})
-	}
-	if held != nil && slices.ContainsFunc(held.Files, beginsWithin) {
-		f.problems.report("Some of its %s may count twice until it has uploaded a restored file; search again.", f.Kind())
-	}
 }
 
 func (p period) join(other period) period {
