@@ -66,6 +66,6 @@ func TestMaster_AcceptsTheCrashOfAnEarlierCluster(t *testing.T) {
 			_, err := w.Handle(w.Context(), Request{Accept: "earlier"})
 			check.Must(w, err)
 		}
-		w.want("earlier left 1-3 accepted")
+		w.want("earlier left 1-5 accepted")
 	})
 }

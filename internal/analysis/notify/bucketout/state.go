@@ -194,7 +194,7 @@ func (s Shelf) linkBefore(id dayfile.ID, key uint64) (link alertbucket.Link) {
 // disk is the content of layout.BucketDisk, which no backup has.
 type disk struct {
 	Version int    `json:"version"`
-	ID      uint64 `json:"id"`
+	ID      uint64 `json:"id"` // the time of its creation, in nanoseconds
 }
 
 var diskFile = statefile.File[disk]{Name: layout.BucketDisk, Mode: 0o640, Version: 1}
@@ -212,4 +212,12 @@ func diskID(home confine.Dir) (uint64, error) {
 func DiskOf(home string) uint64 {
 	d, _ := diskFile.LoadFrom(home) // zero after an error
 	return d.ID
+}
+
+// FirstUse returns when a home first had a bucket, or the present time if it has never had one.
+func FirstUse(home string) time.Time {
+	if id := DiskOf(home); id != 0 {
+		return time.Unix(0, int64(id))
+	}
+	return time.Now()
 }

@@ -212,7 +212,7 @@ func (b *openBucket) outline(ctx context.Context, o *folderOutline) error {
 		o.Newest[unknownDisk] = endOfDays(days)
 	}
 	for _, e := range endings[max(len(endings)-2, 0):] {
-		o.Newest[e.Disk] = cmp.Or(e.Stopped, latestOf(e, days))
+		o.Newest[e.Disk] = cmp.Or(e.Stopped, b.latestOf(e, days))
 	}
 	return nil
 }
@@ -221,9 +221,9 @@ func (b *openBucket) outline(ctx context.Context, o *folderOutline) error {
 func endOfDays(days []int) int64 { return midnightOf(days[len(days)-1]).Add(2 * day).UnixMilli() }
 
 // latestOf returns the time up to which a disk without a clean stop can matter to a search.
-func latestOf(e alertbucket.Ending, days []int) int64 {
+func (b *openBucket) latestOf(e alertbucket.Ending, days []int) int64 {
 	if e.IsLast() {
-		return endOfDays(days)
+		return max(endOfDays(days), bucketout.FirstUse(b.settings.Dir).UnixMilli())
 	}
 	return e.Until
 }

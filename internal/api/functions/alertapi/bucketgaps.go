@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/platform/objectstore"
 )
 
@@ -297,24 +298,32 @@ func (s *bucketScan) checkAbsent(ctx context.Context, f *bucketFolder, e alertbu
 
 // checkCutOff handles a disk that is gone without a clean stop, unless the master knows of that loss.
 func (s *bucketScan) checkCutOff(ctx context.Context, f *bucketFolder, e alertbucket.Ending) error {
-	if len(f.days) == 0 || s.asked.First > latestOf(e, f.days) {
+	if len(f.days) == 0 || s.asked.First > s.bucket.latestOf(e, f.days) {
 		return nil
 	}
 	reach, err := s.bucket.Reach(ctx, f.Folder, f.days, e.Until)
-	tail := s.bucket.tailOf(e, reach)
+	tail := s.bucket.tailOf(e, reach, f.days)
 	isKnown := isLost(s.request.Bucket.Known, f.Node, time.UnixMilli(reach.Settled), time.UnixMilli(e.Until))
 	if reach.Newest > 0 && tail.overlaps(s.asked) && !isKnown && s.holders.partOf(reach.Batch).end < reach.End {
-		f.problems.report("Its uploads end at %s without a clean stop, so its last %s may be missing.%s", minute(time.UnixMilli(reach.Settled)), f.Kind(), howToAccept)
+		f.problems.report("Its uploads end at %s without a clean stop, so its %s %s may be missing.%s",
+			minute(time.UnixMilli(reach.Settled)), f.Kind(), tail.loss().Period(), howToAccept)
 	}
 	return err
 }
 
-// tailOf returns the period that a disk without a clean stop may have failed to upload.
-func (b *openBucket) tailOf(e alertbucket.Ending, reach alertbucket.Reach) period {
-	if e.IsLast() {
-		return period{reach.Settled + 1, reach.Newest + 2*b.settings.Interval.Milliseconds()}
+// tailOf returns the period that a disk without a clean stop may have failed to upload. The store may have
+// been unreachable long before the crash, so the period lasts until a successor has begun: the node's next
+// disk, or else this node. If this node is older, nothing dates the crash, and the period ends with the next day.
+func (b *openBucket) tailOf(e alertbucket.Ending, reach alertbucket.Reach, days []int) period {
+	tail := period{reach.Settled + 1, e.Until}
+	if !e.IsLast() {
+		return tail
 	}
-	return period{reach.Settled + 1, e.Until}
+	tail.Last = bucketout.FirstUse(b.settings.Dir).UnixMilli()
+	if tail.Last <= reach.Newest {
+		tail.Last = max(min(time.Now().UnixMilli(), endOfDays(days)), reach.Newest+1)
+	}
+	return tail
 }
 
 // CutOffs returns what a node's disks may have failed to upload because they had no clean stop, unless
@@ -341,7 +350,7 @@ func (b *Bucket) CutOffs(ctx context.Context, node string, isMember bool, known 
 			return nil, err
 		}
 		if reach.Newest > 0 && !isLost(known, node, time.UnixMilli(reach.Settled), time.UnixMilli(e.Until)) {
-			tails = append(tails, open.tailOf(e, reach).loss())
+			tails = append(tails, open.tailOf(e, reach, days).loss())
 		}
 	}
 	return tails, nil

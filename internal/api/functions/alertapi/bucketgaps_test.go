@@ -57,6 +57,15 @@ func TestBucket_ACutOffLastsUntilTheNextDisk(t *testing.T) {
 	wantGaps(t, w.ask(admin, q))
 }
 
+func TestBucket_ACutOffLastsUntilTheNextCluster(t *testing.T) {
+	w := withBucket(t, newWorld(t, "master", "earlier"))
+	w.upload(w.nodes[1], 8, "a")
+	w.nodes = w.nodes[:1]
+	w.survey()
+	wantGaps(t, w.ask(admin, Query{Since: "3d", Until: "2d", Count: true}), "earlier: Its uploads end at")
+	wantGaps(t, w.ask(admin, Query{Since: "1h", Now: time.Now().Add(2 * time.Hour), Count: true}))
+}
+
 func TestBucket_AllBeginsAfterAnExpiringDay(t *testing.T) {
 	w := withBucket(t, newWorld(t, "master", "worker"))
 	n := w.nodes[1]
