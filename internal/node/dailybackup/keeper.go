@@ -90,6 +90,12 @@ func (k *Keeper) state() (config.DailyBackup, record) {
 	return k.settings, k.record
 }
 
+// lastIn returns this node's last backup in the settings' store, or the zero value.
+func (k *Keeper) lastIn(settings config.DailyBackup) Saved {
+	_, r := k.state()
+	return r.in(settings)
+}
+
 // RunMaster makes the backups until ctx ends.
 func (k *Keeper) RunMaster(ctx context.Context, health *status.Board) error {
 	k.update(func() { k.isMaster = true })
@@ -97,8 +103,7 @@ func (k *Keeper) RunMaster(ctx context.Context, health *status.Board) error {
 	k.repeat(ctx, health, clockTime, func(settings config.DailyBackup, _ int) error {
 		err := k.backUpIfDue(ctx, settings)
 		if ctx.Err() == nil {
-			_, last := k.state()
-			health.Replace(conditions(last.in(settings), err))
+			health.Replace(conditions(k.lastIn(settings), err))
 		}
 		return err
 	})
@@ -109,7 +114,7 @@ func (k *Keeper) RunMaster(ctx context.Context, health *status.Board) error {
 func (k *Keeper) RunStandby(ctx context.Context, health *status.Board, isEligible func() bool) error {
 	k.repeat(ctx, health, probeTime, func(settings config.DailyBackup, failures int) (err error) {
 		if isEligible() {
-			err = k.target.probe(ctx, settings.Store)
+			err = k.target.probe(ctx, settings.Store, k.lastIn(settings))
 		}
 		cause := objectstore.CauseOf(err)
 		mayPass := failures < 5 && (cause == objectstore.Unreachable || cause == objectstore.Throttled)
@@ -150,7 +155,7 @@ func (k *Keeper) repeat(ctx context.Context, health *status.Board, interval time
 
 func (k *Keeper) backUpIfDue(ctx context.Context, settings config.DailyBackup) error {
 	if _, last := k.state(); !last.isDue(settings, time.Now()) {
-		return k.target.probeIfUnproven(ctx, settings.Store)
+		return k.target.probeIfUnproven(ctx, settings.Store, k.lastIn(settings))
 	}
 	limited, cancel := context.WithTimeout(ctx, TimeLimit)
 	defer cancel()
@@ -174,6 +179,9 @@ func (k *Keeper) remember(r record) {
 	k.update(func() { k.record = r })
 	k.trouble.Recovered(k.log, "The daily backup works again.")
 	k.log.Info(fmt.Sprintf("Wrote and verified the daily backup %s (%s).", r.Last.URL, screen.Size(r.Last.Bytes)))
+	if r.Last.IsLocal {
+		k.log.Warn(localWarning)
+	}
 	if err := r.save(k.home); err != nil {
 		k.log.Warn("Can't record the daily backup, so a restart will repeat it.", "error", err)
 	}
@@ -181,9 +189,15 @@ func (k *Keeper) remember(r record) {
 
 // attempt probes the store before the backup copies anything.
 func (k *Keeper) attempt(ctx context.Context, settings config.DailyBackup) (Saved, error) {
-	if err := k.target.probe(ctx, settings.Store); err != nil {
+	if err := k.target.probe(ctx, settings.Store, k.lastIn(settings)); err != nil {
 		return Saved{}, err
 	}
 	defer k.target.store.Close()
-	return k.save(ctx, Job{Settings: settings, Store: k.target.store, Pacer: k.pacer})
+	saved, err := k.save(ctx, Job{Settings: settings, Store: k.target.store, Pacer: k.pacer})
+	if err != nil {
+		return Saved{}, err
+	}
+	_ = objectstore.KeepNonEmpty(ctx, k.target.store) // if its absence ever matters, the probe's remedy names the file
+	saved.IsLocal = objectstore.IsOnDiskOf(ctx, k.target.store, k.home.Name())
+	return saved, nil
 }

@@ -159,6 +159,23 @@ func TestKeeper_ProbesAfterARestore(t *testing.T) {
 	})
 }
 
+func TestKeeper_StartsWithoutItsShare(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMaster(t)
+		m.want(time.Minute, 1, "")
+		if text := m.Status().Explain().Text; !strings.Contains(text, localWarning) {
+			t.Errorf("the status is %q", text)
+		}
+		m.stop()
+		share := strings.TrimPrefix(m.wanted.Store.URL, "file://")
+		check.Must(t, os.Rename(share, share+".away"), os.Mkdir(share, 0o750))
+		m.start()
+		m.want(7*time.Hour, 0, "is empty")
+		check.Must(t, os.Remove(share), os.Rename(share+".away", share))
+		m.want(probeTime, 1, "")
+	})
+}
+
 func TestRecord_DistrustsTheFuture(t *testing.T) {
 	settings, now := config.DailyBackup{Time: "03:30"}, time.Now()
 	if r := (record{Store: storeOf(settings), Last: Saved{Made: now.AddDate(1, 0, 0)}}); !r.isDue(settings, now) {

@@ -17,6 +17,7 @@ type Saved struct {
 	Bytes      int64     `json:"bytes"`
 	Unreadable []string  `json:"unreadable,omitempty"` // the first files of the home that it lacks
 	Links      []string  `json:"links,omitempty"`      // the first linked directories that it lacks
+	IsLocal    bool      `json:"local,omitempty"`      // it is on the same file system as the home
 }
 
 // record keeps a restart from making another backup. It isn't replicated: a new master makes one at

@@ -29,6 +29,8 @@ var condUnprepared = status.Declaration{
 	CoveredBy: []string{"backup-failing"},
 }
 
+const localWarning = "The backup is on the node's own disk, and would be lost with it; mount a share at backup.url."
+
 const timeForm = "2006-01-02 15:04 MST"
 
 // conditions returns a master's problems. err is that of the latest round.
@@ -85,6 +87,9 @@ func (s *Status) Explain() why.Finding {
 	text := "This master hasn't made a daily backup yet; its time is " + s.Time + "."
 	if s.Last.URL != "" {
 		text = fmt.Sprintf("The last daily backup is from %s, and has %s.", s.Last.Made.Local().Format(timeForm), screen.Size(s.Last.Bytes))
+	}
+	if s.Last.IsLocal {
+		text += " " + localWarning
 	}
 	return why.Finding{Severity: why.Note, Text: text}
 }

@@ -15,8 +15,8 @@ type target struct {
 	works  bool // at the last probe
 }
 
-// probe opens the store if necessary, and checks it.
-func (t *target) probe(ctx context.Context, c objectstore.Config) error {
+// probe opens the store if necessary, and checks it. last is this node's last backup there, or zero.
+func (t *target) probe(ctx context.Context, c objectstore.Config, last Saved) error {
 	if t.config != c {
 		store, err := objectstore.Open(c)
 		if err != nil {
@@ -25,6 +25,9 @@ func (t *target) probe(ctx context.Context, c objectstore.Config) error {
 		*t = target{config: c, store: store}
 	}
 	defer t.store.Close()
+	if last.URL != "" {
+		objectstore.ExpectFiles(t.store)
+	}
 	err := objectstore.Probe(ctx, t.store, "testudo-probe")
 	t.works = err == nil
 	if err != nil {
@@ -34,9 +37,9 @@ func (t *target) probe(ctx context.Context, c objectstore.Config) error {
 }
 
 // probeIfUnproven probes unless the last probe has succeeded with these settings.
-func (t *target) probeIfUnproven(ctx context.Context, c objectstore.Config) error {
+func (t *target) probeIfUnproven(ctx context.Context, c objectstore.Config, last Saved) error {
 	if t.config == c && t.works {
 		return nil
 	}
-	return t.probe(ctx, c)
+	return t.probe(ctx, c, last)
 }

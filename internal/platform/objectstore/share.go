@@ -28,6 +28,8 @@ type share struct {
 	stallTime time.Duration
 	fstab     string
 	link      func(from, to string) error
+
+	expectsFiles atomic.Bool // see ExpectFiles
 }
 
 func newShare(root string) *share {
@@ -142,6 +144,10 @@ func (s *share) checkMounted() error {
 		if len(point) > len(mount) && strings.HasPrefix(dir+"/", point+"/") {
 			return failure(Unmounted, "the share at %s isn't mounted", point)
 		}
+	}
+	if s.expectsFiles.Load() && isEmptyDir(dir) {
+		err := fmt.Errorf("the directory %s is empty, although this node has stored files there", s.root)
+		return &Error{Unmounted, err, "Mount the share. If you have emptied it on purpose, create the file " + path.Join(s.root, keepFile) + "."}
 	}
 	s.mount.Store(&mount)
 	return nil

@@ -43,6 +43,15 @@ func SettingsOf(cfg *config.Config) Settings {
 // IsOn reports whether there is a bucket.
 func (s Settings) IsOn() bool { return s.Store.URL != "" }
 
+// OpenStore opens the bucket. If the node has uploaded to it before, an empty directory counts as unmounted.
+func (s Settings) OpenStore() (objectstore.Store, error) {
+	store, err := objectstore.Open(s.Store)
+	if err == nil && ShelfOf(s, false).hasUploaded() {
+		objectstore.ExpectFiles(store)
+	}
+	return store, err
+}
+
 // Options configures an Uploader.
 type Options struct {
 	Settings
@@ -81,6 +90,9 @@ func (u *Uploader) Try(ctx context.Context) (answer string, err error) {
 	if listErr == nil && readErr == nil {
 		answer = "stored " + name + "; the keys can search too"
 	}
+	if objectstore.IsOnDiskOf(ctx, u.store, u.o.Dir) {
+		answer += "; the directory is on the node's own disk, not on a share"
+	}
 	return answer, nil
 }
 
@@ -90,7 +102,7 @@ func (u *Uploader) testName() string {
 
 func (u *Uploader) openStore() (err error) {
 	if u.store == nil {
-		u.store, err = objectstore.Open(u.o.Store)
+		u.store, err = u.o.OpenStore()
 	}
 	return err
 }

@@ -242,3 +242,24 @@ func TestUploader_RenewsItsMarkUnderANewName(t *testing.T) {
 		t.Errorf("%q give %v, %v", marks, lives, err)
 	}
 }
+
+func TestUploader_StartsWithoutItsShare(t *testing.T) {
+	s := newSite(t)
+	want := s.write(today, 1, 0)
+	s.flush()
+	check.Must(t, os.Rename(s.share, s.share+".away"), os.Mkdir(s.share, 0o750))
+	s.Uploader = New(s.o, false)
+	s.Open(forward.Reporter{})
+	want = append(want, s.write(today, 1, 0)...)
+	if err := s.Flush(t.Context()); objectstore.CauseOf(err) != objectstore.Unmounted || !s.Needs(today) {
+		t.Errorf("got %v", err)
+	}
+	check.Must(t, os.Remove(s.share), os.Rename(s.share+".away", s.share))
+	s.flush()
+	if got := s.stored(today); !bytes.Equal(got, want) {
+		t.Errorf("the share has %q", got)
+	}
+	if answer, err := s.Try(t.Context()); !strings.Contains(answer, "own disk") {
+		t.Errorf("the test says %q, %v", answer, err)
+	}
+}

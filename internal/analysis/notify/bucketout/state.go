@@ -128,6 +128,15 @@ func (s Shelf) load(id dayfile.ID, key uint64) (state, error) {
 	return state{Version: stateVersion, File: id, Key: key}, nil
 }
 
+// hasUploaded reports whether the node has added an object. It plans a file only after its first mark.
+func (s Shelf) hasUploaded() bool {
+	entries, _ := os.ReadDir(filepath.Join(s.dir.Home, s.states)) // without it, nothing is uploaded
+	return slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
+		saved, err := statefile.File[state]{Name: s.states + "/" + entry.Name(), Version: stateVersion}.LoadFrom(s.dir.Home)
+		return err == nil && saved.Previous != nil
+	})
+}
+
 // keyOf returns the key of a file, or alertindex.ErrNoRecord if it is empty.
 func (s Shelf) keyOf(f *alertindex.File) (uint64, error) {
 	first, err := f.First()

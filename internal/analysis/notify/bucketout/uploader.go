@@ -182,11 +182,14 @@ func (u *Uploader) announce(ctx context.Context) error {
 		return err
 	}
 	u.life.Renewal++
-	err := u.add(ctx, u.folder.Mark(u.life), alertbucket.Empty())
-	if err == nil {
-		u.announced = time.Now()
+	if err := u.add(ctx, u.folder.Mark(u.life), alertbucket.Empty()); err != nil {
+		return err
 	}
-	return err
+	u.announced = time.Now()
+	if objectstore.IsOnDiskOf(ctx, u.store, u.o.Dir) {
+		u.report.Warn("The bucket's directory is on the node's own disk, and would be lost with it. If it should be a share, stop the node, move the directory's files to the share and mount it.")
+	}
+	return nil
 }
 
 // newestSpan returns the last span of the newest file that has one, or nil.

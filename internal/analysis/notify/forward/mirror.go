@@ -94,6 +94,13 @@ func (r Reporter) Lost(file string, err error) {
 	}
 }
 
+// Warn logs a warning about the destination.
+func (r Reporter) Warn(text string) {
+	if r.f != nil {
+		r.f.log.Warn(text)
+	}
+}
+
 // CloseMirrors lets the mirrors deliver the last records, for a bounded time. Run must have returned.
 func (p *Pool) CloseMirrors(how Ending) {
 	all, _ := p.current()

@@ -64,7 +64,7 @@ func (b *Bucket) Use(set bucketout.Settings) error {
 	}
 	var next *openBucket
 	if set.IsOn() {
-		store, err := objectstore.Open(set.Store)
+		store, err := set.OpenStore()
 		if err != nil {
 			return err
 		}
