@@ -26,6 +26,9 @@ const (
 	pieceTail, summaryTail = 8 << 10, 32 << 10
 
 	maxAskedWords = 16 // of one condition
+
+	// Up to fewStripes are read with one request, because the probes of one word need most of them.
+	fewStripes = 8
 )
 
 // ErrDamaged means that an object doesn't have the format of its name.
@@ -188,6 +191,7 @@ func (x *Index) readChecked(ctx context.Context, p part) ([]byte, error) {
 // Lacking reports for each block whether its filter lacks one of the words, which come from alertquery.
 func (x *Index) Lacking(ctx context.Context, words []uint64) ([]bool, error) {
 	lacks := make([]bool, len(x.Blocks))
+	readStripe := x.stripeReader(ctx)
 	for _, word := range slices.Backward(words[:min(len(words), maxAskedWords)]) { // a pair follows its words, and is rarer
 		if !slices.Contains(lacks, false) {
 			break
@@ -197,7 +201,7 @@ func (x *Index) Lacking(ctx context.Context, words []uint64) ([]bool, error) {
 		for _, position := range alertindex.Probes(word) {
 			probes.Go(func() error {
 				stripe, _ := bits.Mul64(position, uint64(len(x.stripes)))
-				data, err := x.readChecked(ctx, x.stripes[stripe])
+				data, err := readStripe(x.stripes[stripe])
 				if err != nil {
 					return err
 				}
@@ -211,6 +215,26 @@ func (x *Index) Lacking(ctx context.Context, words []uint64) ([]bool, error) {
 		}
 	}
 	return lacks, nil
+}
+
+// stripeReader returns a function that reads a stripe, and is safe for concurrent use.
+func (x *Index) stripeReader(ctx context.Context) func(part) ([]byte, error) {
+	if len(x.stripes) > fewStripes {
+		return func(p part) ([]byte, error) { return x.readChecked(ctx, p) }
+	}
+	from, to := x.stripes[0].at, x.stripes[len(x.stripes)-1].end()
+	readAll := sync.OnceValues(func() ([]byte, error) { return x.read(ctx, from, to) })
+	return func(p part) ([]byte, error) {
+		all, err := readAll()
+		if err != nil {
+			return nil, err
+		}
+		data := all[p.at-from : p.end()-from]
+		if checkedOf(data) != p.checked {
+			return nil, x.failure(ErrDamaged)
+		}
+		return data, nil
+	}
 }
 
 // probe marks the blocks whose filters lack the bit at a position. data is its stripe.

@@ -2,13 +2,16 @@ package bucketout
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"math"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"testudo/internal/analysis/alerts/alertbucket"
@@ -262,4 +265,40 @@ func TestUploader_StartsWithoutItsShare(t *testing.T) {
 	if answer, err := s.Try(t.Context()); !strings.Contains(answer, "own disk") {
 		t.Errorf("the test says %q, %v", answer, err)
 	}
+}
+
+// slowStore counts its reads. Reading an object's end takes a second of virtual time.
+type slowStore struct {
+	objectstore.Store
+	reads atomic.Int64
+}
+
+func (s *slowStore) Read(ctx context.Context, name string, r objectstore.Range) (*objectstore.Reader, error) {
+	s.reads.Add(1)
+	if r.Offset < 0 {
+		time.Sleep(time.Second)
+	}
+	return s.Store.Read(ctx, name, r)
+}
+
+func TestBucket_ReadsAnUnfinishedBatchInFewRoundTrips(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const pieces = 8
+		s := newSite(t)
+		for range pieces {
+			s.write(today, 4000, 0)
+			s.flush()
+		}
+		store := &slowStore{Store: s.store}
+		s.bucket = alertbucket.New(store)
+		began := time.Now()
+		indexes := s.indexes(today)
+		if len(indexes) != pieces || time.Since(began) != time.Second {
+			t.Fatalf("%d indexes took %s", len(indexes), time.Since(began))
+		}
+		lacks, err := indexes[0].Lacking(t.Context(), alertquery.AppendWords(nil, []byte("word7")))
+		if err != nil || lacks[0] || store.reads.Load() != pieces+1 {
+			t.Errorf("got %v, %v after %d reads", lacks, err, store.reads.Load())
+		}
+	})
 }
