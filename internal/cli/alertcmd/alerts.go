@@ -8,6 +8,7 @@ import (
 	"testudo/internal/analysis/daily"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/delivery"
+	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/screen"
 )
 
@@ -50,6 +51,10 @@ func (c *alertsVerifyCmd) Run(e *command.Env) error {
 	}
 	for i := range report.Chains {
 		report.OK = report.OK && len(report.Chains[i].Problems) == 0
+	}
+	cfg, _ := localnode.LoadWithAnalysis(dir) // a mistake in the settings doesn't matter to the checksums
+	if cfg.Bucket.IsUsed() {
+		e.Note("Only this node's files were verified, not the bucket.")
 	}
 	if c.JSON {
 		err = command.WriteJSON(e.Out, report)

@@ -57,6 +57,9 @@ func (c *alertsResendCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
+	for _, note := range report.Notes {
+		e.Note("%s", note)
+	}
 	return e.Report(c.JSON, report, resendText(report, o.Noun()), report.OK)
 }
 

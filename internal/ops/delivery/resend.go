@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/analysis/notify/indexer"
 	"testudo/internal/installation/layout"
@@ -42,6 +43,7 @@ type ResendReport struct {
 	Failed      uint64            `json:"failed"`
 	Unreadable  uint64            `json:"unreadable"`
 	Fallbacks   map[string]uint64 `json:"fallbacks,omitempty"`
+	Notes       []string          `json:"notes,omitempty"` // on records of the period that the node's files lack
 }
 
 // IsIndexer reports whether the records went to the indexer.
@@ -83,8 +85,20 @@ func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, er
 	}
 	return &ResendReport{
 		OK: got.Failed+got.Unreadable == 0, Destination: d.Name, Added: got.Delivered - got.Known, Known: got.Known,
-		Failed: got.Failed, Unreadable: got.Unreadable, Fallbacks: got.Fallbacks,
+		Failed: got.Failed, Unreadable: got.Unreadable, Fallbacks: got.Fallbacks, Notes: s.notesOn(o),
 	}, nil
+}
+
+// notesOn returns sentences about the records of a period that Resend can't read.
+func (s *Sender) notesOn(o ResendOptions) (notes []string) {
+	pruned := alertindex.Dir{Home: s.cfg.Home, Archives: o.Archives}.Pruned()
+	if o.Since.Before(pruned.Until) {
+		notes = append(notes, fmt.Sprintf("This node has deleted %s from before %s, so those weren't sent.", o.Noun(), pruned.Until.UTC().Format(time.RFC3339)))
+	}
+	if s.cfg.Bucket.IsUsed() {
+		notes = append(notes, "Only this node's files were read, not the bucket.")
+	}
+	return notes
 }
 
 // findDestination returns the one destination that o names.

@@ -108,3 +108,14 @@ func TestBucket_SharesAPeriodWithTheIndexer(t *testing.T) {
 	w.upload(n, 0)
 	wantGaps(t, w.ask(admin, q), "still uploading")
 }
+
+func TestBucket_FollowingThePastSaysThatItIsLeftOut(t *testing.T) {
+	w := withBucket(t, newWorld(t, "master"))
+	w.upload(w.nodes[0], 0, "a")
+	for since, notes := range map[string]int{"": 0, "10d": 1} {
+		feed, err := w.Follow(t.Context(), admin, Query{Since: since}, "")
+		if err != nil || len(feed.Notes) != notes {
+			t.Errorf("since %q: got %+v, %v", since, feed, err)
+		}
+	}
+}

@@ -123,7 +123,7 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 	}
 	gaps, notes := describeLosses(lossesIn(known.Losses, q.Text, places.Start, time.Time{}))
 	feed.Gaps, feed.Notes = append(feed.Gaps, gaps...), notes
-	if known.Bucket != nil && (len(gaps) > 0 || cursor == "" && (q.Since != "" || len(feed.Gaps) > 0)) {
+	if known.Bucket != nil && (len(gaps) > 0 || cursor == "" && (!atEnd || len(feed.Gaps) > 0)) {
 		feed.Notes = append(feed.Notes, "Following reads only the nodes’ files. A search also reads the bucket.")
 	}
 	if !places.HasFormers && slices.ContainsFunc(replies, func(r followReply) bool { return r.HasFormers }) {
