@@ -38,7 +38,7 @@ const (
 
 var order = binary.LittleEndian
 
-// checked describes a part of the index.
+// checked holds the size and the CRC-32 of a part of the index.
 type checked struct{ Size, Sum uint32 }
 
 func checkedOf(data []byte) checked { return checked{uint32(len(data)), crc32.ChecksumIEEE(data)} }

@@ -39,8 +39,8 @@ func (f Folder) Mark(l Life) string {
 func (f Folder) parseMark(name string) (l Life, ok bool) {
 	var left int64
 	base := strings.TrimPrefix(name, f.marksPath())
-	_, _ = fmt.Sscanf(base, stoppedForm, &left, &l.Disk, &l.Stopped, &l.Last.Day, &l.Last.Number, &l.Last.Token, &l.Last.Size) // a start ends early
-	_, _ = fmt.Sscanf(base, startedForm, &left, &l.Disk, &l.Renewal)                                                           // and here a stop does
+	_, _ = fmt.Sscanf(base, stoppedForm, &left, &l.Disk, &l.Stopped, &l.Last.Day, &l.Last.Number, &l.Last.Token, &l.Last.Size) // a start's name fits only the first two fields
+	_, _ = fmt.Sscanf(base, startedForm, &left, &l.Disk, &l.Renewal)                                                           // likewise for a stop's name
 	l.Started = maxTime - left
 	return l, 0 <= left && left <= maxTime && 0 <= l.Stopped && l.Stopped <= maxTime && f.Mark(l) == name
 }

@@ -88,7 +88,8 @@ func (b Batch) parseObject(name string) (o Object, ok bool) {
 	return o, b.Start <= o.From && o.From < o.To && o.To < maxOffset && o.Name() == name
 }
 
-// Token proves that a node knows the key of a file. Other nodes may see it, but can't use it.
+// Token returns a hash of a node's name and a file's key. Nodes name their files by it, so one node can't
+// claim another's file and thereby hide its objects from a search.
 func Token(node string, key uint64) uint64 {
 	hash := sha256.Sum256(fmt.Appendf(nil, "%x %s", key, node))
 	return binary.BigEndian.Uint64(hash[:])

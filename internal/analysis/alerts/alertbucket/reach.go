@@ -95,13 +95,13 @@ type Lost struct {
 	From, Until int64
 	Started     int64 // the node's last known start
 
-	// The file, if anybody has seen it.
+	// The file, if the master has seen it.
 	Day  int
 	Key  uint64
 	Last alertindex.Landmark
 }
 
-// lastSeen returns the time before which a stop can't have been the node's last.
+// lastSeen returns the latest time at which the node is known to have run.
 func (l Lost) lastSeen() int64 { return cmp.Or(max(l.Started, l.Last.Time), l.From) }
 
 // Saved returns the time up to which the bucket has the lost records. It is l.Until if the bucket has all.

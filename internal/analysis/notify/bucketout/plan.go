@@ -39,7 +39,7 @@ type file struct {
 	stored       int64 // its size on disk at the last look
 	changed      time.Time
 	isCompressed bool
-	isPlanned    bool      // as it was at the last look
+	isPlanned    bool      // at the last look, all its text was uploaded or in a span
 	waitingSince time.Time // of the text that isn't planned
 
 	run    int64 // of this process; 0 until it is needed

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/analysis/notify/forward"
 )
 
-// shelved is a day file with its saved state, and with its present size in that.
+// shelved is a day file with its saved state. state.Size is updated to the file's present size.
 type shelved struct {
 	state
 	changed      time.Time

@@ -42,7 +42,7 @@ type state struct {
 	Spans     []*span               `json:"spans,omitempty"`
 }
 
-// span is a range of a file that waits for its upload. It has all that decides its objects.
+// span is a range of a file that waits for its upload. Its fields determine the names and bytes of its objects.
 type span struct {
 	From    int64 `json:"from"`
 	To      int64 `json:"to"`    // alertbucket.Unlimited for the end of a compressed file
@@ -85,7 +85,8 @@ func (s *state) waiting() int64 {
 	return size
 }
 
-// hasPlanned reports whether the plans cover a compressed file with a result of TextSize.
+// hasPlanned reports whether the plans cover a whole compressed file. size is its TextSize, which gzip
+// stores in 32 bits.
 func (s *state) hasPlanned(f *alertindex.File, size int64) bool {
 	return s.Packed == f.Stored || s.Packed == 0 && s.Planned > 0 && uint32(s.Planned) == uint32(size)
 }

@@ -112,7 +112,7 @@ func (b *Bucket) Watch(ctx context.Context, mayLead func() bool, health *status.
 		if err == nil {
 			health.Clear(bucketUnreadable)
 		} else if ctx.Err() == nil {
-			health.Raise(bucketUnreadable, "This node can't search the bucket, as a master must: "+err.Error()+".",
+			health.Raise(bucketUnreadable, "This node can't search the bucket, which a master needs to do: "+err.Error()+".",
 				objectstore.Remedy(err)+" A master's keys need the rights to list and to read all objects; see docs/bucket.md.")
 		}
 	}
@@ -125,7 +125,7 @@ type overview struct {
 	Failure string          `json:"failure,omitempty"` // set only if the bucket has never been read
 }
 
-// folderOutline has times in milliseconds.
+// folderOutline is the period that one folder covers, in milliseconds.
 type folderOutline struct {
 	Node     string           `json:"node"`
 	Archives bool             `json:"archives,omitempty"`

@@ -44,7 +44,7 @@ func (p heldPart) has(offset, ms int64) bool {
 	return offset < p.end && (p.since == 0 || ms >= p.since)
 }
 
-// partOf asks all nodes, because a file may have moved to another one.
+// partOf returns the part of a batch that a node has searched. It tries all nodes, because a file may have moved to another one.
 func (all holders) partOf(b alertbucket.Batch) (p heldPart) {
 	for _, h := range all {
 		if f := h.files[alertbucket.Token(h.node, b.Key)]; f != nil && f.Limit(b.Run) > p.end {
@@ -60,7 +60,7 @@ type bucketIndex struct {
 	folder *bucketFolder
 	held   heldPart
 	copies []heldRange    // further records that its node has; see findCopies
-	others []*bucketIndex // all of its date
+	others []*bucketIndex // the indexes of all nodes for the same date
 	lacks  [][]bool       // by test and block; nil for a test that doesn't use the filter
 }
 

@@ -207,7 +207,7 @@ func (s *bucketScan) checkLink(f *bucketFolder, link alertbucket.Link, present [
 		if last != nil && !last.isHeld && !s.isAccepted(f, hole) { // nothing says where that file has ended
 			hole.First = min(hole.First, last.settled+1)
 		}
-	case s.filter.since.IsZero() && len(present) > 0 && present[0] > date: // as with a node's files, all means all that are kept
+	case s.filter.since.IsZero() && len(present) > 0 && present[0] > date: // an unlimited period begins with the oldest day that is left
 		return
 	default:
 		hole.First = 0
@@ -296,7 +296,7 @@ func (s *bucketScan) checkAbsent(ctx context.Context, f *bucketFolder, e alertbu
 	return err
 }
 
-// checkCutOff handles a disk that is gone without a clean stop, unless the master knows of that loss.
+// checkCutOff reports the gap of a disk that is gone without a clean stop, unless the master knows of that loss.
 func (s *bucketScan) checkCutOff(ctx context.Context, f *bucketFolder, e alertbucket.Ending) error {
 	if len(f.days) == 0 || s.asked.First > s.bucket.latestOf(e, f.days) {
 		return nil

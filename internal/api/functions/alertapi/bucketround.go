@@ -87,7 +87,7 @@ type bucketReply struct {
 
 // coverage says what the bucket has supplied for one node, and what it lacks.
 type coverage struct {
-	Supplied []period `json:"supplied,omitempty"` // whatever the query is
+	Supplied []period `json:"supplied,omitempty"` // the periods that the bucket has answered for, with or without matches
 	Problems []string `json:"problems,omitempty"`
 	Unsaved  []Loss   `json:"unsaved,omitempty"`
 	Holes    []period `json:"holes,omitempty"`
@@ -99,7 +99,7 @@ type coverage struct {
 	Tail     string `json:"tail,omitempty"`     // a sentence, if the period reaches beyond its last upload
 }
 
-// period has its first and its last millisecond.
+// period is a range of Unix milliseconds that includes both ends.
 type period struct {
 	First int64 `json:"first"`
 	Last  int64 `json:"last"`
@@ -112,7 +112,7 @@ type bucketPart struct {
 	needing []string       // the nodes whose alerts it may have to supply
 }
 
-// needingBucket returns the nodes of which the answers may lack something.
+// needingBucket returns the nodes whose answers may be incomplete without the bucket.
 func (r *round) needingBucket() (nodes []string) {
 	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
 	known := cmp.Or(r.bucket.Overview, new(overview))
@@ -186,7 +186,7 @@ func (r *round) newBucketRequest() *bucketRequest {
 			q.Held[name] = nil
 		case p.err == nil:
 			q.Held[name] = p.Held
-		case p.node.Connected || r.bucket.Saved == nil: // no mark of a stop can be its last
+		case p.node.Connected || r.bucket.Saved == nil: // it may have started again after any recorded stop
 			q.Absent[name] = math.MaxInt64
 		default:
 			q.Absent[name] = r.bucket.Saved.Started[name]

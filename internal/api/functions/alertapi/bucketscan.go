@@ -187,8 +187,8 @@ func (s *bucketScan) scanListed(ctx context.Context, left []*bucketDay) {
 	}
 }
 
-// firstDays returns as many days as reach a weight. It keeps the folders of a date together, because a
-// renamed node has uploaded its files twice.
+// firstDays returns the first days whose weights add up to weight. It keeps the folders of a date together,
+// because a renamed node has uploaded its files twice.
 func firstDays(days []*bucketDay, weight int, weigh func(*bucketDay) int) []*bucketDay {
 	n := 0
 	for ; n < len(days) && (weight > 0 || days[n].date == days[n-1].date); n++ {
