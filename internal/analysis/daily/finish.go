@@ -99,7 +99,10 @@ func (w *worker) finishSeries(ctx context.Context, days []*day) error {
 		err := w.resolveConflicts(ctx, d)
 		isUsual := w.Settings.Sign && compress && !d.signed && len(d.parts) == 1 && d.hasPlain()
 		if err == nil && isUsual {
-			_ = w.signAndCompress(ctx, d, previous) // the next steps do what is left, and report why they can't
+			// After any other failure, the next steps do what is left, and report why they can't.
+			if failure := w.signAndCompress(ctx, d, previous); errors.Is(failure, errChanged) {
+				err = fmt.Errorf("compress %s: %w", d.name(d.date, 0), failure)
+			}
 		}
 		// Don't sign a day that was already compressed without a checksum: a late checksum
 		// would hide any change made in the meantime.

@@ -110,7 +110,7 @@ type Event struct {
 // waiting, only the events of each sender are in order.
 type Batch struct {
 	Events []Event
-	// HasBusySender is set if one of their senders has as many events again waiting.
+	// HasBusySender is set if one of their senders has at least another batch waiting.
 	HasBusySender bool
 
 	taken []taken

@@ -16,7 +16,7 @@ const (
 	// longCopy is the size from which copying records takes longer than locking Spool.mu again.
 	longCopy = 512
 	// A head has one writer at a time, so that a crash leaves no hole in it. A lane gets up to
-	// headsPerLane while its writers meet.
+	// headsPerLane if it has concurrent writers.
 	headsPerLane = 4
 )
 

@@ -77,7 +77,7 @@ type Options struct {
 
 	// Health receives conditions such as a full disk. It may be nil.
 	Health *status.Board
-	// Notifier spares looks at the unchanged file. It may be nil.
+	// Notifier avoids polling the unchanged file. It may be nil.
 	Notifier *filewatch.Notifier
 }
 

@@ -213,8 +213,8 @@ func (k *Keeper) askAgents(ctx context.Context) {
 	}
 }
 
-// dueRecoveries returns the recoveries that need a look. One with an unused part lasts for
-// unusedTime, so the looks become rarer once its agent has stopped replying.
+// dueRecoveries returns the recoveries to attend to now. One can last for unusedTime, so it is
+// due only every restPause once its agent has stopped replying.
 func (k *Keeper) dueRecoveries() (due []*recovery) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

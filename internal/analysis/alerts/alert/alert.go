@@ -89,7 +89,7 @@ func (r *Renderer) ForgetRules() { r.rules.Clear() }
 // moment is one second, formatted in each of the ways that the output files need.
 type moment struct {
 	unix  int64
-	shown int64  // the Unix time that json and zone stand for; zone lacks the seconds of an odd offset
+	shown int64  // the Unix time that a reader parses; it differs if the UTC offset has seconds
 	epoch string // start of an alert id, such as "1797629619."
 	json  string // start of a JSON timestamp, such as "2026-12-18T21:33:39."
 	zone  string // UTC offset, such as "+0000"

@@ -21,14 +21,14 @@ type Draft struct {
 	seen       *seenHashes
 }
 
-// seenHashes holds what a Draft has the words of. Most parts and texts of records repeat.
+// seenHashes remembers the parts, texts and words that were already added. Most of them repeat.
 type seenHashes struct {
 	parts, texts, words recent
 }
 
 // recent remembers the last hash of each slot. A forgotten hash only costs time.
 type recent struct {
-	salt  uint64 // another one empties the slots
+	salt  uint64 // changing it invalidates all slots
 	slots [1 << recentBits]uint64
 }
 
@@ -127,8 +127,8 @@ func (d *Draft) addPart(json []byte) {
 	}
 }
 
-// addLine adds the words of a text without escapes. The message of a Windows event repeats the lines
-// of its fields with another beginning, so the first word of a long line is taken apart.
+// addLine adds the words of a text without escapes. The message of a Windows event repeats the values
+// of its fields after a label, so the first word of a long line is looked up separately.
 func (d *Draft) addLine(line []byte) {
 	const long = 32
 	if len(line) > long {

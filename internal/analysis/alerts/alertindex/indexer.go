@@ -73,6 +73,10 @@ func (x *Indexer) lock() (unlock func()) {
 
 func (x *Indexer) state(d Dir, id dayfile.ID) *fileState {
 	defer x.lock()()
+	return x.stateLocked(d, id)
+}
+
+func (x *Indexer) stateLocked(d Dir, id dayfile.ID) *fileState {
 	key := fileKey{d, id}
 	if x.files[key] == nil {
 		x.files[key] = &fileState{fileKey: key}
@@ -96,8 +100,8 @@ func (x *Indexer) NoteOpened(series dayfile.Series, id dayfile.ID) *Notes {
 	if !ok {
 		return nil
 	}
-	s := x.state(d, id)
 	defer x.lock()()
+	s := x.stateLocked(d, id)
 	s.notes = &Notes{wake: x.noted}
 	x.inUse[s.fileKey] = s
 	return s.notes
@@ -109,8 +113,8 @@ func (x *Indexer) NoteCompressed(series dayfile.Series, id dayfile.ID, p *Packin
 	if !ok {
 		return
 	}
-	s := x.state(d, id)
 	defer x.lock()()
+	s := x.stateLocked(d, id)
 	s.packing = p
 	p.file, _ = os.Stat(d.path(d.Name(id) + ".gz")) // without it, p isn't used
 }
@@ -193,7 +197,7 @@ func (s *fileState) isDue(now stamp) bool {
 	const retryInterval = time.Minute
 	switch {
 	case s.err == nil, s.seen.inode != now.inode:
-		return s.seen != now || time.Since(s.lookedAt) >= 24*time.Hour // a disk damages an index unseen
+		return s.seen != now || time.Since(s.lookedAt) >= 24*time.Hour // a daily check finds silent corruption
 	case errors.Is(s.err, errUnreadable) && !errors.Is(s.err, errUnopened) && s.seen == now: // it may be damaged near its end
 		return time.Since(s.lookedAt) >= 60*retryInterval
 	}

@@ -131,8 +131,8 @@ func (n *Notes) block(start int64) []*piece {
 	return nil
 }
 
-// assemble makes the record of a file's block from its pieces, and leaves its body in r. It reports
-// whether the file has the block's last line. It hasn't if another program has written to it.
+// assemble makes the record of a file's block from its pieces, and leaves its body in r. It returns
+// false if the block's last line differs in the file, as after another program has written to it.
 //
 // The filter also gets the words of the first piece's earlier rows.
 func (r *Reader) assemble(f *File, start int64, pieces []*piece) (e Extent, ok bool) {
@@ -166,7 +166,7 @@ func (r *Reader) assemble(f *File, start int64, pieces []*piece) (e Extent, ok b
 	return e, true
 }
 
-// shiftSum returns what a text adds to the CRC-32C of a longer text, in which size bytes follow it:
+// shiftSum advances a CRC-32C by size bytes, so that checksums can be combined:
 // sum(a+b) is shiftSum(sum(a), len(b)) ^ sum(b).
 func shiftSum(sum uint32, size int) uint32 {
 	const oneByte = 1 << (31 - 8) // x⁸; the highest bit stands for x⁰
