@@ -44,7 +44,7 @@ type related struct {
 }
 
 var errNoAlert = &problem{http.StatusNotFound, "There is no such alert.",
-	"Its file may have been deleted, or you may lack the permission agent:read for its agent."}
+	"Its file may have been deleted or replaced, or you may lack the permission agent:read for its agent."}
 
 func (h *Handler) alert(r *request) (content, error) {
 	f, err := validAlerts(r)

@@ -60,7 +60,7 @@ func (f *alertFilter) Open(a *alertapi.Row) string { return f.at(alertsPath + "/
 
 // alertPlace returns the two segments of a path that identify an alert.
 func alertPlace(a *alertapi.Row) string {
-	return url.PathEscape(a.Node) + "/" + url.PathEscape(a.Position.String())
+	return url.PathEscape(a.Node) + "/" + url.PathEscape(a.Reference().String())
 }
 
 // More returns the URL of the view with as many rows as possible, or "" if it has them already.

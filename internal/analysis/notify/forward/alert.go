@@ -123,13 +123,14 @@ func (a *Alert) locate(r *reader) {
 }
 
 // Place returns the alert's position as the URLs of the operators' page have it, such as
-// "20260514-0-4711". It returns "" if the alert doesn't come from a file.
+// "20260514-0-4711-c5e03a9". It returns "" if the alert doesn't come from a file.
 func (a *Alert) Place() string {
 	if a.File == "" {
 		return ""
 	}
 	id := dayfile.IDOf(a.File)
-	return fmt.Sprintf("%d-%d-%d", id.Day, id.Number, a.Offset)
+	check := dayfile.Check(a.Time, a.RuleID, leadingNumber([]byte(a.agentID)))
+	return fmt.Sprintf("%d-%d-%d-c%s", id.Day, id.Number, a.Offset, check)
 }
 
 const (

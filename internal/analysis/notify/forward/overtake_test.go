@@ -104,7 +104,8 @@ func TestAlert_Place(t *testing.T) {
 	inVirtualTime(t, func(s *testHome) {
 		var places []string
 		s.start(Destination{Send: func(_ context.Context, alerts []*Alert) error {
-			places = append(places, alerts[0].Place())
+			place, _, _ := strings.Cut(alerts[0].Place(), "-c")
+			places = append(places, place)
 			return nil
 		}})
 		s.alert("a", "b")

@@ -12,7 +12,10 @@ import (
 	"testudo/internal/installation/config"
 )
 
-const link = "https://page/page/alerts/n%201/20261218-0-77"
+const (
+	place = "https://page/page/alerts/n%201/20261218-0-77"
+	link  = place + "-c8b8b08"
+)
 
 func decode(t *testing.T, text string) (value any) {
 	t.Helper()

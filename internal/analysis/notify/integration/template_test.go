@@ -14,7 +14,7 @@ func TestTemplate_EscapesForTheContentType(t *testing.T) {
 	alert := recordWith("a\"<&\n=ä")
 	for _, test := range [][3]string{
 		{"application/json", `{"a": "\"{{full_log}}\\", "b": {{ .location }}}`, `{"a": "\"a\"<&\n=ä\\", "b": "a\"<&\n=ä"}`},
-		{"application/json", `[{{rule.level}},{{rule.groups}},"{{rule.groups}}",{{data.x}},"{{data.x}}",{{link}}]`, `[13,["a","b"],"a, b",null,"","` + link + `"]`},
+		{"application/json", `[{{rule.level}},{{rule.groups}},"{{rule.groups}}",{{data.x}},"{{data.x}}",{{link}}]`, `[13,["a","b"],"a, b",null,"","` + place + `-cc39dee"]`},
 		{"application/x-ndjson", "{}\n{\"alert\":{{alert}}}\n", "{}\n{\"alert\":" + alert + "}\n"},
 		{"application/x-www-form-urlencoded", "k={{api_key}}&t={{full_log}}\n", "k=the-key+1&t=a%22%3C%26%0A%3D%C3%A4"},
 		{"application/soap+xml", `<a b="{{rule.id}}">{{full_log}}</a>`, `<a b="1">a&#34;&lt;&amp;&#xA;=ä</a>`},

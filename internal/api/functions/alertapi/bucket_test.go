@@ -6,6 +6,7 @@ import (
 	"compress/gzip"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"maps"
 	"os"
@@ -474,5 +475,39 @@ func TestOpenSearch_AddsWhatTheBucketLacks(t *testing.T) {
 	r := w.want("a b c d")
 	if r.Rows[0].Position.Document == "" || r.Rows[3].Position.Run == 0 {
 		t.Errorf("got %+v", r.Rows)
+	}
+}
+
+func TestBucket_AReferenceNeverShowsAnotherAlert(t *testing.T) {
+	w := withBucket(t, newWorld(t, "master"))
+	n := w.nodes[0]
+	places := map[string]string{}
+	for i, name := range []string{"uploaded", "lost", "present"} {
+		check.Must(t, os.RemoveAll(n.cfg.Home), os.Mkdir(n.cfg.Home, 0o700))
+		w.start(n)
+		n.raise(daysAgo(0), testAlert{name: name, rule: 100 + i, agent: 7})
+		a, err := w.Alert(t.Context(), admin, n.Name, at(daysAgo(0), 0))
+		check.Must(t, err)
+		places[name] = a.Reference().String()
+		notified, _ := forward.JSON.Parse(a.JSON)
+		notified.File = daysAgo(0).Date().Format("2006/Jan/ossec-alerts-02.json")
+		if notified.Place() != places[name] {
+			t.Errorf("a notification links to %s, want %s", notified.Place(), places[name])
+		}
+		if name != "lost" {
+			w.upload(n, 0)
+		}
+	}
+	for name, place := range places {
+		reference, err := ParsePosition(place)
+		check.Must(t, err)
+		a, err := w.Alert(t.Context(), admin, n.Name, reference)
+		isRight := err == nil && a.Description == name
+		if name == "lost" {
+			isRight = errors.Is(err, ErrNoAlert)
+		}
+		if !isRight {
+			t.Errorf("the reference of %q gives %v, %v", name, a, err)
+		}
 	}
 }

@@ -243,13 +243,13 @@ func (c *Cluster) Alert(ctx context.Context, who User, node string, at Position)
 		a, err = c.alertOn(ctx, who, known.Nodes[i], at)
 	}
 	var bucketErr error
-	if a == nil && known.Bucket != nil && node != "" {
+	if !at.refersTo(a) && known.Bucket != nil && node != "" {
 		a, bucketErr = ask[*Alert](ctx, c, who, known.Bucket.reader(), alertFunction, "position", place{at, node})
 	}
-	if a == nil {
+	if !at.refersTo(a) { // an older node ignores the check
 		return nil, cmp.Or(err, bucketErr, ErrNoAlert)
 	}
-	a.Node = node
+	a.Node, a.Position.Check = node, ""
 	return a, nil
 }
 

@@ -30,6 +30,26 @@ type Position struct {
 	// cursor stays valid when a node dies or returns.
 	Run   int64              `json:"run,omitempty"`
 	block *alertbucket.Block // only within a search of the bucket
+
+	// Check is set only in a reference; see Row.Reference. Those of earlier releases lack it.
+	Check string `json:"check,omitempty"`
+}
+
+// Reference returns the position to hand out to users. Cluster.Alert refuses another alert that has
+// taken the row's place.
+func (r *Row) Reference() Position {
+	at := r.Position
+	if at.Document == "" { // a document's id has a hash of the alert
+		at.Check = r.check()
+	}
+	return at
+}
+
+func (r *Row) check() string { return dayfile.Check(r.Time, max(r.Rule, 0), int(r.Agent)) }
+
+// refersTo reports whether p means the alert that was found at its offset. a may be nil.
+func (p Position) refersTo(a *Alert) bool {
+	return a != nil && (p.Check == "" || p.Check == a.check())
 }
 
 func (p Position) file() dayfile.ID { return dayfile.ID{Day: p.Day, Number: p.Number} }
@@ -47,12 +67,15 @@ func (p Position) compare(other Position) int {
 }
 
 // String returns the form that ParsePosition reads, such as "20260514-0-4711", or
-// "20260514-x" and a document's id in base64. That of an archived event begins with "a", and
-// one in the bucket ends with "-b" and its run.
+// "20260514-x" and a document's id in base64. That of an archived event begins with "a". A run
+// follows after "-b", and a check after "-c".
 func (p Position) String() string {
 	text := fmt.Sprintf("%d-%d-%d", p.Day, p.Number, p.Offset)
 	if p.Run != 0 {
 		text += fmt.Sprint("-b", p.Run)
+	}
+	if p.Check != "" {
+		text += "-c" + p.Check
 	}
 	if p.Document != "" {
 		text = fmt.Sprintf("%d-x%s", p.Day, base64.RawURLEncoding.EncodeToString([]byte(p.Document)))
@@ -65,7 +88,7 @@ func (p Position) String() string {
 
 var (
 	errPosition  = errors.New("not the position of an alert")
-	positionForm = lazyregexp.New(`^(a?)(\d{1,8})-(?:(\d{1,9})-(\d{1,18})(?:-b(\d{1,18}))?|x([\w-]{2,683}))$`) // an id has at most 512 bytes
+	positionForm = lazyregexp.New(`^(a?)(\d{1,8})-(?:(\d{1,9})-(\d{1,18})(?:-b(\d{1,18}))?(?:-c([0-9a-f]{6}))?|x([\w-]{2,683}))$`) // an id has at most 512 bytes
 )
 
 // ParsePosition is the inverse of Position.String.
@@ -75,8 +98,8 @@ func ParsePosition(text string) (Position, error) {
 		return Position{}, errPosition
 	}
 	number := func(digits string) int64 { n, _ := strconv.ParseInt(digits, 10, 64); return n } // the pattern admits only digits
-	id, _ := base64.RawURLEncoding.DecodeString(m[6])                                          // String shows a failure
-	p := Position{Day: int(number(m[2])), Number: int(number(m[3])), Offset: number(m[4]), Run: number(m[5]), Archive: m[1] != "", Document: string(id)}
+	id, _ := base64.RawURLEncoding.DecodeString(m[7])                                          // String shows a failure
+	p := Position{Day: int(number(m[2])), Number: int(number(m[3])), Offset: number(m[4]), Run: number(m[5]), Check: m[6], Archive: m[1] != "", Document: string(id)}
 	if p.String() != text {
 		return Position{}, errPosition
 	}

@@ -161,7 +161,7 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at place) (a *Ale
 	var r lineReader
 	take := func(line []byte) bool {
 		a = r.alert(s.clearanceFor(visible).show(line), at.Position)
-		return a != nil
+		return at.refersTo(a)
 	}
 	d := s.dir(at.Archive)
 	if at.Folder != "" {
@@ -176,7 +176,7 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at place) (a *Ale
 		return nil, fault.New(fault.Unspecified, cantReadBucket(err))
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return nil, fault.New(fault.Unspecified, "It can’t read "+d.StoredName(at.file())+": "+reason(err)+".")
-	case a == nil || visible != nil && (!visible(a.Agent) || s.isFormer(a.Agent, a.AgentName)):
+	case !at.refersTo(a) || visible != nil && (!visible(a.Agent) || s.isFormer(a.Agent, a.AgentName)):
 		return nil, nil
 	}
 	groups, err := s.cfg.Agents.GroupsOf(ctx, []agent.ID{a.Agent})

@@ -16,10 +16,10 @@ import (
 	"testudo/internal/platform/lazyregexp"
 )
 
-// referenceOf returns the text by which Get finds an alert, such as "node01:20260514-0-4711".
+// referenceOf returns the text by which Get finds an alert, such as "node01:20260514-0-4711-c5e03a9".
 // It has no slash or space, whatever the node's name and the position are.
 func referenceOf(row *alertapi.Row) string {
-	return url.QueryEscape(row.Node) + ":" + url.PathEscape(row.Position.String())
+	return url.QueryEscape(row.Node) + ":" + url.PathEscape(row.Reference().String())
 }
 
 func parseReference(text string) (node string, at alertapi.Position, err error) {
@@ -42,7 +42,7 @@ const (
 	// maxNamesakes is the most alerts with the same id that an error lists.
 	maxNamesakes = 20
 
-	whyNoAlert = "Its file may have been deleted, or you may lack the permission agent:read for its agent."
+	whyNoAlert = "Its file may have been deleted or replaced, or you may lack the permission agent:read for its agent."
 )
 
 func (s *Service) get(ctx context.Context, who alertapi.User, r *Request) (*Answer, error) {
