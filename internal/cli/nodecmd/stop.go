@@ -44,6 +44,9 @@ func (c *Stop) Run(e *command.Env) error {
 	}
 	r := stopReport{Home: dir, State: "stopped"}
 	r.Stopped, err = localnode.Stop(e.Ctx, dir, c.Timeout, c.Kill)
+	if r.Warning != "" {
+		e.Note("Warning: %s", r.Warning)
+	}
 	switch {
 	case err != nil:
 		return err

@@ -8,8 +8,11 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/analysis/notify/bucketout"
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/screen"
 )
 
 // killTimeout bounds the wait after SIGKILL. A process blocked on a hung disk may not
@@ -18,8 +21,9 @@ const killTimeout = 10 * time.Second
 
 // Stopped is the outcome of [Stop].
 type Stopped struct {
-	PID    int  `json:"pid,omitempty"` // 0 if no node was running
-	Killed bool `json:"killed"`
+	PID     int    `json:"pid,omitempty"` // 0 if no node was running
+	Killed  bool   `json:"killed"`
+	Warning string `json:"warning,omitempty"` // set if the bucket may lack some of the node's records
 }
 
 // Stop stops the node in dir, if it is running. If the node hasn't exited within timeout, Stop
@@ -44,5 +48,25 @@ func Stop(ctx context.Context, dir string, timeout time.Duration, kill bool) (r 
 	case err != nil:
 		return r, fmt.Errorf("stop the node in %s: %w", dir, err)
 	}
+	if r.PID != 0 {
+		r.Warning = uploadWarning(dir)
+	}
 	return r, nil
+}
+
+// uploadWarning says what a stopped node hasn't uploaded. It returns "" if nothing is left, or without a bucket.
+func uploadWarning(dir string) string {
+	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // only the bucket matters
+	var left int64
+	for _, d := range bucketout.Destinations(bucketout.Options{Settings: bucketout.SettingsOf(cfg)}) {
+		waiting, err := d.Mirror.Inspect()
+		if err != nil {
+			return fmt.Sprintf("Can't tell whether the bucket has all of the node's alerts: %v. Keep its disk.", err)
+		}
+		left += waiting.Bytes
+	}
+	if left == 0 {
+		return ""
+	}
+	return fmt.Sprintf("The bucket lacks %s of the node's alerts; see %s. Keep its disk, and start it again to upload them.", screen.Size(left), layout.ClusterLog)
 }

@@ -45,6 +45,12 @@ func TestBucket_IsOneMoreDestination(t *testing.T) {
 			return ""
 		})
 	}
+	wantStop := func(n *fleet.Node, warns bool) {
+		t.Helper()
+		if output, code := (&machine{Node: n}).command("stop"); code != 0 || strings.Contains(output, "Keep its disk") != warns {
+			t.Errorf("stop has exit code %d, and says: %s", code, output)
+		}
+	}
 	count := []string{"alerts", "count", "--since", "9d", "counted"}
 
 	addOldDay(t, worker, 5, "counted 1")
@@ -87,9 +93,13 @@ func TestBucket_IsOneMoreDestination(t *testing.T) {
 	check.Must(t, worker.WaitReady(within(t, patience)))
 	raise(5)
 	await("\n5 alerts", count...)
-	check.Must(t, worker.Stop(within(t, patience)))
+	wantStop(worker, false)
 	mustRun(t, master, "ctl", "forget", worker.Name)
 	await("\n5 alerts", count...)
 	await("[]", "alerts", "gaps", "--json")
 	wantStored(1, 2, 3, 4, 5)
+
+	server.Set(mocks3.Faults{ClockSkew: time.Hour})
+	addOldDay(t, master, 1, "counted 6")
+	wantStop(master, true)
 }
