@@ -76,6 +76,9 @@ func showGaps(e *command.Env, flags *command.ClusterFlags, q holdings.Request) e
 		}
 		rows[i] = []string{screen.Printable(gap.Node), from, alertTime(gap.Until), screen.OrDash(causeTexts[gap.Cause]), state}
 	}
+	if report.Note != "" {
+		advice = "\n" + screen.Printable(report.Note) + "\n"
+	}
 	columns := []screen.Column{{Title: "Node"}, {Title: "From (UTC)"}, {Title: "Until (UTC)"}, {Title: "Cause"}, {Title: "State"}}
 	return e.Print(screen.Table(columns, rows, screen.New(e.Out).Width()) + advice)
 }

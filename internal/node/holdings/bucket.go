@@ -33,6 +33,8 @@ type verdict struct {
 	saved int64 // see alertbucket.Bucket.Saved
 	due   time.Time
 	pause time.Duration
+
+	isProven bool // a check has succeeded
 }
 
 // lossIn is a loss, and the bucket that may have its alerts.
@@ -214,6 +216,18 @@ func (m *Master) checkLosses(ctx context.Context) (next time.Time) {
 	return next
 }
 
+// caveat returns a sentence if every check of some loss has failed, and otherwise "".
+func (all *verdicts) caveat() string {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	for _, v := range all.byLoss {
+		if !v.isProven {
+			return "The bucket can't be read, and may have some or all of these alerts."
+		}
+	}
+	return ""
+}
+
 // renew checks a loss if that is due. A failure keeps the earlier verdict.
 func (all *verdicts) renew(ctx context.Context, in lossIn) error {
 	all.mu.Lock()
@@ -234,6 +248,7 @@ func (all *verdicts) renew(ctx context.Context, in lossIn) error {
 	default:
 		v.saved = saved
 	}
+	v.isProven = v.isProven || err == nil
 	v.due = time.Now().Add(v.pause)
 	all.mu.Lock()
 	defer all.mu.Unlock()

@@ -1,6 +1,7 @@
 package holdings
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -67,5 +68,19 @@ func TestMaster_AcceptsTheCrashOfAnEarlierCluster(t *testing.T) {
 			check.Must(w, err)
 		}
 		w.want("earlier left 1-5 accepted")
+	})
+}
+
+func TestMaster_SaysThatAnUnreadBucketMayHaveALoss(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.loseUploaded()
+		if note := w.listGaps(w.Context()).Note; note != "" {
+			w.Errorf("with a readable bucket: %s", note)
+		}
+		check.Must(w, w.cfg.Bucket.Use(bucketout.Settings{Store: objectstore.Config{URL: "file://" + w.home + "/unmounted"}, Dir: w.home}))
+		w.checkLosses(w.Context())
+		if note := w.listGaps(w.Context()).Note; note == "" || !strings.HasSuffix(w.Remark(), note) {
+			w.Errorf("got the note %q, and the remark %q", note, w.Remark())
+		}
 	})
 }

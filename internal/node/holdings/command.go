@@ -25,13 +25,14 @@ type Request struct {
 // Report is the answer to Command.
 type Report struct {
 	Gaps []alertapi.Loss `json:"gaps"`
+	Note string          `json:"note,omitempty"` // set if the gaps are in doubt
 }
 
 // Handle answers Command. Accepting covers only the losses that exist now.
 func (m *Master) Handle(ctx context.Context, q Request) (Report, error) {
 	if q == (Request{}) {
 		m.Losses(ctx)
-		return Report{m.awaitUnsaved(ctx).periods()}, nil
+		return m.listGaps(ctx), nil
 	}
 	m.round(ctx, roundTime)
 	listed := m.awaitUnsaved(ctx).periods()
@@ -44,7 +45,12 @@ func (m *Master) Handle(ctx context.Context, q Request) (Report, error) {
 	if err := m.save(ctx); err != nil {
 		return Report{}, err
 	}
-	return Report{m.awaitUnsaved(ctx).periods()}, nil
+	return m.listGaps(ctx), nil
+}
+
+func (m *Master) listGaps(ctx context.Context) Report {
+	gaps := m.awaitUnsaved(ctx).periods()
+	return Report{Gaps: gaps, Note: m.verdicts.caveat()}
 }
 
 func (m *Master) accept(q Request) error {
@@ -107,7 +113,7 @@ func (m *Master) publish(all records) {
 	if !isChecked {
 		return
 	}
-	if text := all.describeOpen(alertapi.Vanished, alertapi.Restored, alertapi.Unanalysed); text != "" {
+	if text := m.describeOpen(all, alertapi.Vanished, alertapi.Restored, alertapi.Unanalysed); text != "" {
 		m.cfg.Health.Raise(alertsLost, text, "Put lost files of alerts back, or run 'testudo alerts gaps accept --all'.")
 	} else {
 		m.cfg.Health.Clear(alertsLost)
@@ -118,11 +124,11 @@ func (m *Master) publish(all records) {
 // problem, because a node leaves at an operator's request.
 func (m *Master) Remark() string {
 	rest, _ := m.unsaved(m.snapshot())
-	return rest.describeOpen(alertapi.Left)
+	return m.describeOpen(rest, alertapi.Left)
 }
 
 // describeOpen returns a sentence about the open gaps with some causes, or "" if there are none.
-func (all records) describeOpen(causes ...alertapi.Cause) string {
+func (m *Master) describeOpen(all records, causes ...alertapi.Cause) string {
 	const most = 3
 	var periods []string
 	for _, l := range all.periods() {
@@ -136,5 +142,5 @@ func (all records) describeOpen(causes ...alertapi.Cause) string {
 	if len(periods) > most {
 		periods = append(periods[:most], "further periods")
 	}
-	return "No node has the alerts of " + strings.Join(periods, ", or of ") + "; see 'testudo alerts gaps'."
+	return strings.TrimSpace("No node has the alerts of " + strings.Join(periods, ", or of ") + "; see 'testudo alerts gaps'. " + m.verdicts.caveat())
 }

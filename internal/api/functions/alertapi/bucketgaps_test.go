@@ -2,9 +2,11 @@ package alertapi
 
 import (
 	"os"
+	"strings"
 	"testing"
 	"time"
 
+	"testudo/internal/lab/mocks3"
 	"testudo/internal/testkit/check"
 )
 
@@ -117,5 +119,22 @@ func TestBucket_FollowingThePastSaysThatItIsLeftOut(t *testing.T) {
 		if err != nil || len(feed.Notes) != notes {
 			t.Errorf("since %q: got %+v, %v", since, feed, err)
 		}
+	}
+}
+
+func TestBucket_AnOutageIsNoLoss(t *testing.T) {
+	w := withBucket(t, newWorld(t, "master", "forgotten"))
+	w.upload(w.nodes[1], 1, "a")
+	w.stop(w.nodes[1])
+	w.nodes = w.nodes[:1]
+	w.losses = []Loss{{Node: "forgotten", From: time.Now().Add(-2 * day), Until: time.Now(), Cause: Left}}
+	w.survey()
+	w.server.Set(mocks3.Faults{ClockSkew: time.Hour})
+	w.want("", "forgotten: The bucket may have more")
+
+	w.saved.Unsaved = w.losses
+	r := w.want("", "forgotten: The bucket may have more", "It has left")
+	if strings.Contains(r.Gaps[1].Reason, howToAccept) {
+		t.Errorf("during an outage: %s", r.Gaps[1].Reason)
 	}
 }

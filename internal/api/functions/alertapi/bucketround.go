@@ -248,6 +248,18 @@ func (r *round) unsaved() []Loss {
 	return lossesIn(rest, r.Text, since, until)
 }
 
+// unsavedAtLastCheck reduces losses to the parts that the bucket lacked when the master could last read it.
+func (r *round) unsavedAtLastCheck(losses []Loss) []Loss {
+	if r.Archives || r.bucket.Saved == nil { // the master hasn't checked these
+		return losses
+	}
+	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
+	return slices.DeleteFunc(lossesIn(r.bucket.Saved.Unsaved, r.Text, since, until), func(unsaved Loss) bool {
+		end := unsaved.Until.Add(time.Millisecond)
+		return !slices.ContainsFunc(losses, func(l Loss) bool { return l.Node == unsaved.Node && l.overlaps(unsaved.From, end) })
+	})
+}
+
 // withBucket returns the answers of the nodes without the gaps that the bucket accounts for, and the
 // bucket's own answer.
 func (r *round) withBucket() []part {

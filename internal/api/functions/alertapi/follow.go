@@ -121,7 +121,7 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 	if cursor != "" {
 		known.Losses = missed
 	}
-	gaps, notes := describeLosses(lossesIn(known.Losses, q.Text, places.Start, time.Time{}))
+	gaps, notes := describeLosses(lossesIn(known.Losses, q.Text, places.Start, time.Time{}), howToAccept)
 	feed.Gaps, feed.Notes = append(feed.Gaps, gaps...), notes
 	if known.Bucket != nil && (len(gaps) > 0 || cursor == "" && (!atEnd || len(feed.Gaps) > 0)) {
 		feed.Notes = append(feed.Notes, "Following reads only the nodes’ files. A search also reads the bucket.")

@@ -66,8 +66,8 @@ func lossesIn(all []Loss, text string, since, until time.Time) []Loss {
 
 const howToAccept = " An operator can accept this with 'testudo alerts gaps accept NODE'."
 
-// describeLosses returns a gap for each open loss, and a note for each accepted one.
-func describeLosses(losses []Loss) (gaps []Gap, notes []string) {
+// describeLosses returns a gap with the advice for each open loss, and a note for each accepted one.
+func describeLosses(losses []Loss, advice string) (gaps []Gap, notes []string) {
 	for _, l := range losses {
 		switch {
 		case l.Accepted && l.Cause == Unanalysed:
@@ -75,7 +75,7 @@ func describeLosses(losses []Loss) (gaps []Gap, notes []string) {
 		case l.Accepted:
 			notes = append(notes, "The alerts of "+l.Node+" "+l.Period()+" are gone. An operator has accepted this gap.")
 		default:
-			gaps = append(gaps, Gap{Node: l.Node, Partial: true, Reason: l.reason() + howToAccept})
+			gaps = append(gaps, Gap{Node: l.Node, Partial: true, Reason: l.reason() + advice})
 		}
 	}
 	return gaps, notes
@@ -89,7 +89,11 @@ func (r *round) merge() (*Result, wanted) {
 	if !r.isFilled {
 		losses = r.unsaved()
 	}
-	gaps, notes := describeLosses(losses)
+	advice := howToAccept
+	if r.fromBucket != nil && r.fromBucket.err != nil { // describe has added a gap for each node with a loss
+		losses, advice = r.unsavedAtLastCheck(losses), ""
+	}
+	gaps, notes := describeLosses(losses, advice)
 	found.Gaps = append(found.Gaps, gaps...)
 	found.Notes = append(found.Notes, notes...)
 	found.hasOpenLoss = len(gaps) > 0
