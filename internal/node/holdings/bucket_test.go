@@ -84,3 +84,18 @@ func TestMaster_SaysThatAnUnreadBucketMayHaveALoss(t *testing.T) {
 		}
 	})
 }
+
+func TestRecord_ARestoreWithoutAlertsIsOneGap(t *testing.T) {
+	r := &record{Losses: []loss{{From: 10, Until: 51, Cause: alertapi.Vanished}, {From: 20, Until: 50, Cause: alertapi.Restored}}}
+	want := alertapi.Loss{Node: "m", From: timeOf(10), Until: timeOf(51), Cause: alertapi.Restored}
+	if got := r.periods("m"); len(got) != 1 || got[0] != want {
+		t.Errorf("got %+v", got)
+	}
+	for i := range r.Losses {
+		r.Losses[i].Accepted, r.Losses[i].AcceptedFrom = true, 30
+	}
+	want.From, want.Accepted = timeOf(30), true
+	if got := r.periods("m"); len(got) != 2 || got[0].Accepted || got[1] != want {
+		t.Errorf("after accepting its end: %+v", got)
+	}
+}

@@ -139,6 +139,7 @@ func (m *Master) describeOpen(all records, causes ...alertapi.Cause) string {
 	if len(periods) == 0 {
 		return ""
 	}
+	periods = slices.Compact(periods) // separate gaps can lie in the same minutes
 	if len(periods) > most {
 		periods = append(periods[:most], "further periods")
 	}

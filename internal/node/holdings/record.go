@@ -46,7 +46,7 @@ type loss struct {
 	IsGuess bool `json:"is_guess,omitempty"`
 }
 
-// splitAccepted returns the losses in parts that are wholly accepted or wholly open.
+// splitAccepted returns the losses in parts that are wholly accepted or wholly open, sorted by From.
 func splitAccepted(losses []loss) (parts []loss) {
 	for _, l := range losses {
 		if l.From < l.AcceptedFrom {
@@ -59,8 +59,11 @@ func splitAccepted(losses []loss) (parts []loss) {
 			parts = append(parts, l)
 		}
 	}
+	slices.SortStableFunc(parts, compareLosses)
 	return parts
 }
+
+func compareLosses(a, b loss) int { return cmp.Compare(a.From, b.From) }
 
 func (r *record) clone() *record {
 	next := *r
@@ -219,7 +222,7 @@ func (r *record) retained(keepDays int, mayExpire func(loss) bool) *record {
 
 // tidy sorts the losses, and joins the oldest ones if there are too many.
 func (r *record) tidy() {
-	slices.SortStableFunc(r.Losses, func(a, b loss) int { return cmp.Compare(a.From, b.From) })
+	slices.SortStableFunc(r.Losses, compareLosses)
 	for len(r.Losses) > maxFiles {
 		a, b := r.Losses[0], r.Losses[1]
 		r.Losses = r.Losses[1:]
@@ -234,17 +237,27 @@ func (r *record) periods(node string) (periods []alertapi.Loss) {
 			Node: node, From: timeOf(l.From), Until: timeOf(l.Until), Newest: timeOf(l.File.Last.Time), Cause: l.Cause, Accepted: l.Accepted,
 		}
 		n := len(periods)
-		if n == 0 || n < maxPeriods && !r.continues(periods[n-1], l) {
+		if n > 0 && isOneRestore(periods[n-1], l) {
+			periods[n-1].Cause = alertapi.Restored
+		} else if n == 0 || n < maxPeriods && !r.continues(periods[n-1], l) {
 			periods = append(periods, next)
 			continue
 		}
 		last := &periods[n-1]
 		last.Accepted = last.Accepted && l.Accepted
 		if next.Until.After(last.Until) {
-			last.Until, last.Newest = next.Until, next.Newest
+			last.Until, last.Newest = next.Until, cmp.Or(next.Newest, last.Newest)
 		}
 	}
 	return periods
+}
+
+// isOneRestore reports whether a period and the next loss overlap, and are the two traces of a restore:
+// the files that its backup lacks, and the time after the backup.
+func isOneRestore(period alertapi.Loss, l loss) bool {
+	causes := []alertapi.Cause{period.Cause, l.Cause}
+	hasBoth := slices.Contains(causes, alertapi.Vanished) && slices.Contains(causes, alertapi.Restored)
+	return hasBoth && period.Accepted == l.Accepted && l.From <= period.Until.UnixMilli()
 }
 
 // continues reports whether l is of a period's kind, and the node has no alerts between the two.
