@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"testudo/internal/analysis/alerts/alertbucket"
@@ -86,7 +87,7 @@ func (u *Uploader) Try(ctx context.Context) (answer string, err error) {
 	bucket := alertbucket.New(u.store)
 	_, listErr := bucket.Nodes(ctx)
 	_, _, readErr := objectstore.ReadRange(ctx, u.store, name, objectstore.Range{Length: 1})
-	answer = "stored " + name + "; the keys can't search, as only a master must"
+	answer = "stored " + name + "; the keys can add but can't search, which is enough for a plain worker, but not for a master or standby"
 	if listErr == nil && readErr == nil {
 		answer = "stored " + name + "; the keys can search too"
 	}
@@ -119,6 +120,9 @@ func (u *Uploader) add(ctx context.Context, name string, content []byte) error {
 	err := u.store.Add(ctx, name, bytes.NewReader(content), int64(len(content)))
 	if err == nil || errors.Is(err, objectstore.ErrExists) {
 		return nil
+	}
+	if cause, ok := errors.AsType[*objectstore.Error](err); ok { // each retry has another name, and would look like a new failure
+		err = fmt.Errorf("add to %s/%s: %w", strings.TrimRight(u.o.Store.URL, "/"), u.folder.Below(""), cause)
 	}
 	return forward.WithRemedy(err, objectstore.Remedy(err))
 }

@@ -267,6 +267,23 @@ func TestUploader_StartsWithoutItsShare(t *testing.T) {
 	}
 }
 
+func TestUploader_DescribesAnOutage(t *testing.T) {
+	s := newSite(t)
+	s.write(today, 1, 0)
+	s.flush()
+	s.write(today, 2, 0)
+	check.Must(t, os.RemoveAll(s.share))
+	first := s.Flush(t.Context())
+	if retry := s.Flush(t.Context()); first == nil || fmt.Sprint(retry) != first.Error() {
+		t.Errorf("got %v, and then %v", first, retry)
+	}
+	inspected, err := s.Inspect()
+	check.Must(t, err)
+	if want := today.Date().Add(time.Second); !s.Waiting().Since.Equal(want) || !inspected.Since.Equal(want) {
+		t.Errorf("got %v and %v, want %v", s.Waiting(), inspected, want)
+	}
+}
+
 // slowStore counts its reads. Reading an object's end takes a second of virtual time.
 type slowStore struct {
 	objectstore.Store

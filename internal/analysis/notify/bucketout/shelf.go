@@ -1,6 +1,7 @@
 package bucketout
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"math"
@@ -73,10 +74,32 @@ func (s Shelf) Inspect() (w forward.Waiting, _ error) {
 		if err != nil && !isEmpty(err) {
 			failure = err
 		} else if err == nil && f.waiting() > 0 {
-			w.Add(f.changed, f.waiting())
+			w.Add(cmp.Or(s.oldestUnsent(id, &f.state), f.changed), f.waiting())
 		}
 	}
 	return w, failure
+}
+
+// oldestUnsent returns the time of a file's first record that isn't uploaded, or zero if it can't be read.
+func (s Shelf) oldestUnsent(id dayfile.ID, saved *state) time.Time {
+	source, err := s.dir.Open(id)
+	if err != nil {
+		return time.Time{}
+	}
+	defer source.Close()
+	var record alertindex.Landmark
+	switch from, _ := saved.unsentRange(); {
+	case from == 0:
+		record, err = source.First()
+	case source.Compressed: // only the record before it is cheap to find
+		record, err = source.LastBefore(from)
+	default:
+		record, err = source.RecordAt(from)
+	}
+	if err != nil {
+		return time.Time{}
+	}
+	return time.UnixMilli(record.Time)
 }
 
 var (

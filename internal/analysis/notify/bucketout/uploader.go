@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -225,6 +227,10 @@ func (u *Uploader) conclude(failure error) {
 			w.Add(f.waitingSince, f.waiting())
 		}
 	}
+	isOverdue := w.Bytes > 0 && (failure != nil || time.Since(w.Since) > u.o.Interval)
+	if isOverdue {
+		w.Since = u.backdate(w.Since)
+	}
 	u.report.Read(u.unreadable)
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -232,6 +238,23 @@ func (u *Uploader) conclude(failure error) {
 	if isComplete && u.unreadable == nil {
 		u.complete = u.plannedAt
 	}
+}
+
+// backdate turns the time at which the uploader has noticed its backlog into that of the oldest record.
+// While uploads work, it goes back only to their start, because a new bucket's old days aren't late.
+func (u *Uploader) backdate(noticed time.Time) time.Time {
+	for _, id := range slices.SortedFunc(maps.Keys(u.files), dayfile.ID.Compare) {
+		f := u.files[id]
+		if f.isDamaged || f.waiting() == 0 {
+			continue
+		}
+		raised := cmp.Or(u.oldestUnsent(id, &f.state), noticed).UnixMilli()
+		if u.isWorking {
+			raised = max(raised, u.life.Started)
+		}
+		return time.UnixMilli(min(raised, noticed.UnixMilli()))
+	}
+	return noticed
 }
 
 func (u *Uploader) closeSpans() {
