@@ -25,6 +25,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/mocks3"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/objectstore"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/storetest"
@@ -510,4 +511,28 @@ func TestBucket_AReferenceNeverShowsAnotherAlert(t *testing.T) {
 			t.Errorf("the reference of %q gives %v, %v", name, a, err)
 		}
 	}
+}
+
+func TestBucket_FindsEachAlertOnceAfterAMove(t *testing.T) {
+	w := withBucket(t, newWorld(t, "master", "worker"))
+	n := w.nodes[1]
+	w.upload(n, 3, "a")
+	w.upload(n, 0, "b")
+	w.upload(n, 0, "c")
+	w.prune(n, 3)
+	share := t.TempDir()
+	for key, content := range w.server.Objects() {
+		path := filepath.Join(share, key)
+		check.Must(t, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, content, 0o600))
+	}
+	for _, node := range w.nodes {
+		set := node.cfg.Bucket.open().settings
+		set.Store = objectstore.Config{URL: "file://" + share + "/prod"}
+		check.Must(t, node.cfg.Bucket.Use(set))
+		w.start(node)
+	}
+	w.upload(n, 0, "d")
+	w.want("a b c d")
+	w.stop(n)
+	w.want("a b c d")
 }
