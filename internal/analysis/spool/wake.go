@@ -13,11 +13,11 @@ import (
 const (
 	// The workers are woken at most once per wakeInterval on average, and an event waits at most that
 	// long. After a quiet time, spareWakeUps may follow each other at once.
-	wakeInterval = 35 * time.Millisecond
+	wakeInterval = 30 * time.Millisecond
 	spareWakeUps = 10
 
 	// A worker doesn't wait once it has enoughWork. An event counts as its size plus eventWork.
-	enoughWork, eventWork = 256 << 10, 1 << 10
+	enoughWork, eventWork = 256 << 10, 2 << 10
 )
 
 // waker is the state of the wake-ups. Spool.mu guards it.
