@@ -51,7 +51,7 @@ var comparedLoads = []load{
 	{name: "powershell", title: "PowerShell, 8 KB", mix: "powershell:1", runs: 3, events: 2000, window: 300},
 	{name: "200", title: "a node at 200/s", mix: agentsMix, runs: 1, rate: 200, burst: 1, time: time.Minute},
 	{name: "2000", title: "a node at 2,000/s", mix: agentsMix, runs: 1, rate: 2000, burst: 4, time: 25 * time.Second},
-	{name: "idle", title: "idle, each second", runs: 1, time: 20 * time.Second},
+	{name: "idle", title: "idle, each second", runs: 1, time: 2 * time.Minute}, // the period of an idle node's garbage collection
 }
 
 // CompareRows returns the names of the rows of Compare.
