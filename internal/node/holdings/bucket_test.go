@@ -99,3 +99,11 @@ func TestRecord_ARestoreWithoutAlertsIsOneGap(t *testing.T) {
 		t.Errorf("after accepting its end: %+v", got)
 	}
 }
+
+func TestRecord_AJoinedGapKeepsItsNewestAlert(t *testing.T) {
+	r := &record{Losses: []loss{{From: 10, Until: 50, Cause: alertapi.Restored}, {From: 20, Until: 40, Cause: alertapi.Vanished}}}
+	r.Losses[1].File.Last.Time = 30
+	if got := r.periods("m"); len(got) != 1 || !got[0].Newest.Equal(timeOf(30)) {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -246,7 +246,10 @@ func (r *record) periods(node string) (periods []alertapi.Loss) {
 		last := &periods[n-1]
 		last.Accepted = last.Accepted && l.Accepted
 		if next.Until.After(last.Until) {
-			last.Until, last.Newest = next.Until, cmp.Or(next.Newest, last.Newest)
+			last.Until = next.Until
+		}
+		if next.Newest.After(last.Newest) {
+			last.Newest = next.Newest
 		}
 	}
 	return periods
