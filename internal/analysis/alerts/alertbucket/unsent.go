@@ -9,7 +9,7 @@ import (
 	"testudo/internal/analysis/alerts/alertindex"
 )
 
-// maxCandidates bounds the blocks in which FindCopies looks for the first record.
+// maxCandidates bounds the blocks in which FindCopies looks for a record.
 const maxCandidates = 16
 
 // ErrPartialCopy means that the bucket may have some of the unsent records, but FindCopies can't tell which.
@@ -59,10 +59,32 @@ func (u Unsent) FindCopies(ctx context.Context, day []*Index) (copies []Copy, _ 
 			copies = append(copies, c)
 		}
 	}
-	if mayHavePart && len(copies) == 0 {
+	switch {
+	case len(copies) > 0:
+		return copies, nil
+	case mayHavePart:
 		return nil, ErrPartialCopy
 	}
-	return copies, nil
+	return nil, u.checkLacksLast(ctx, day)
+}
+
+// checkLacksLast returns ErrPartialCopy if the bucket may have u's last record. It can have that
+// without the first, because the newest records are uploaded first.
+func (u Unsent) checkLacksLast(ctx context.Context, day []*Index) error {
+	candidates := blocksAt(day, u.Last.Time)
+	if len(candidates) > maxCandidates {
+		return ErrPartialCopy
+	}
+	for _, b := range candidates {
+		text, err := b.Text(ctx)
+		if err != nil {
+			return err
+		}
+		if _, end := b.findRecord(text, u.Last); end > 0 {
+			return ErrPartialCopy
+		}
+	}
+	return nil
 }
 
 // blocksAt returns the blocks that can have a record of a millisecond.

@@ -300,6 +300,26 @@ func TestBucket_NamesDaysThatWereDeletedBeforeIt(t *testing.T) {
 	w.want("a", "The bucket lacks")
 }
 
+func TestBucket_NewAlertsDontRestartASearchOfDeletedDays(t *testing.T) {
+	w := withBucket(t, newWorld(t, "master"))
+	n := w.nodes[0]
+	w.upload(n, 5, "a")
+	w.upload(n, 0, "b")
+	w.prune(n, 5)
+	r := request{Query: Query{Since: "10d", Until: "3d", Now: time.Now()}, Handover: true, WantsHeld: true}
+	poll := func() string {
+		n.raise(daysAgo(0), testAlert{})
+		found, err := n.find(t.Context(), admin.Name, admin.Permissions, r)
+		check.Must(t, err)
+		text, err := json.Marshal(found.Held.Files[0])
+		check.Must(t, err)
+		return string(text)
+	}
+	if first, second := poll(), poll(); first != second {
+		t.Errorf("the node holds %s, and then %s", first, second)
+	}
+}
+
 // story is a world whose worker has uploaded the alert a.
 type story struct {
 	*bucketWorld
@@ -413,6 +433,15 @@ func TestBucket_FindsRestoredAlertsOnce(t *testing.T) {
 			s.n.write(split, s.cut())
 			s.start(s.n)
 			s.want("a b b c", "may count twice")
+			s.upload(s.n, 0)
+		}},
+		"a merged day of which the bucket has the end": {zcat: "a b c c d", play: func(s story) {
+			s.n.raise(daysAgo(0), testAlert{name: "b"})
+			lost := s.cut()
+			s.upload(s.n, 0, "c")
+			s.n.write(split, lost+s.cut())
+			s.start(s.n)
+			s.want("a b c c", "may count twice")
 			s.upload(s.n, 0)
 		}},
 		"a completed file": {zcat: "a b b c c d", play: func(s story) {

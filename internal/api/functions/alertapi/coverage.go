@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/dayfile"
@@ -28,7 +29,7 @@ func (s *Store) find(ctx context.Context, user string, p rbac.Permissions, r req
 	if isCut && !isBefore(start, until) {
 		found = &reply{Done: true, Progress: 1}
 		if r.WantsHeld {
-			found.Held = s.heldOf(listing, r.Archives, new(problems))()
+			found.Held = s.heldWithoutSearch(listing, r.Archives)
 		}
 	} else if found, err = s.search(ctx, user, p, &r, pollTime); err != nil {
 		return nil, err
@@ -39,6 +40,19 @@ func (s *Store) find(ctx context.Context, user string, p rbac.Permissions, r req
 		found.Held.Since = start.UnixMilli()
 	}
 	return found, nil
+}
+
+// heldWithoutSearch describes files that all lie after a search's period. It omits their unsent records,
+// which change between two polls and would restart the search of the bucket.
+func (s *Store) heldWithoutSearch(listing *alertindex.Listing, archives bool) *alertbucket.Held {
+	held := s.heldOf(listing, archives, new(problems))()
+	if held == nil {
+		return nil
+	}
+	for i := range held.Files {
+		held.Files[i].Unsent = nil
+	}
+	return held
 }
 
 // start returns the time from which the node's files have every alert, or zero without files. It
