@@ -34,7 +34,7 @@ type fakeNode struct {
 	home string
 	l    *listener.Listener
 	stop func()
-	busy sync.WaitGroup // delays acknowledgements
+	busy sync.RWMutex // lock it to delay acknowledgements
 
 	mu       sync.Mutex
 	archives *os.File
@@ -86,7 +86,8 @@ func (s *fakeNode) server() fakeagent.Server {
 
 // Control acknowledges start-up messages and keep-alives.
 func (s *fakeNode) Control(from listener.Peer, text []byte) {
-	s.busy.Wait()
+	s.busy.RLock()
+	defer s.busy.RUnlock()
 	if bytes.HasPrefix(text, []byte("agent startup")) || bytes.Contains(text, []byte("\n")) {
 		_ = s.l.Reply(from, []byte("#!-agent ack ")) // ignore the error: the agent may have disconnected
 	}
@@ -140,8 +141,8 @@ func TestFleet_ShortRunWaitsForABusyNode(t *testing.T) {
 	t.Parallel()
 	keys := fleetKeys(2)
 	s := newFakeNode(t, keys)
-	s.busy.Add(1)
-	answer := sync.OnceFunc(s.busy.Done)
+	s.busy.Lock()
+	answer := sync.OnceFunc(s.busy.Unlock)
 	defer answer()
 	f, err := simulate.NewFleet(simulate.FleetOptions{
 		Keys: keys, Servers: []fakeagent.Server{s.server()}, Rate: 50, Duration: 500 * time.Millisecond, Homes: []string{s.home},
