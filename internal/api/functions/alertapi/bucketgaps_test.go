@@ -10,6 +10,58 @@ import (
 	"testudo/internal/testkit/check"
 )
 
+func TestBucket_SaysWhatItLacks(t *testing.T) {
+	const lacks, unreadable = "The bucket lacks", "can’t be read"
+	for name, c := range map[string]struct {
+		deleted    []int // of the pieces a to e
+		hasSummary bool
+		want, gap  string
+	}{
+		"the oldest day":       {deleted: []int{0}, want: "b c d e f", gap: lacks},
+		"a file's start":       {deleted: []int{1}, want: "a c d e f", gap: lacks},
+		"a file's middle":      {deleted: []int{2}, want: "a b d e f", gap: lacks},
+		"a file's end":         {deleted: []int{3}, want: "a b c e f", gap: lacks},
+		"a day between others": {deleted: []int{1, 2, 3}, want: "a e f", gap: lacks},
+		"the newest day":       {deleted: []int{4}, want: "a b c d f", gap: lacks},
+		"a piece of a summary": {deleted: []int{2}, hasSummary: true, want: "a b d e f", gap: unreadable},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := withBucket(t, newWorld(t, "master"))
+			n := w.nodes[0]
+			for i, age := range []int{7, 5, 5, 5, 3, 0} {
+				w.upload(n, age, string(rune('a'+i)))
+			}
+			for _, age := range []int{7, 5, 3} {
+				w.prune(n, age)
+			}
+			w.want("a b c d e f")
+			pieces, summary := w.keys(".json.gz"), w.keys(".index.gz")[0]
+			if !c.hasSummary {
+				w.server.Put(summary, []byte("damaged"))
+				w.want("a b c d e f")
+				w.server.Delete(summary)
+			}
+			for _, i := range c.deleted {
+				w.server.Archive(pieces[i])
+			}
+			w.want(c.want, unreadable)
+			for _, i := range c.deleted {
+				w.server.Delete(pieces[i])
+			}
+			w.want(c.want, c.gap)
+			wantGaps(t, w.ask(admin, Query{Since: "30h", Count: true}))
+		})
+	}
+}
+
+func TestBucket_NamesDaysThatWereDeletedBeforeIt(t *testing.T) {
+	w := withBucket(t, newWorld(t, "master"))
+	w.nodes[0].raise(daysAgo(5), testAlert{})
+	w.prune(w.nodes[0], 5)
+	w.upload(w.nodes[0], 0, "a")
+	w.want("a", "The bucket lacks")
+}
+
 func TestBucket_AMissingFileHidesNoEarlierHole(t *testing.T) {
 	t.Run("the end of the day before", func(t *testing.T) {
 		w := withBucket(t, newWorld(t, "master"))
