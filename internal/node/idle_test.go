@@ -13,6 +13,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 func fileContains(path, text string) bool {
@@ -32,6 +33,7 @@ func isWatched(path string) bool {
 
 func TestIdle_StopsPollingButNoticesChanges(t *testing.T) {
 	t.Parallel()
+	need.Inotify.Require(t)
 	const log, beforeScan = "logs/app.log", 45 * time.Second
 	c := eventHome(t, goodRules)
 	c.LocalFiles.List = []config.LocalFile{{Format: "syslog", Location: log}}

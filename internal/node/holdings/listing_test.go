@@ -7,9 +7,11 @@ import (
 
 	"testudo/internal/platform/filewatch"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 func TestRelist_SeesEachChangeAtOnce(t *testing.T) {
+	need.Inotify.Require(t)
 	notifier, err := filewatch.Open()
 	check.Must(t, err)
 	defer notifier.Close()

@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 func open(t *testing.T) *Notifier {
+	need.Inotify.Require(t)
 	n, err := Open()
 	check.Must(t, err)
 	t.Cleanup(func() { n.Close() })

@@ -42,3 +42,11 @@ func mayBindLowPorts() error {
 	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &held[0])
 	return unless(err == nil && held[0].Permitted&(1<<unix.CAP_NET_BIND_SERVICE) != 0, "this root lacks CAP_NET_BIND_SERVICE")
 }
+
+func mayWatchFiles() error {
+	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC)
+	if err != nil {
+		return os.NewSyscallError("inotify_init1", err)
+	}
+	return unix.Close(fd)
+}

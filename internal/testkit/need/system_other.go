@@ -9,3 +9,4 @@ func mayMount() error          { return nil }
 func mayUnshareNetwork() error { return nil }
 func mayUnshareUser() error    { return nil }
 func mayBindLowPorts() error   { return nil }
+func mayWatchFiles() error     { return nil }

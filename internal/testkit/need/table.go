@@ -163,6 +163,7 @@ var (
 	// SecondFileSystem is a writable directory, usually on another file system than TMPDIR.
 	SecondFileSystem = row(Need{tests: "moves between file systems", remedy: "mount a tmpfs there", find: writable("/dev/shm")})
 	IPv6             = row(Need{tests: "IPv6", remedy: "enable IPv6 on the loopback interface", find: noPath(hasIPv6)})
+	Inotify          = row(Need{tests: "noticing changed files without polling", remedy: "raise fs.inotify.max_user_instances", find: noPath(mayWatchFiles)})
 	// ManyFiles is met if the process may open 4,400 files.
 	ManyFiles = row(Need{tests: "a thousand clients of the API", remedy: "raise ulimit -Hn", find: noPath(mayOpenManyFiles)})
 )
