@@ -98,7 +98,7 @@ func TestSlowEvents_AreBoundedAndKeepTheirOrder(t *testing.T) {
 		if n := len(s.workers[0].slow); n > maxSlow {
 			t.Errorf("%d slow events", n)
 		}
-		return s.spool.Statistics().Waiting == 0
+		return s.output.Journal().Stats().Alerts >= 3*agents
 	})
 	stop()
 	numbers := alertedNumbers(t, c)
