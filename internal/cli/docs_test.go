@@ -12,8 +12,15 @@ import (
 	"testudo/internal/testkit/docpage"
 )
 
-// A flag that at least commonUses commands share is described only once in the reference.
-const commonUses = 8
+const (
+	// A flag that at least commonUses commands share is described at the top of the reference.
+	commonUses = 8
+	// A command that shares at least minShared other flags with an earlier one refers to it.
+	minShared = 3
+)
+
+// loginFlags come with --url, so the reference names only that flag under each command.
+var loginFlags = []string{"user", "password-file", "ca", "fingerprint"}
 
 // TestDocs_Commands checks that docs/reference/commands.md describes the commands as
 // their help does.
@@ -23,12 +30,16 @@ func TestDocs_Commands(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("| Flag | Meaning |\n|---|---|\n" + strings.Join(slices.Sorted(maps.Keys(common)), ""))
 	heading := ""
+	var tables []flagTable
 	for _, verb := range verbs {
 		if title := groupTitle(verb); verb.Depth() == 0 && title != heading {
 			heading = title
 			fmt.Fprintf(&b, "\n## %s\n", title)
 		}
-		b.WriteString(verbText(verb) + verbOptions(verb, common))
+		general, own := splitFlags(visibleFlags(verb), common)
+		reference, own := referToEarlier(own, tables)
+		b.WriteString(verbText(verb) + commonLine(general) + reference + optionTable(verb.Positional, own))
+		tables = append(tables, flagTable{path: verb.Path(), rows: countRows(own)})
 	}
 	docpage.Check(t, "../../docs/reference/commands.md", "commands", b.String())
 }
@@ -44,12 +55,11 @@ func verbsBelow(verb *kong.Node) (verbs []*kong.Node) {
 // commonFlags finds the flags that many commands share. It maps each flag's table row to
 // the number of commands that have the flag.
 func commonFlags(verbs []*kong.Node) map[string]int {
-	uses := map[string]int{}
+	var flags []*kong.Flag
 	for _, verb := range verbs {
-		for _, f := range visibleFlags(verb) {
-			uses[optionRow(flagSummary(f), f.Help)]++
-		}
+		flags = append(flags, visibleFlags(verb)...)
 	}
+	uses := countRows(flags)
 	maps.DeleteFunc(uses, func(_ string, n int) bool { return n < commonUses })
 	return uses
 }
@@ -70,27 +80,82 @@ func verbText(verb *kong.Node) string {
 	return strings.TrimRight(text, " \n") + "\n"
 }
 
-// verbOptions returns a table of a command's arguments and flags. Common flags are listed
-// by name only, without a description.
-func verbOptions(verb *kong.Node, common map[string]int) (text string) {
-	var rows, names []string
-	for _, argument := range verb.Positional {
-		rows = append(rows, optionRow(argument.Summary(), argument.Help))
+// countRows maps each table row to the number of flags that it describes.
+func countRows(flags []*kong.Flag) map[string]int {
+	rows := map[string]int{}
+	for _, f := range flags {
+		rows[flagRow(f)]++
 	}
-	for _, f := range visibleFlags(verb) {
-		if row := optionRow(flagSummary(f), f.Help); common[row] == 0 {
-			rows = append(rows, row)
+	return rows
+}
+
+// splitFlags separates the flags that rows describe from the others.
+func splitFlags(flags []*kong.Flag, rows map[string]int) (described, others []*kong.Flag) {
+	for _, f := range flags {
+		if rows[flagRow(f)] > 0 {
+			described = append(described, f)
 		} else {
-			names = append(names, "`--"+f.Name+"`")
+			others = append(others, f)
 		}
 	}
-	if len(names) > 0 {
-		text += "Common flags: " + strings.Join(names, ", ") + ".\n"
+	return described, others
+}
+
+// commonLine returns the line that names a command's common flags, if it has any.
+func commonLine(flags []*kong.Flag) string {
+	flags = slices.DeleteFunc(flags, func(f *kong.Flag) bool { return slices.Contains(loginFlags, f.Name) })
+	if len(flags) == 0 {
+		return ""
 	}
-	if len(rows) > 0 {
-		text += "\n| Option | Meaning |\n|---|---|\n" + strings.Join(rows, "")
+	return "Common flags: " + joinFlagNames(flags) + ".\n"
+}
+
+// flagTable holds the rows that stand under one command.
+type flagTable struct {
+	path string
+	rows map[string]int
+}
+
+// referToEarlier returns a line that refers to the table which describes most of the flags,
+// and the remaining flags. The line is empty if no table describes minShared of them.
+func referToEarlier(flags []*kong.Flag, tables []flagTable) (line string, remaining []*kong.Flag) {
+	remaining = flags
+	for _, table := range tables {
+		shared, others := splitFlags(flags, table.rows)
+		if len(shared) >= minShared && len(others) < len(remaining) {
+			anchor := strings.ReplaceAll(table.path, " ", "-")
+			line = fmt.Sprintf("As for [`%s`](#%s): %s.\n", table.path, anchor, joinFlagNames(shared))
+			remaining = others
+		}
 	}
-	return text
+	return line, remaining
+}
+
+func joinFlagNames(flags []*kong.Flag) string {
+	names := make([]string, len(flags))
+	for i, f := range flags {
+		names[i] = "`--" + f.Name + "`"
+	}
+	return strings.Join(names, ", ")
+}
+
+// optionTable returns a table of arguments and flags, or nothing if there are none.
+func optionTable(arguments []*kong.Positional, flags []*kong.Flag) string {
+	var rows []string
+	for _, argument := range arguments {
+		rows = append(rows, optionRow(argument.Summary(), argument.Help))
+	}
+	for _, f := range flags {
+		rows = append(rows, flagRow(f))
+	}
+	if len(rows) == 0 {
+		return ""
+	}
+	return "\n| Option | Meaning |\n|---|---|\n" + strings.Join(rows, "")
+}
+
+func flagRow(f *kong.Flag) string {
+	return optionRow(flagSummary(f), f.Help)
 }
 
 func optionRow(option, help string) string {
