@@ -1,5 +1,5 @@
 // Package membership defines the batches in which a master sends agents' groups to Testudo
-// workers (docs/internals/extensions.md#memberships). The agent database reads and stores
+// workers (docs/internals/agent-sync.md#memberships). The agent database reads and stores
 // batches, and package agentgroups carries them.
 package membership
 

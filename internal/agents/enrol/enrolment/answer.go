@@ -26,7 +26,7 @@ type Answer struct {
 }
 
 // HeldKey describes a key that a worker's request would replace, and whose delivery to its
-// agent isn't confirmed yet (docs/internals/extensions.md#the-order-of-requests).
+// agent isn't confirmed yet (docs/internals/enrolment-messages.md#the-order-of-requests).
 type HeldKey struct {
 	ID  string
 	Age time.Duration // minimum age of the request for which the key was issued; sent in whole milliseconds

@@ -42,7 +42,7 @@ type Arguments struct {
 	Client  string // Testudo extension: the address from which the agent has asked; not validated
 
 	// The fields below are a Testudo extension. They keep an old request from replacing a
-	// newer one's key (docs/internals/extensions.md#the-order-of-requests).
+	// newer one's key (docs/internals/enrolment-messages.md#the-order-of-requests).
 	Request  string        // the Origin.ID of the agent's request
 	Age      time.Duration // how long ago the sender received that request; sent in whole milliseconds
 	Replaces []string      // ids of agents whose unconfirmed keys this request may replace; see HeldKey

@@ -29,7 +29,7 @@ const (
 )
 
 // Confirmations queues the ids of agents that have received their keys, until a master has
-// recorded the delivery (docs/internals/extensions.md#held-registrations). The queue
+// recorded the delivery (docs/internals/enrolment-messages.md#held-registrations). The queue
 // survives a change of the node's role: the next Master or Worker sends the remaining ids.
 // It is safe for concurrent use.
 type Confirmations struct {

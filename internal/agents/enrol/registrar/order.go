@@ -13,7 +13,7 @@ import (
 // agent sends one request at a time and uses the key from its last request. So a request
 // may replace an unconfirmed key only if that key was issued to an earlier request, or to
 // an earlier attempt of the same request
-// (docs/internals/extensions.md#the-order-of-requests).
+// (docs/internals/enrolment-messages.md#the-order-of-requests).
 //
 // Nodes exchange ages, not timestamps. A message may be delayed for any time, so the age
 // that a worker sends can't prove that its request is the newer one. The master therefore

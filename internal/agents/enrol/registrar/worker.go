@@ -39,7 +39,7 @@ type WorkerConfig struct {
 	// Testudo extension (docs/internals/extensions.md). A nil function counts as false.
 	MasterHolds func() bool
 	// MasterOrders reports whether the connected master accepts a request's id and age
-	// (docs/internals/extensions.md#the-order-of-requests). A nil function counts as false.
+	// (docs/internals/enrolment-messages.md#the-order-of-requests). A nil function counts as false.
 	MasterOrders func() bool
 	// Confirmations is shared with the node's other roles. It may be nil.
 	Confirmations *Confirmations

@@ -24,7 +24,7 @@ const (
 )
 
 // The feature and commands with which Testudo nodes send only changes, and repair differences by
-// sums (docs/internals/extensions.md#memberships).
+// sums (docs/internals/agent-sync.md#memberships).
 const (
 	feature      = "memberships"
 	cmdSubscribe = "t_gr_sub"

@@ -15,7 +15,7 @@ import (
 )
 
 // For each Command, the master asks the workers concerned for their conditions
-// (docs/internals/extensions.md#health).
+// (docs/internals/health.md#messages).
 var protocol = rollcall.Protocol{Feature: "conditions", Command: Command.Name, NodeCommand: "t_health"}
 
 const (

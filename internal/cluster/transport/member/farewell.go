@@ -10,7 +10,7 @@ import (
 )
 
 // A node that an operator stops or restarts says so first, so that its peers can tell that from a
-// crash (docs/internals/extensions.md#health).
+// crash (docs/internals/health.md#messages).
 const (
 	farewellFeature = "farewell"
 	farewellCommand = "t_farewell"
