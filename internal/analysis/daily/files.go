@@ -143,7 +143,14 @@ func (w *worker) markPruned(d *day) error {
 	}
 	written := d.parts[len(d.parts)-1].changed.Truncate(time.Second).Add(time.Second)
 	until := slices.MinFunc([]time.Time{written, midnight(d.date, 1)}, time.Time.Compare)
-	return saveState(w.Home, dayfile.Series(d.series).PrunedFile(), dayfile.Pruned{Version: dayfile.PrunedVersion, File: d.lastID(), Until: until})
+	return w.savePruned(d, dayfile.Pruned{Until: until})
+}
+
+// savePruned saves a mark for the last file of d.
+func (w *worker) savePruned(d *day, mark dayfile.Pruned) error {
+	mark.Version = dayfile.PrunedVersion
+	mark.File = d.lastID()
+	return saveState(w.Home, dayfile.Series(d.series).PrunedFile(), mark)
 }
 
 func (w *worker) removeIndexes(d *day) {

@@ -79,8 +79,8 @@ func (w *worker) compressFrom(ctx context.Context, d *day, file *os.File, start 
 		return err
 	}
 	w.removeIndexes(d)
-	mark := dayfile.Pruned{Version: dayfile.PrunedVersion, File: d.lastID(), Until: at.Truncate(time.Second).Add(time.Second), IsShortened: true}
-	markErr := saveState(w.Home, dayfile.Series(d.series).PrunedFile(), mark)
+	until := at.Truncate(time.Second).Add(time.Second)
+	markErr := w.savePruned(d, dayfile.Pruned{Until: until, IsShortened: true})
 	if markErr != nil && !isDiskFull(markErr) {
 		return markErr
 	}

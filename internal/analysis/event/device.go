@@ -10,7 +10,7 @@ func (e *Event) IsSyslog() bool { return e.Kind == syslogKind && e.AgentID == No
 // A syslog device has the host name of its header, or else its address.
 func (e *Event) Device() string {
 	switch {
-	case e.Kind == HTTPKind && e.AgentID == NodeID:
+	case e.IsFromSender():
 		return e.Location
 	case !e.IsSyslog():
 		return ""

@@ -117,6 +117,14 @@ func (e *Event) Field(name string) string {
 	return ""
 }
 
+// UsedBudget returns a FieldBudget that counts the event's present fields.
+func (e *Event) UsedBudget() (budget FieldBudget) {
+	for _, f := range e.Dynamic {
+		budget += FieldBudget(len(f.Name) + len(f.Value))
+	}
+	return budget
+}
+
 // DynamicField is a decoded field whose name the decoder chooses.
 type DynamicField struct {
 	Name, Value string

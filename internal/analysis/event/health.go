@@ -89,16 +89,21 @@ func (e *Event) decodeHealth() bool {
 	e.Decoder = HealthDecoder
 	e.Full = h.text()
 	e.Log = e.Full
-	for _, f := range []DynamicField{
+	e.addMembers(healthMember, []DynamicField{
 		{"state", string(h.State)}, {"severity", h.Severity}, {"condition", h.Condition}, {"node", h.Node},
 		{"summary", h.Summary}, {"detail", h.Detail}, {"remedy", h.Remedy}, {"since", h.since()},
 		{"agent_id", h.AgentID}, {"agent_name", h.AgentName}, {"lines", h.Lines},
-	} {
+	})
+	return true
+}
+
+// addMembers adds the fields that have a value, as members of the named object.
+func (e *Event) addMembers(object string, fields []DynamicField) {
+	for _, f := range fields {
 		if f.Value != "" {
-			e.Dynamic = append(e.Dynamic, DynamicField{healthMember + "." + f.Name, f.Value})
+			e.Dynamic = append(e.Dynamic, DynamicField{object + "." + f.Name, f.Value})
 		}
 	}
-	return true
 }
 
 // text returns the alert's log. It is one line, because syslog outputs send only the first.

@@ -87,13 +87,9 @@ func (e *Event) decodeRecord() bool {
 	default:
 		e.Static.Set(SrcUser, cmp.Or(r.SudoUser, r.User))
 	}
-	for _, f := range []DynamicField{
+	e.addMembers(recordMember, []DynamicField{
 		{"time", stamp}, {"kind", r.Kind}, {"outcome", r.Outcome}, {"summary", r.Summary}, {"action", r.Action}, {"object", r.Object},
 		{"user", r.User}, {"sudo_user", r.SudoUser}, {"address", r.Address}, {"node", r.Node}, {"request", r.Request}, {"code", r.Code},
-	} {
-		if f.Value != "" {
-			e.Dynamic = append(e.Dynamic, DynamicField{recordMember + "." + f.Name, f.Value})
-		}
-	}
+	})
 	return true
 }

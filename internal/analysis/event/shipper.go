@@ -38,10 +38,7 @@ func (e *Event) AddTrailer() {
 	if nanoseconds, err := strconv.ParseInt(stamp, 10, 64); err == nil && nanoseconds > 0 && e.Written.IsZero() {
 		e.Written = time.Unix(0, nanoseconds)
 	}
-	var budget FieldBudget
-	for _, f := range e.Dynamic {
-		budget += FieldBudget(len(f.Name) + len(f.Value))
-	}
+	budget := e.UsedBudget()
 	for rest != "" {
 		var name, value string
 		name, rest, _ = strings.Cut(rest, "\x00")

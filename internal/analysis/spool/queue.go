@@ -96,7 +96,7 @@ func (s *Spool) HasEventsOf(name string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	from := s.senders[name]
-	return from != nil && len(from.entries) > 0
+	return from != nil && !from.isIdle()
 }
 
 // Event is an event that a worker has taken.

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/platform/openfile"
@@ -24,8 +25,10 @@ const (
 )
 
 func (d Dir) indexPath(id dayfile.ID, isCompressed bool) string {
-	return d.path(d.String() + "/" + indexDir + "/" + indexName(id, isCompressed))
+	return filepath.Join(d.indexFolder(), indexName(id, isCompressed))
 }
+
+func (d Dir) indexFolder() string { return d.path(d.String() + "/" + indexDir) }
 
 // IndexNames returns the paths in the home that the indexes of a file may have.
 func (d Dir) IndexNames(id dayfile.ID) []string {

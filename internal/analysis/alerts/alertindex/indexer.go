@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -143,12 +145,9 @@ func (x *Indexer) Run(ctx context.Context) error {
 	return nil
 }
 
-func (x *Indexer) filesInUse() (files []*fileState) {
+func (x *Indexer) filesInUse() []*fileState {
 	defer x.lock()()
-	for _, s := range x.inUse {
-		files = append(files, s)
-	}
-	return files
+	return slices.Collect(maps.Values(x.inUse))
 }
 
 // follow indexes the new whole blocks of a file in use, and leaves a finished file to the rounds.

@@ -63,10 +63,14 @@ func (x *Indexer) waitForChange(ctx context.Context, before []int64, interval ti
 // last changed.
 func (x *Indexer) directoryTimes() (times []int64) {
 	for _, d := range x.dirs() {
-		monthOf := func(t time.Time) string { return filepath.Dir(d.Name(dayfile.ID{Day: dayfile.DayOf(t)})) }
-		names := []string{d.String() + "/" + indexDir, monthOf(time.Now().AddDate(0, 0, -1)), monthOf(time.Now())}
-		for _, name := range slices.Compact(names) {
-			if info, err := os.Stat(d.path(name)); err == nil {
+		monthOf := func(t time.Time) string {
+			name := d.Name(dayfile.ID{Day: dayfile.DayOf(t)})
+			return d.path(filepath.Dir(name))
+		}
+		now := time.Now()
+		folders := []string{d.indexFolder(), monthOf(now.AddDate(0, 0, -1)), monthOf(now)}
+		for _, folder := range slices.Compact(folders) {
+			if info, err := os.Stat(folder); err == nil {
 				times = append(times, info.ModTime().UnixNano())
 			}
 		}
@@ -85,7 +89,7 @@ func (x *Indexer) Round(ctx context.Context) (isDone bool, err error) {
 }
 
 func (x *Indexer) update(ctx context.Context, d Dir) (isDone bool, failure error) {
-	dir := d.path(d.String() + "/" + indexDir)
+	dir := d.indexFolder()
 	entries, _ := os.ReadDir(dir) // writing reports the failure
 	listing, listErr := d.List()  // searches report the failure
 	used := map[string]bool{}
@@ -189,7 +193,7 @@ func (s *fileState) indexSize() int64 {
 	if s.index == "" {
 		return 0
 	}
-	info, err := os.Stat(s.dir.path(s.dir.String() + "/" + indexDir + "/" + s.index))
+	info, err := os.Stat(filepath.Join(s.dir.indexFolder(), s.index))
 	if err != nil {
 		return 0
 	}

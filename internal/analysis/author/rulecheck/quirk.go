@@ -169,18 +169,18 @@ func (c *checker) checkOptions(d *definition) {
 	option := func(text string) *rulexml.Element {
 		return first(d.all("options"), func(e *rulexml.Element) bool { return e.Text == text })
 	}
-	isLevelZero := attribute(d.Element, "level") == "0"
+	isSilent := attribute(d.Element, "level") == "0" || attribute(d.Element, "noalert") == "1"
 	for name, opposite := range map[string]string{"alert_by_email": "no_email_alert", "log_alert": "no_log"} {
 		switch e := option(name); {
 		case e == nil:
 		case option(opposite) != nil:
 			c.report(noEffect, d.at(e), "Of %s and %s, only the later one counts.", name, opposite).advise("Remove one of them.")
-		case isLevelZero || attribute(d.Element, "noalert") == "1" || option("no_log") != nil:
+		case isSilent || option("no_log") != nil:
 			c.report(noEffect, d.at(e), "%s is ignored: a rule with level 0, noalert or no_log raises no alert, and children don't inherit options.", name).
 				advise("Give the option to a rule that raises alerts.")
 		}
 	}
-	if strings.Trim(attribute(d.Element, "ignore"), "0") != "" && (isLevelZero || attribute(d.Element, "noalert") == "1") {
+	if strings.Trim(attribute(d.Element, "ignore"), "0") != "" && isSilent {
 		c.report(noEffect, d.place(), "The attribute ignore has no effect with level 0 or noalert, and children don't inherit it.").
 			advise("Give it to the rule whose alerts should pause.")
 	}

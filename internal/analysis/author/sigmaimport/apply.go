@@ -151,10 +151,11 @@ func (u *Update) carryOver(old string) error {
 			return nil
 		}
 		to := u.Dir + "/" + name
-		if err := atomicfile.MakeDirs(u.home, path.Dir(to), dirMode); err != nil {
-			return fmt.Errorf("the rules are installed, but %s and perhaps more of your own files there are lost: %w", to, err)
+		err = atomicfile.MakeDirs(u.home, path.Dir(to), dirMode)
+		if err == nil {
+			err = u.home.Rename(from, to)
 		}
-		if err := u.home.Rename(from, to); err != nil {
+		if err != nil {
 			return fmt.Errorf("the rules are installed, but %s and perhaps more of your own files there are lost: %w", to, err)
 		}
 		return nil

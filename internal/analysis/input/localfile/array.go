@@ -40,6 +40,9 @@ func (f *form) narrow(text string) string {
 	return string(units)
 }
 
+// decodeUnits decodes the first n code units of text.
+func (f *form) decodeUnits(text string, n int) string { return f.decode(text[:n*len(f.newline)]) }
+
 // readArray sends the next record if c.text[used:] begins or continues an array, and returns the
 // number of bytes consumed.
 func (t *tail) readArray(s *sender, c *chunk, used int) (length int, outcome unwrap.Outcome) {
@@ -94,7 +97,7 @@ func (t *tail) mayOpenArray(units, rest string) bool {
 		return false
 	}
 	line, _, _ := strings.Cut(units, "\n")
-	wereRecordsSent := t.at.Sent > 0 && strings.Contains(line, "}") && t.at.Sent == len(t.form.decode(rest[:len(line)*len(t.form.newline)]))
+	wereRecordsSent := t.at.Sent > 0 && strings.Contains(line, "}") && t.at.Sent == len(t.form.decodeUnits(rest, len(line)))
 	return !wereRecordsSent
 }
 
@@ -103,7 +106,7 @@ func (t *tail) mayOpenArray(units, rest string) bool {
 func (t *tail) wholeArray(units, rest string) int {
 	const roomForLabels = 4 << 10
 	line, _, _ := strings.Cut(units, "\n")
-	text := t.form.decode(rest[:len(line)*len(t.form.newline)])
+	text := t.form.decodeUnits(rest, len(line))
 	s := t.section
 	hasFilters := len(s.ignore)+len(s.restrict) > 0
 	fits := len(t.out.prefix)+len(text)+roomForLabels <= maxMessage

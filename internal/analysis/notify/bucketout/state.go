@@ -129,9 +129,15 @@ func (s Shelf) load(id dayfile.ID, key uint64) (state, error) {
 	return state{Version: stateVersion, File: id, Key: key}, nil
 }
 
+// listStates returns the state files, sorted by name.
+func (s Shelf) listStates() []fs.DirEntry {
+	entries, _ := os.ReadDir(filepath.Join(s.dir.Home, s.states)) // without the directory, nothing is uploaded
+	return entries
+}
+
 // hasUploaded reports whether the node has added an object. It plans a file only after its first mark.
 func (s Shelf) hasUploaded() bool {
-	entries, _ := os.ReadDir(filepath.Join(s.dir.Home, s.states)) // without it, nothing is uploaded
+	entries := s.listStates()
 	return slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
 		saved, err := statefile.File[state]{Name: s.states + "/" + entry.Name(), Version: stateVersion}.LoadFrom(s.dir.Home)
 		return err == nil && saved.Previous != nil
@@ -179,7 +185,7 @@ var afterAll = dayfile.ID{Day: math.MaxInt32}
 
 // linkBefore returns a link to the last file that the node has had before the one with an ID and a key.
 func (s Shelf) linkBefore(id dayfile.ID, key uint64) (link alertbucket.Link) {
-	entries, _ := os.ReadDir(filepath.Join(s.dir.Home, s.states)) // without it, there is no earlier file
+	entries := s.listStates()
 	end := sort.Search(len(entries), func(i int) bool { return id != afterAll && entries[i].Name() > fmt.Sprint(id.Day+1) })
 	for _, entry := range slices.Backward(entries[:end]) {
 		var other state

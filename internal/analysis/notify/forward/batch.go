@@ -72,8 +72,7 @@ func (f *Forwarder) settleBatch(ctx context.Context, accepted int) {
 	f.reportSend(accepted, nil)
 	f.batchSize = min(2*f.batchSize, maxBatchAlerts)
 	f.evidence = evidence{}
-	f.hasSent = true
-	f.mustNote = true
+	f.markSent()
 	f.advance()
 }
 

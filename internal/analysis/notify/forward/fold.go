@@ -48,8 +48,7 @@ func (f *Forwarder) deliverFolded(ctx, sending context.Context, q *foldQueue, be
 		}
 		oldest := q.messages[0]
 		if f.d.mode() != Folded { // a program has replaced the webhook, and needs each alert
-			f.in.close()
-			f.in.at = oldest.At
+			f.in.moveTo(oldest.At)
 			f.state.Queue = nil
 			return true
 		}

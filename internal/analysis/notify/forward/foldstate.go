@@ -29,8 +29,7 @@ func (s *savedQueue) isValid() bool {
 func (f *Forwarder) saveQueue(q *foldQueue) {
 	if len(q.messages) == 0 {
 		f.state.Queue = nil
-		f.hasSent = true
-		f.mustNote = true
+		f.markSent()
 		f.advance()
 		return
 	}
@@ -58,8 +57,7 @@ func (f *Forwarder) resumeFolded(ctx, sending context.Context) bool {
 			m.keep(a, len(q.messages))
 		}
 	}
-	f.in.close()
-	f.in.at = saved.Read
+	f.in.moveTo(saved.Read)
 	return f.deliverFolded(ctx, sending, q, time.Now())
 }
 
@@ -67,8 +65,7 @@ func (f *Forwarder) resumeFolded(ctx, sending context.Context) bool {
 // Within a compressed file it reads on, because opening that again would start at its beginning.
 func (f *Forwarder) readAt(ctx context.Context, at position) *Alert {
 	if f.in.file == nil || f.in.at.File != at.File || !f.in.isCompressed() {
-		f.in.close()
-		f.in.at = at
+		f.in.moveTo(at)
 	}
 	for f.in.at.Offset <= at.Offset && ctx.Err() == nil {
 		record, _ := f.in.nextInFile(ctx) // a notice stands in for an unreadable alert

@@ -167,6 +167,12 @@ func (f *Forwarder) deliverFrom(ctx, sending context.Context, first *Alert) bool
 	return f.deliver(ctx, sending, f.gather(ctx, sending, first))
 }
 
+// markSent makes the next saveIfDue record a delivery.
+func (f *Forwarder) markSent() {
+	f.hasSent = true
+	f.mustNote = true
+}
+
 // advance moves the position past the finished records.
 func (f *Forwarder) advance() {
 	f.state.position = f.finished()
@@ -349,8 +355,7 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 			}
 			f.reportCuts(alerts)
 			f.countDelivery(alerts)
-			f.hasSent = true
-			f.mustNote = true
+			f.markSent()
 			return true
 		}
 		if unavailable, ok := errors.AsType[*unavailableError](err); ok {

@@ -78,11 +78,9 @@ func (r *reader) open(ctx context.Context) error {
 	err := r.skip(ctx, cmp.Or(want.Offset, r.delivered.of(want.File)))
 	switch {
 	case err != nil:
-		r.close()
-		r.at = want
+		r.moveTo(want)
 	case r.at.Head != want.Head && want.Offset != 0 && want.Offset != endOffset:
-		r.close()
-		r.at = position{File: want.File}
+		r.moveTo(position{File: want.File})
 		return r.openStream()
 	}
 	return err
@@ -164,6 +162,12 @@ func (r *reader) close() {
 		_ = r.file.Close() // the file is read-only, so the error doesn't matter
 	}
 	r.file = nil
+}
+
+// moveTo closes the file, so that the next read begins at a position.
+func (r *reader) moveTo(at position) {
+	r.close()
+	r.at = at
 }
 
 // releaseDeleted closes a file that was compressed or deleted, if its disk is short of space. The

@@ -126,8 +126,7 @@ func (p *period) next(ctx context.Context, in *reader, log *slog.Logger) ([]byte
 		case record != nil || err != nil:
 			return record, err
 		}
-		in.close()
-		in.at = position{}
+		in.moveTo(position{})
 		if len(p.files) == 0 {
 			return nil, nil
 		}

@@ -66,8 +66,7 @@ func (f *Forwarder) settle(part []*Alert, cause error) {
 	f.reportSend(len(part)-withheld, nil)
 	f.reportCuts(part[withheld:])
 	f.state.position = part[len(part)-1].end
-	f.hasSent = true
-	f.mustNote = true
+	f.markSent()
 	f.countDelivery(part)
 	f.saveIfDue()
 }

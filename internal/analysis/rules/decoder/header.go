@@ -74,10 +74,7 @@ func isShipped(file string) bool {
 // addParameters adds the fields "syslog.msgid" and "syslog.ID.NAME". It joins the values of
 // a repeated name with commas. They count towards the limits of an event.
 func (w *Worker) addParameters(e *event.Event, h *event.Header) {
-	var budget event.FieldBudget
-	for _, f := range e.Dynamic {
-		budget += event.FieldBudget(len(f.Name) + len(f.Value))
-	}
+	budget := e.UsedBudget()
 	var repeated map[int][]string // the further values of a repeated name, by its index in e.Dynamic
 	h.Parameters(func(id, name, value string) {
 		name = w.fieldName(id, name)

@@ -101,7 +101,7 @@ func (l *Loader) Read(name string, text []byte) bool {
 		}
 		l.size += decoderBytes
 		if l.Size() > maxSize {
-			_ = f.RefuseWithOwnText(fmt.Sprintf("With this decoder, all decoders take more than %d MiB of memory; use fewer decoders or shorter patterns", maxSize>>20))
+			_ = f.RefuseWithOwnText("With this decoder, all decoders take more than %d MiB of memory; use fewer decoders or shorter patterns", maxSize>>20)
 			return false
 		}
 	}

@@ -44,10 +44,10 @@ func (d *draft) refinement(decoder *rulexml.Element) error {
 	}
 	d.Line = decoder.Line
 	if len(bases) == 0 {
-		return d.RefuseWithOwnText(fmt.Sprintf("The <refines> of decoder %s is empty; name a decoder, such as json", d.name))
+		return d.RefuseWithOwnText("The <refines> of decoder %s is empty; name a decoder, such as json", d.name)
 	}
 	if len(r.tests) == 0 || r.tests[0].negate || r.tests[0].field.dynamic == "" {
-		return d.RefuseWithOwnText(fmt.Sprintf(`Decoder %s doesn't say which events it refines; begin with <field name="NAME"/> for a dynamic field that only these events have`, d.name))
+		return d.RefuseWithOwnText(`Decoder %s doesn't say which events it refines; begin with <field name="NAME"/> for a dynamic field that only these events have`, d.name)
 	}
 	for _, base := range bases {
 		d.set.addRefinement(base, r)
@@ -59,15 +59,15 @@ func (d *draft) refinement(decoder *rulexml.Element) error {
 func (d *draft) checkRefining(e *rulexml.Element) error {
 	attributes, isKnown := refinementAttributes[strings.ToLower(e.Name)]
 	if !isKnown {
-		return d.RefuseWithOwnText(fmt.Sprintf("A decoder with <refines> can't have <%s>. %s", e.Name, rulexml.OneOf(e.Name, slices.Sorted(maps.Keys(refinementAttributes))...)))
+		return d.RefuseWithOwnText("A decoder with <refines> can't have <%s>. %s", e.Name, rulexml.OneOf(e.Name, slices.Sorted(maps.Keys(refinementAttributes))...))
 	}
 	for _, a := range e.Attrs {
 		if !slices.Contains(attributes, strings.ToLower(a.Name)) {
-			return d.RefuseWithOwnText(fmt.Sprintf("<%s> has no attribute %s; remove it", e.Name, a.Name))
+			return d.RefuseWithOwnText("<%s> has no attribute %s; remove it", e.Name, a.Name)
 		}
 	}
 	if name, _ := e.Attr("name"); name == "" && attributes != nil {
-		return d.RefuseWithOwnText(fmt.Sprintf(`<%s> names no field; add name="FIELD"`, e.Name))
+		return d.RefuseWithOwnText(`<%s> names no field; add name="FIELD"`, e.Name)
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func (d *draft) addTest(r *refinement, e *rulexml.Element) error {
 	name, _ := e.Attr("name")
 	negate, _ := e.Attr("negate")
 	if negate != "" && negate != "yes" && negate != "no" {
-		return d.RefuseWithOwnText(fmt.Sprintf("negate=%q is unknown; write yes or no", negate))
+		return d.RefuseWithOwnText("negate=%q is unknown; write yes or no", negate)
 	}
 	pattern, err := d.fieldPattern(e)
 	r.tests = append(r.tests, fieldTest{field: targetOf(name), pattern: pattern, negate: negate == "yes"})
@@ -92,7 +92,7 @@ func (d *draft) addCopy(r *refinement, e *rulexml.Element) (err error) {
 		c.from = append(c.from, targetOf(source))
 	}
 	if c.from == nil {
-		return d.RefuseWithOwnText(fmt.Sprintf(`<set> has no source for %s; add from="FIELD"`, name))
+		return d.RefuseWithOwnText(`<set> has no source for %s; add from="FIELD"`, name)
 	}
 	c.pattern, err = d.fieldPattern(e)
 	r.copies = append(r.copies, c)

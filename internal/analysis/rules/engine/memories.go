@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -117,7 +116,7 @@ func (m *memories) frequencies(t *rule.Tree) frequencies {
 	all := make(frequencies, len(t.All))
 	for i, r := range t.All {
 		if c := r.Counts; c != nil {
-			groups := strings.Fields(strings.ReplaceAll(r.Groups, ",", " "))
+			groups := rule.SplitGroups(r.Groups)
 			all[i] = &frequencyRule{
 				Rule:        frequency.Rule{Identity: m.identify(t, c), ID: r.ID, Level: r.Level, Needed: c.Earlier + 1, Timeframe: c.Timeframe},
 				overCluster: slices.Contains(groups, ClusterGroup),

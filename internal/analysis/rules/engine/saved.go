@@ -250,7 +250,12 @@ type restorer struct {
 	late   int          // its delay
 }
 
-// takeDelay is like takeOrigin.
+// postpone queues a sharedChange, which is applied once all records are read.
+func (r *restorer) postpone(order int, apply func()) {
+	r.shared = append(r.shared, sharedChange{order, apply})
+}
+
+// takeDelay returns the delay of the current record, and resets it for the next.
 func (r *restorer) takeDelay() int {
 	late := r.late
 	r.late = 0
@@ -285,7 +290,7 @@ func (r *restorer) apply(records []byte) error {
 			r.login()
 		case attackChange:
 			last, client := logtime.Moment{Arrival: int64(r.number()), Delay: r.delay()}, r.hash()
-			r.shared = append(r.shared, sharedChange{0, func() { r.engine.memories.logins.Continue(client, last) }})
+			r.postpone(0, func() { r.engine.memories.logins.Continue(client, last) })
 		case eventChange:
 			r.event()
 		case markChange:
@@ -305,10 +310,10 @@ func (r *restorer) apply(records []byte) error {
 				Order: r.number(), Time: int64(r.number()), Count: r.number(), Key: correlate.Key{Rule: r.hash(), Group: r.hash()},
 				Value: r.hash(), Sum: math.Float64frombits(r.hash()), Evidence: r.text(), Origin: r.takeOrigin(), Delay: int64(r.takeDelay()),
 			}
-			r.shared = append(r.shared, sharedChange{h.Order, func() { r.engine.windows.Restore(h) }})
+			r.postpone(h.Order, func() { r.engine.windows.Restore(h) })
 		case outcomeChange:
 			o := &correlate.Outcome{Order: r.number(), From: int64(r.number()), To: int64(r.number()), Key: correlate.Key{Rule: r.hash(), Group: r.hash()}}
-			r.shared = append(r.shared, sharedChange{o.Order, func() { r.engine.windows.Forget(o) }})
+			r.postpone(o.Order, func() { r.engine.windows.Forget(o) })
 		default:
 			return errChange
 		}
@@ -382,7 +387,7 @@ func (r *restorer) login() {
 	n.Origin = event.Origin(r.hash())
 	n.Text = r.text()
 	if r.err == nil {
-		r.shared = append(r.shared, sharedChange{order, func() { r.engine.memories.logins.Add(&n) }})
+		r.postpone(order, func() { r.engine.memories.logins.Add(&n) })
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/logtime"
+	"testudo/internal/analysis/rules/rule"
 )
 
 // sighting describes one event that a cluster-wide frequency rule counts. A node sends
@@ -35,9 +36,6 @@ type attempt struct {
 	Rule     int
 	Complete bool // the node's own events were enough to reach the rule's frequency
 }
-
-// maxFrequency is the highest frequency that a rule can have.
-const maxFrequency = 9999
 
 // errSighting is returned for a record that isn't a sighting.
 var errSighting = errors.New("malformed sighting")
@@ -113,7 +111,7 @@ func parseSighting(record []byte) (sighting, error) {
 		}
 	}
 	if len(r.rest) > 0 { // and so is this
-		e.Repeats = min(max(r.number(), 0), maxFrequency)
+		e.Repeats = min(max(r.number(), 0), rule.MaxFrequency)
 		e.Refinement = r.text()
 		s.Delay = r.delay()
 	}

@@ -58,7 +58,7 @@ func (d *draft) attribute(f *file, name string, a rulexml.Attr) string {
 		if !isNumber {
 			return invalid("frequency", "")
 		}
-		if number < 2 || number > 9999 {
+		if number < 2 || number > MaxFrequency {
 			return fmt.Sprintf("rules_op: Invalid frequency: %d. Must be higher than 1 and lower than 10000.", number)
 		}
 		d.frequency = number - 2

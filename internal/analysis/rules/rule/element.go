@@ -206,7 +206,7 @@ func (f *file) description(d *draft, name string, e *rulexml.Element) error {
 		f.mitre(d, e)
 	case "category":
 		if !slices.Contains(categories, e.Text) {
-			return f.Advise("%s", rulexml.OneOf(e.Text, categories...)).RefuseWithOwnText(fmt.Sprintf("(1273): Invalid category '%s' chosen.", e.Text))
+			return f.Advise("%s", rulexml.OneOf(e.Text, categories...)).RefuseWithOwnText("(1273): Invalid category '%s' chosen.", e.Text)
 		}
 		d.category = e.Text
 	case "options":

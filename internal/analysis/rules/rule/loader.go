@@ -139,7 +139,7 @@ func (f *file) groups(roots []*rulexml.Element) error {
 			f.Line = element.Line
 			err := f.rule(group.Attrs[0].Value, i, element)
 			if f.Size() > maxSize {
-				return f.RefuseWithOwnText(fmt.Sprintf("With this rule, %v; use fewer rules or shorter patterns, and lists for many values", errTooLarge))
+				return f.RefuseWithOwnText("With this rule, %v; use fewer rules or shorter patterns, and lists for many values", errTooLarge)
 			}
 			if err != nil && !errors.Is(err, rulexml.ErrSkipped) {
 				return err
@@ -201,7 +201,7 @@ func (f *file) rule(group string, position int, element *rulexml.Element) error 
 	}
 	inserted := f.insert(d)
 	if f.places > maxPlaces {
-		return f.RefuseWithOwnText(fmt.Sprintf("Rule '%d' has so many parents that the rule tree exceeds %d nodes; name fewer parents", d.id, maxPlaces))
+		return f.RefuseWithOwnText("Rule '%d' has so many parents that the rule tree exceeds %d nodes; name fewer parents", d.id, maxPlaces)
 	}
 	if inserted {
 		f.byID[d.id] = d

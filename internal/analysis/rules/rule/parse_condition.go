@@ -80,7 +80,7 @@ func (f *file) field(d *draft, e *rulexml.Element) error {
 	}
 	name, ok := e.Attr("name")
 	if len(e.Attrs) == 0 {
-		return f.RefuseWithOwnText(fmt.Sprintf("A field of rule %d has no name; write <field name=\"...\">", d.id))
+		return f.RefuseWithOwnText("A field of rule %d has no name; write <field name=\"...\">", d.id)
 	}
 	if !ok {
 		return f.Advise(`Write <field name="NAME">.`).Refuse(fmt.Sprintf("Failure to read rule %d. No such attribute 'name' for field.", d.id))

@@ -41,6 +41,9 @@ func (r *Rule) IsTriedLast() bool { return r.draft.accuracy == 0 }
 // IsShipped reports whether the rule is of Testudo's ruleset, or overwrites such a rule.
 func (r *Rule) IsShipped() bool { return r.draft.isShipped }
 
+// MaxFrequency is the highest frequency that a rule can have.
+const MaxFrequency = 9999
+
 // Node is one occurrence of a rule in the tree.
 type Node struct {
 	Rule     *Rule

@@ -1,7 +1,6 @@
 package rule
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -54,7 +53,7 @@ func (s Scenario) Takes(l Login) bool {
 func (f *file) setScenario(d *draft, text string) error {
 	names := []string{string(ManyFailures), string(ManyAccounts), string(BreakIn)}
 	if !slices.Contains(names, text) {
-		return f.RefuseWithOwnText(fmt.Sprintf("The scenario %.40q of rule %d is unknown. %s", text, d.id, rulexml.OneOf(text, names...)))
+		return f.RefuseWithOwnText("The scenario %.40q of rule %d is unknown. %s", text, d.id, rulexml.OneOf(text, names...))
 	}
 	d.becomeScenario(Scenario(text))
 	return nil
@@ -70,10 +69,10 @@ func (d *draft) becomeScenario(s Scenario) {
 func (f *file) checkScenario(d *draft) error {
 	hasParents := d.ifSID != nil || d.ifGroup != nil || d.ifLevel != nil || d.category != ScenarioCategory
 	if hasParents || d.context || d.global || len(d.same)+len(d.different) > 0 {
-		return f.RefuseWithOwnText(fmt.Sprintf("Rule %d is a scenario, which counts all logins of a client; remove its parents and its other elements for counting.", d.id))
+		return f.RefuseWithOwnText("Rule %d is a scenario, which counts all logins of a client; remove its parents and its other elements for counting.", d.id)
 	}
 	if old := f.byID[d.id]; d.overwrite && old.scenario == "" {
-		return f.RefuseWithOwnText(fmt.Sprintf("Rule %d is a scenario, but the rule that it overwrites isn't; give it a new id.", d.id))
+		return f.RefuseWithOwnText("Rule %d is a scenario, but the rule that it overwrites isn't; give it a new id.", d.id)
 	}
 	return nil
 }

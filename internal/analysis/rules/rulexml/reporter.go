@@ -89,8 +89,8 @@ func (r *Reporter) Refuse(texts ...string) error {
 }
 
 // RefuseWithOwnText is like Refuse for cases in which Wazuh has no message.
-func (r *Reporter) RefuseWithOwnText(text string) error {
-	r.add(Problem{Text: text, OwnText: true})
+func (r *Reporter) RefuseWithOwnText(format string, args ...any) error {
+	r.add(Problem{Text: fmt.Sprintf(format, args...), OwnText: true})
 	return errRefused
 }
 

@@ -40,10 +40,9 @@ func namesIn(condition *yaml.Node) (names []string) {
 // inputsOf returns the references to the rules that a correlation counts. Without "rules", they are
 // the names in its extended condition.
 func inputsOf(section *yaml.Node) []*yaml.Node {
-	listed := items(member(section, "rules"))
 	condition := extendedCondition(section)
 	if condition == nil || textsOf(section, "rules") != nil {
-		return listed
+		return items(member(section, "rules"))
 	}
 	names := namesIn(condition)
 	references := make([]*yaml.Node, len(names))
