@@ -68,13 +68,15 @@ func (w *worker) compress(ctx context.Context, d *day, p part, stages ...stage) 
 		return compressed{}, err
 	}
 	defer file.Close()
-	blocks, err := w.pack(ctx, w.pacer(), name+".gz", file, file, append(stages, stage{Do: w.noteProgress})...)
+	stages = append(stages, stage{Do: w.noteProgress})
+	blocks, err := w.pack(ctx, w.pacer(), name+".gz", file, file, stages...)
 	return compressed{info, blocks}, err
 }
 
 // dropPlain deletes the original of a compressed file, unless it has changed meanwhile.
 func (w *worker) dropPlain(d *day, p *part, c compressed) error {
-	name, before := d.name(d.date, p.number), c.plain
+	name := d.name(d.date, p.number)
+	before := c.plain
 	after, err := os.Stat(w.path(name))
 	if err != nil {
 		return err

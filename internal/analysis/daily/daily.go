@@ -128,16 +128,28 @@ const checkDisk = "Free disk space, or make the files and directories writable f
 
 var (
 	finishJob = job{
-		round: (*worker).finishDays, isUrgent: (*worker).needsRound, freesSpace: true, condition: unfinishedCondition, remedy: checkDisk,
-		failure: "Can't sign, compress or delete old alerts or archives", recovery: "The work on old alerts and archives succeeds again.",
+		round:      (*worker).finishDays,
+		isUrgent:   (*worker).needsRound,
+		freesSpace: true,
+		condition:  unfinishedCondition,
+		remedy:     checkDisk,
+		failure:    "Can't sign, compress or delete old alerts or archives",
+		recovery:   "The work on old alerts and archives succeeds again.",
 	}
 	rotateJob = job{
-		round: (*worker).rotateLogs, isUrgent: (*worker).isLogFull, condition: notRotatedCondition, remedy: checkDisk,
-		failure: "Can't rotate logs/ossec.log or logs/ossec.json", recovery: "The rotation of logs/ossec.log works again.",
+		round:     (*worker).rotateLogs,
+		isUrgent:  (*worker).isLogFull,
+		condition: notRotatedCondition,
+		remedy:    checkDisk,
+		failure:   "Can't rotate logs/ossec.log or logs/ossec.json",
+		recovery:  "The rotation of logs/ossec.log works again.",
 	}
 	reportJob = job{
-		round: (*worker).sendReports, condition: notSentCondition, remedy: "Check the mail server and the report's addresses.",
-		failure: "Unable to send report email", recovery: "Reports can be sent again.",
+		round:     (*worker).sendReports,
+		condition: notSentCondition,
+		remedy:    "Check the mail server and the report's addresses.",
+		failure:   "Unable to send report email",
+		recovery:  "Reports can be sent again.",
 	}
 )
 
@@ -148,17 +160,24 @@ type Keeper struct {
 }
 
 // NewKeeper returns a Keeper. It changes no file.
-func NewKeeper(o Options) *Keeper { return &Keeper{o, &worker{Options: o}} }
+func NewKeeper(o Options) *Keeper {
+	return &Keeper{options: o, finisher: &worker{Options: o}}
+}
 
 // Run runs the enabled daily jobs until ctx ends. They run concurrently, because catching
 // up on old alerts can take hours.
 func (k *Keeper) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	running.Go(func() { k.finisher.repeat(ctx, &finishJob) })
-	for j, isOn := range map[*job]bool{&rotateJob: k.options.Settings.Rotate, &reportJob: len(k.options.Reports) > 0} {
-		if isOn {
-			running.Go(func() { (&worker{Options: k.options}).repeat(ctx, j) })
-		}
+	start := func(j *job) {
+		w := &worker{Options: k.options}
+		running.Go(func() { w.repeat(ctx, j) })
+	}
+	if k.options.Settings.Rotate {
+		start(&rotateJob)
+	}
+	if len(k.options.Reports) > 0 {
+		start(&reportJob)
 	}
 	running.Wait()
 	return nil
@@ -190,8 +209,10 @@ func (w *worker) repeat(ctx context.Context, j *job) {
 		case start.Before(retryAt), today.Equal(done) && (j.isUrgent == nil || !j.isUrgent(w)):
 			continue
 		}
+
 		done, retryAt = time.Time{}, time.Time{}
-		switch err := w.turns.take(ctx, func(ctx context.Context) error { return j.round(w, ctx, today) }); {
+		round := func(ctx context.Context) error { return j.round(w, ctx, today) }
+		switch err := w.turns.take(ctx, round); {
 		case errors.Is(err, context.Canceled):
 			continue
 		case err == nil:

@@ -138,7 +138,8 @@ func (w *worker) markPruned(d *day) error {
 	if !isSearched || bytesOf(d) == 0 {
 		return nil
 	}
-	if last := index.Pruned(); last.File.Compare(d.lastID()) > 0 && last.Until.Before(time.Now()) { // d has come back from a backup
+	last := index.Pruned()
+	if last.File.Compare(d.lastID()) > 0 && last.Until.Before(time.Now()) { // d has come back from a backup
 		return nil
 	}
 	written := d.parts[len(d.parts)-1].changed.Truncate(time.Second).Add(time.Second)

@@ -24,17 +24,21 @@ func (w *worker) finishDays(ctx context.Context, today time.Time) error {
 		_, err := w.list(s) // it deletes temporary files
 		failed.add(err)
 	}
+
 	st, _ := w.takeStock(today) // finishAndFit returns the error
 	w.reportWaiting(st, today)
-	_, err := w.retain(ctx, st.ageing(w.Retention, today, !w.Settings.Sign), today, false)
+	ageing := st.ageing(w.Retention, today, !w.Settings.Sign)
+	_, err := w.retain(ctx, ageing, today, false)
 	failed.add(err)
 	w.publishNotices() // the compression may take hours
+
 	st, err = w.finishAndFit(ctx, today)
 	failed.add(err)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	failed.add(w.endNotices())
+
 	if w.Settings.Compress && failed.first == nil && !w.blocksCut.Equal(today) {
 		for _, sh := range st {
 			w.cutIntoBlocks(ctx, sh.past)

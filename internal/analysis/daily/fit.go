@@ -23,6 +23,7 @@ func (w *worker) finishAndFit(ctx context.Context, today time.Time) (stock, erro
 		var failed failures
 		st, err := w.takeStock(today)
 		failed.add(err)
+
 		w.isOverLimit = w.oversize(st, limit, nil) != nil
 		w.measureLag(st)
 		isFull := false
@@ -36,6 +37,7 @@ func (w *worker) finishAndFit(ctx context.Context, today time.Time) (stock, erro
 		if !limit.IsSet() {
 			return st, failed.first
 		}
+
 		w.measureAgain(st)
 		hasDeleted, err := w.retain(ctx, w.oversize(st, limit, nil), today, isFull)
 		failed.add(err)
@@ -95,7 +97,9 @@ func (w *worker) hasGrown() bool {
 	state := []int64{time.Now().Unix() / 60}
 	for _, s := range journalSeries {
 		if open := w.linked(s); open != nil {
-			state = append(state, int64(open.Sys().(*syscall.Stat_t).Ino), open.Size()/max(w.sizeLimit(s)/stepsPerLimit, 1))
+			inode := int64(open.Sys().(*syscall.Stat_t).Ino)
+			step := max(w.sizeLimit(s)/stepsPerLimit, 1)
+			state = append(state, inode, open.Size()/step)
 		}
 	}
 	hasGrown := !slices.Equal(state, w.openState)

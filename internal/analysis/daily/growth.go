@@ -86,6 +86,7 @@ func (w *worker) trendOf(sh *shelf, now time.Time) (t trend) {
 			latest = size
 		}
 	}
+
 	for _, d := range sh.all {
 		if !d.date.Equal(dateOf(now)) || len(d.parts) == 0 {
 			continue
@@ -125,6 +126,7 @@ func (w *worker) finalSize(d *day) (size float64) {
 func (w *worker) began(d *day) time.Time {
 	first := d.parts[0]
 	var info unix.Statx_t
-	_ = unix.Statx(unix.AT_FDCWD, w.path(d.name(d.date, first.number)+first.suffixes()[0]), 0, unix.STATX_BTIME, &info) // the time stays zero
+	path := w.path(d.name(d.date, first.number) + first.suffixes()[0])
+	_ = unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_BTIME, &info) // the time stays zero
 	return time.Unix(max(info.Btime.Sec, midnight(d.date, 0).Unix()), 0)
 }

@@ -60,11 +60,13 @@ func (w *worker) noteProgress(b *block) error {
 	l.done += int64(len(b.text))
 	l.left = max(l.left-int64(len(b.text)), 0)
 	w.Metrics.Set(lagBytes, float64(l.left))
+
 	spent := time.Since(l.start)
-	hours := spent.Hours() * float64(l.done+l.left) / float64(l.done)
+	total := float64(l.done + l.left)
+	hours := spent.Hours() * total / float64(l.done)
 	if spent >= sampleTime && hours > maxCompressionTime.Hours() {
 		w.Health.Raise(behindCondition,
-			fmt.Sprintf("Compressing the %.1f GiB of past days takes about %.0f hours. Above 24 hours for one day, the node never catches up.", float64(l.done+l.left)/(1<<30), hours),
+			fmt.Sprintf("Compressing the %.1f GiB of past days takes about %.0f hours. Above 24 hours for one day, the node never catches up.", total/(1<<30), hours),
 			"Give the node more processors or fewer agents, or write less: set <alerts_log> or <logall> to no in etc/ossec.conf.")
 	}
 	return nil

@@ -63,7 +63,8 @@ func (w *worker) pack(ctx context.Context, p *pace.Pacer, name string, beside *o
 			packing.Add(b.text, at)
 			return err
 		}
-		err := pass(ctx, p, text, append(stages, stage{Do: deflate, IsParallel: true}, stage{Do: add})...)
+		stages = append(stages, stage{Do: deflate, IsParallel: true}, stage{Do: add})
+		err := pass(ctx, p, text, stages...)
 		if err == nil {
 			err = file.Close()
 		}

@@ -89,6 +89,7 @@ func (k *Keeper) Prune(ctx context.Context, o Order) (Plan, error) {
 	if isOwn {
 		retention = w.Retention
 	}
+
 	today := dateOf(time.Now())
 	st, err := w.takeStock(today)
 	if err != nil {
@@ -100,9 +101,11 @@ func (k *Keeper) Prune(ctx context.Context, o Order) (Plan, error) {
 	}
 	if isOwn {
 		waits, err := grace.Load(w.Home)
-		plan.Waiting = slices.DeleteFunc(retention.Limits(), func(l config.Limit) bool { return err == nil && !waits.Has(l) })
+		isInForce := func(l config.Limit) bool { return err == nil && !waits.Has(l) }
+		plan.Waiting = slices.DeleteFunc(retention.Limits(), isInForce)
 	}
-	unkept := w.unkept(st, retention, today, !isOwn || !w.Settings.Sign)
+	byDate := !isOwn || !w.Settings.Sign
+	unkept := w.unkept(st, retention, today, byDate)
 	if o.Consent != nil {
 		err = w.carryOut(ctx, &plan, unkept, o.Consent)
 		return plan, err
@@ -157,7 +160,8 @@ func (k *Keeper) MakeRoom() (deleted Plan, err error) {
 	stays := map[series]bool{}
 	for _, s := range w.unkept(st, w.Retention, today, !w.Settings.Sign) {
 		mayShrink := s.limit.Setting == config.MaxSizeSetting && s.Ext == "json" && s.hasPlain() // the running node compresses it
-		if stays[s.series] || mayShrink || waitsErr != nil || waits.Has(s.limit) || w.undelivered(s.day) != nil || !isNeeded(s.series) {
+		mayWait := waitsErr != nil || waits.Has(s.limit)
+		if stays[s.series] || mayShrink || mayWait || w.undelivered(s.day) != nil || !isNeeded(s.series) {
 			stays[s.series] = true
 			continue
 		}
@@ -166,6 +170,7 @@ func (k *Keeper) MakeRoom() (deleted Plan, err error) {
 		}
 		deleted.add(s.day, nil)
 	}
+
 	for _, sh := range st {
 		for _, d := range sh.all {
 			if isNeeded(sh.series) {

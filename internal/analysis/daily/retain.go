@@ -91,7 +91,7 @@ type retention struct {
 // destinations know which files they need. After an error, the round deletes nothing.
 func (w *worker) beginNotices(ctx context.Context) error {
 	r := &w.retention
-	r.next = notices{map[string]time.Time{}, map[string][]string{}}
+	r.next = notices{due: map[string]time.Time{}, files: map[string][]string{}}
 	if !r.isLoaded && w.awaitDeliveries(ctx) {
 		w.loadNotices()
 	}
@@ -104,7 +104,8 @@ func (w *worker) beginNotices(ctx context.Context) error {
 
 // awaitDeliveries returns false if ctx has ended.
 func (w *worker) awaitDeliveries(ctx context.Context) bool {
-	for end := time.Now().Add(maxSettleTime); w.Deliveries != nil && !w.Deliveries.IsSettled() && time.Now().Before(end); {
+	end := time.Now().Add(maxSettleTime)
+	for w.Deliveries != nil && !w.Deliveries.IsSettled() && time.Now().Before(end) {
 		if !lifecycle.Sleep(ctx, time.Second) {
 			return false
 		}
@@ -135,7 +136,8 @@ func (w *worker) retain(ctx context.Context, all []surplus, today time.Time, onl
 		if w.retention.waitsErr != nil || w.retention.waits.Has(s.limit) {
 			continue
 		}
-		if isHeld := w.announce(s.day, midnight(today, s.daysLeft)); isHeld || s.daysLeft > 0 || stays[s.series] || ctx.Err() != nil {
+		isHeld := w.announce(s.day, midnight(today, s.daysLeft))
+		if isHeld || s.daysLeft > 0 || stays[s.series] || ctx.Err() != nil {
 			stays[s.series] = true
 			continue
 		}
@@ -236,9 +238,10 @@ func (w *worker) publishNotices() {
 		if len(files) > 1 {
 			later = fmt.Sprintf(" Later files that go soon: %d.", len(files)-1)
 		}
-		w.Health.Raise(expiringCondition.For(destination),
-			fmt.Sprintf("Retention will delete undelivered alerts: %s goes on %s, and %s hasn't finished it.%s",
-				files[0], r.next.due[files[0]].Local().Format(dueFormat), destination, later), w.keepRemedy(files[0]))
+		due := r.next.due[files[0]].Local().Format(dueFormat)
+		detail := fmt.Sprintf("Retention will delete undelivered alerts: %s goes on %s, and %s hasn't finished it.%s",
+			files[0], due, destination, later)
+		w.Health.Raise(expiringCondition.For(destination), detail, w.keepRemedy(files[0]))
 	}
 }
 

@@ -43,8 +43,11 @@ func (s Seal) sums() sums {
 // Covers reports whether s has the checksums of a text.
 func (s Seal) Covers(text Digest) bool {
 	f, err := parseSumFile(string(s))
+	if err != nil {
+		return false
+	}
 	isEmpty := text.sums() == NewDigest().sums()
-	return err == nil && (f.current.matches(text.sums()) || isEmpty && f.current.matches(noSums))
+	return f.current.matches(text.sums()) || isEmpty && f.current.matches(noSums)
 }
 
 // Renewed returns s with the checksums of another text. A damaged s stays as it is.
@@ -61,7 +64,8 @@ func (s Seal) Renewed(text Digest) Seal {
 func (s Seal) PreviousDay() int {
 	f, _ := parseSumFile(string(s))
 	elements := strings.Split(f.chained.name, "/")
-	return dayfile.IDOf(strings.Join(elements[max(len(elements)-3, 0):], "/")).Day
+	name := strings.Join(elements[max(len(elements)-3, 0):], "/")
+	return dayfile.IDOf(name).Day
 }
 
 // Rechained returns s chained to after, if s is chained to before. So a broken chain stays broken.

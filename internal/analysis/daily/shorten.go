@@ -36,6 +36,7 @@ func (w *worker) shorten(ctx context.Context, d *day) (isDone bool, err error) {
 	if err != nil || info.Sys().(*syscall.Stat_t).Nlink > 1 { // the other name may be a backup
 		return false, err
 	}
+
 	hole, _ := file.Seek(0, unix.SEEK_DATA) // of an interrupted attempt; 0 after an error
 	for cut := max(info.Size()/firstCut, hole, 1); ; cut = min(2*cut, cut+info.Size()/8+1) {
 		start, at, exists := recordAfter(file, cut)

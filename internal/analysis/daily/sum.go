@@ -120,7 +120,10 @@ func (w *worker) sign(ctx context.Context, d, previous *day) error {
 // writeSums writes the checksum file of d. The file also holds the checksums of the previous
 // day's checksum file, which chains the days together. previous may be nil.
 func (w *worker) writeSums(ctx context.Context, d, previous *day, own sums) (err error) {
-	f := sumFile{section{strings.TrimSuffix(d.name(d.date, 0), "."+d.Ext), own}, section{d.sumName(d.date.AddDate(0, 0, -1)), noSums}}
+	f := sumFile{
+		current: section{strings.TrimSuffix(d.name(d.date, 0), "."+d.Ext), own},
+		chained: section{d.sumName(d.date.AddDate(0, 0, -1)), noSums},
+	}
 	if previous != nil {
 		f.chained.name = d.sumName(previous.date)
 		if f.chained.sums, err = sumFiles(ctx, nil, w.Home, f.chained.name); err != nil {

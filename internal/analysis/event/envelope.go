@@ -20,9 +20,23 @@ func (e *Event) SetText(text string) {
 	var h Header
 	h.readLegacy(text)
 	*e = Event{
-		Kind: e.Kind, AgentID: e.AgentID, Location: e.Location, Received: e.Received, Hostname: e.Hostname, machine: e.machine,
-		Full: text, Log: h.Log, Stamp: h.Stamp, Program: h.Program, HasProgram: h.HasProgram,
-		Dynamic: e.Dynamic[:0], Cut: e.Cut & (CutAtZero | CutLocation), Memo: e.Memo, IsReplay: e.IsReplay, trailer: e.trailer,
+		Kind:     e.Kind,
+		AgentID:  e.AgentID,
+		Location: e.Location,
+		Received: e.Received,
+		Hostname: e.Hostname,
+		machine:  e.machine,
+		Cut:      e.Cut & (CutAtZero | CutLocation),
+		Memo:     e.Memo,
+		IsReplay: e.IsReplay,
+		trailer:  e.trailer,
+
+		Full:       text,
+		Log:        h.Log,
+		Stamp:      h.Stamp,
+		Program:    h.Program,
+		HasProgram: h.HasProgram,
+		Dynamic:    e.Dynamic[:0],
 	}
 	if e.machine != "" && h.hasHost {
 		e.Hostname = h.Host

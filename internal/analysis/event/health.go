@@ -53,7 +53,8 @@ const (
 // Message returns h as a message for the analysis: "1:testudo-health:" and one line of JSON. Long
 // texts are cut, and control characters become spaces.
 func (h Health) Message() []byte {
-	for _, name := range []*string{(*string)(&h.State), &h.Severity, &h.Condition, &h.Node, &h.Summary, &h.AgentID, &h.AgentName, &h.Lines} {
+	names := []*string{(*string)(&h.State), &h.Severity, &h.Condition, &h.Node, &h.Summary, &h.AgentID, &h.AgentName, &h.Lines}
+	for _, name := range names {
 		*name = plainLine(*name, maxHealthName)
 	}
 	h.Detail = plainLine(h.Detail, maxHealthText)
@@ -83,7 +84,9 @@ func (e *Event) decodeHealth() bool {
 		return false
 	}
 	if h.AgentID != "" { // the alert belongs to that agent, so the users of its groups see it
-		e.AgentID, e.Hostname, e.machine = h.AgentID, h.AgentName, ""
+		e.AgentID = h.AgentID
+		e.Hostname = h.AgentName
+		e.machine = ""
 		e.Location = "(" + h.AgentName + ") any->" + HealthSource
 	}
 	e.Decoder = HealthDecoder

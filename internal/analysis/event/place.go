@@ -41,7 +41,8 @@ type located struct {
 // UseLocator sets the databases of SrcPlace and DstPlace, once the event is decoded. l may be nil.
 func (e *Event) UseLocator(l Locator) {
 	if l != nil || e.locator != nil {
-		e.locator, e.src, e.dst = l, located{}, located{}
+		e.locator = l
+		e.src, e.dst = located{}, located{}
 	}
 }
 
@@ -49,7 +50,7 @@ func (e *Event) UseLocator(l Locator) {
 // is among ClientFields.
 func (e *Event) SrcPlace() *Place {
 	if e.locator != nil && !e.src.isDone {
-		e.src = located{true, e.locator.Locate(e.clientAddress())}
+		e.src = located{isDone: true, place: e.locator.Locate(e.clientAddress())}
 	}
 	return e.src.place
 }
@@ -58,7 +59,7 @@ func (e *Event) SrcPlace() *Place {
 func (e *Event) DstPlace() *Place {
 	if e.locator != nil && !e.dst.isDone {
 		address, _ := e.Static.Get(DstIP)
-		e.dst = located{true, e.locator.Locate(address)}
+		e.dst = located{isDone: true, place: e.locator.Locate(address)}
 	}
 	return e.dst.place
 }

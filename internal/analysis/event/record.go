@@ -45,7 +45,8 @@ const (
 // Message returns r as a message for the analysis: "1:testudo-record:" and one line of JSON. Long
 // texts are cut, and control characters become spaces.
 func (r Record) Message() []byte {
-	for _, name := range []*string{&r.Kind, &r.Outcome, &r.Action, &r.User, &r.SudoUser, &r.Address, &r.Node, &r.Request, &r.Code} {
+	names := []*string{&r.Kind, &r.Outcome, &r.Action, &r.User, &r.SudoUser, &r.Address, &r.Node, &r.Request, &r.Code}
+	for _, name := range names {
 		*name = plainLine(*name, maxRecordName)
 	}
 	r.Summary = plainLine(r.Summary, maxRecordSummary)
@@ -72,6 +73,7 @@ func (e *Event) decodeRecord() bool {
 	if !ok {
 		return false
 	}
+
 	stamp := r.Time.UTC().Format("2006-01-02T15:04:05.000Z")
 	e.Decoder = RecordDecoder
 	e.Written = r.Time

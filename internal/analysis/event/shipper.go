@@ -35,7 +35,8 @@ func (e *Event) AddTrailer() {
 		return
 	}
 	stamp, rest, _ := strings.Cut(e.trailer, "\x00")
-	if nanoseconds, err := strconv.ParseInt(stamp, 10, 64); err == nil && nanoseconds > 0 && e.Written.IsZero() {
+	nanoseconds, err := strconv.ParseInt(stamp, 10, 64)
+	if err == nil && nanoseconds > 0 && e.Written.IsZero() {
 		e.Written = time.Unix(0, nanoseconds)
 	}
 	budget := e.UsedBudget()

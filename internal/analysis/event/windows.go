@@ -37,7 +37,8 @@ func (e *Event) BuildText() {
 }
 
 func (e *Event) buildText() {
-	e.Log, e.deferred = e.deferred.Text(), nil
+	e.Log = e.deferred.Text()
+	e.deferred = nil
 	if e.Full == "" {
 		e.Full = e.Log
 	}

@@ -157,13 +157,15 @@ func (w *worker) notePanic(value any, message string) {
 
 // parse fills a.event from the current message, and reports whether it may be analysed.
 func (a *analyser) parse(stored spool.Event) bool {
-	e, message := &a.event, stored.Message
+	e := &a.event
+	message := stored.Message
 	if err := e.Parse(message, time.Unix(0, stored.Received), a.service.shortHost); err != nil {
 		a.counter.refuse(len(message))
 		a.service.refuse(err, message)
 		return false
 	}
-	e.Memo, e.IsReplay = &a.memo, a.service.spool.IsReplay(stored.Ticket)
+	e.Memo = &a.memo
+	e.IsReplay = a.service.spool.IsReplay(stored.Ticket)
 	a.isAttempt = e.IsReplay
 	if e.IsReplay && !a.service.spool.BeginReplay(stored.Ticket) {
 		a.counter.refuse(len(message))
@@ -192,7 +194,8 @@ func (a *analyser) analyseEvent(ctx context.Context, message string) {
 		r.processed = !r.verdict.Dropped
 	case a.modules != nil:
 		toRules, err := a.modules.Decode(ctx, e)
-		if r.failed = err != nil; r.failed {
+		r.failed = err != nil
+		if r.failed {
 			a.service.noteUndecoded(e, r.from, err)
 		}
 		if !toRules {

@@ -60,7 +60,8 @@ func (s *Service) CountSightings(records [][]byte, skew time.Duration) error {
 
 func (c *clusterCounter) noteLag(age time.Duration) {
 	if now := time.Now(); age >= c.lag || now.After(c.lagUntil) {
-		c.lag, c.lagUntil = min(age, engine.NodeLateness), now.Add(lagTime)
+		c.lag = min(age, engine.NodeLateness)
+		c.lagUntil = now.Add(lagTime)
 	}
 }
 

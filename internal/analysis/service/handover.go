@@ -3,6 +3,7 @@ package service
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/spool"
@@ -15,10 +16,12 @@ func (s *Service) HasEventsOf(agentID string) bool {
 	w := s.workers[engine.WorkerOf([]byte(agentID), len(s.workers))]
 	w.taking.Lock()
 	defer w.taking.Unlock()
+	if s.spool.HasEventsOf(agentID) {
+		return true
+	}
 	origin := ":[" + agentID + "]"
-	return s.spool.HasEventsOf(agentID) || w.hasBatch.Load() && slices.ContainsFunc(w.batch.Events, func(e spool.Event) bool {
-		return len(e.Message) > len(origin) && e.Message[1:1+len(origin)] == origin
-	})
+	isOfAgent := func(e spool.Event) bool { return e.Message != "" && strings.HasPrefix(e.Message[1:], origin) }
+	return w.hasBatch.Load() && slices.ContainsFunc(w.batch.Events, isOfAgent)
 }
 
 var errNotAnalysing = errors.New("the analysis isn't running")

@@ -128,7 +128,8 @@ func (l *loader) refuse(faults []*ruleset.Problem) {
 		l.log.Error(detail)
 	}
 	l.broken, l.findings = detail, reasons
-	l.c.Health.Raise(brokenRuleset.As(severity).Unless(l.coveringConditions(faults)...), detail, remedy)
+	condition := brokenRuleset.As(severity).Unless(l.coveringConditions(faults)...)
+	l.c.Health.Raise(condition, detail, remedy)
 	state.Fault = faults[0]
 	l.state.Store(&state)
 }

@@ -112,10 +112,17 @@ var firewallNotWritten = status.Declaration{
 	Title:    "The firewall log can't be written",
 }
 
+// folderConditions has the condition for each folder below logs.
+var folderConditions = map[string]status.Declaration{
+	"alerts":   alertsNotWritten,
+	"archives": archivesNotWritten,
+	"firewall": firewallNotWritten,
+}
+
 // reportFolder raises a health condition when a folder's log files can't be written,
 // and clears it when err is nil.
 func (s *Service) reportFolder(folder string, err error) {
-	condition := map[string]status.Declaration{"alerts": alertsNotWritten, "archives": archivesNotWritten, "firewall": firewallNotWritten}[folder]
+	condition := folderConditions[folder]
 	wakeup.Notify(s.reported)
 	if err == nil {
 		s.c.Health.Clear(condition)

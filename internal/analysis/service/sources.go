@@ -17,8 +17,8 @@ func (s *Service) Sources() (table *source.Table, isBehind bool) {
 // have no source.
 func (w *worker) countSource(e *event.Event, from component, rule *event.Rule, hasSigmaMatch bool) {
 	switch from {
-	case fromAgent, fromMonitor, fromRemote, fromRootcheck, fromSCA, fromSyscheck, fromSyscollector, fromUpgrade, fromDBSync, fromHostInfo, fromCISCAT,
-		fromVulnerability:
+	case fromAgent, fromMonitor, fromRemote, fromRootcheck, fromSCA, fromSyscheck, fromSyscollector,
+		fromUpgrade, fromDBSync, fromHostInfo, fromCISCAT, fromVulnerability:
 		if e.Kind != event.HTTPKind { // a sender may have a component's name
 			return
 		}

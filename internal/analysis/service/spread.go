@@ -135,7 +135,8 @@ func (w *worker) writeJudged() {
 	if len(w.judged) == 0 {
 		return
 	}
-	jobs, clock := w.judged, w.output.Clock
+	jobs := w.judged
+	clock := w.output.Clock
 	w.judged = w.judged[:0]
 	work := 0
 	for _, j := range jobs {
@@ -144,6 +145,7 @@ func (w *worker) writeJudged() {
 			work += len(j.result.message) + eventWork
 		}
 	}
+
 	t := w.recruit(work)
 	t.divide(len(jobs), func(member *worker, from, to int) {
 		member.output.Clock = clock
@@ -159,6 +161,7 @@ func (w *worker) writeJudged() {
 		}
 	}
 	t.dismiss()
+
 	for _, j := range jobs {
 		w.count(&j.result)
 		w.service.reuse(j)

@@ -103,7 +103,8 @@ func (w *worker) run() {
 			if credits == 0 {
 				return
 			}
-			start, slowBefore := time.Now(), len(w.slow)
+			start := time.Now()
+			slowBefore := len(w.slow)
 			credits -= w.analyseBatch(min(credits, w.size))
 			if len(w.slow) == slowBefore { // otherwise a slow event has had this turn
 				w.continueSlow(min(time.Since(start), slowTurn))
@@ -161,6 +162,7 @@ func (w *worker) analyseBatch(limit int) int {
 	w.hasBatch.Store(true)
 	w.taking.Unlock()
 	defer w.hasBatch.Store(false)
+
 	w.busy.Lock()
 	defer w.busy.Unlock()
 	w.updateRules()
@@ -169,6 +171,7 @@ func (w *worker) analyseBatch(limit int) int {
 	a.jobs = w.prepareBatch()
 	w.advance(a)
 	a.jobs = nil
+
 	finished := taken - len(a.events)
 	if len(a.events) == 0 {
 		w.size = min(w.size+taken, w.limit)
@@ -181,7 +184,8 @@ func (w *worker) analyseBatch(limit int) int {
 		w.retire(a)
 		return finished
 	}
-	w.slow = append(w.slow, slowEvent{analyser: a, release: w.service.spool.Hold(a.events)})
+	release := w.service.spool.Hold(a.events)
+	w.slow = append(w.slow, slowEvent{analyser: a, release: release})
 	a.events = a.events[:1]
 	w.taking.Lock()
 	defer w.taking.Unlock()

@@ -21,14 +21,19 @@ func (s *Spool) putBack(events []Event) *sender {
 	var message []byte
 	entries := map[*sender][]entry{}
 	for _, e := range events {
-		at := entry{e.Ticket.segment, e.Ticket.offset, uint32(recordHeader + len(e.Message)), uint32(e.Received / int64(time.Second))}
+		at := entry{
+			segment: e.Ticket.segment,
+			offset:  e.Ticket.offset,
+			size:    uint32(recordHeader + len(e.Message)),
+			second:  uint32(e.Received / int64(time.Second)),
+		}
 		message = append(message[:0], e.Message...)
 		from := s.senderNamed(s.o.Sender(message))
-		if from.isIdle() && entries[from] == nil {
-			from.since = at.second
-		}
 		if entries[from] == nil {
 			senders = append(senders, from)
+			if from.isIdle() {
+				from.since = at.second
+			}
 		}
 		entries[from] = append(entries[from], at)
 		from.bytes += int(at.size)

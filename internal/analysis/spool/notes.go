@@ -70,7 +70,8 @@ func (s *Spool) Memo() Memo {
 
 // Begin makes an event the current one.
 func (m *Memo) Begin(event Ticket) {
-	m.event, m.part = event.sequence, 0
+	m.event = event.sequence
+	m.part = 0
 	m.earlier = m.spool.answers[event.sequence]
 	m.tickets = append(m.tickets[:0], event)
 	for _, n := range m.earlier {

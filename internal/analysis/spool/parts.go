@@ -49,7 +49,10 @@ func (m *Memo) BeginParts() int {
 func (m *Memo) EndPart() []Ticket {
 	m.part++
 	isMarked := len(m.markers) > 1 && m.markers[1].part == m.part
-	if !isMarked && (len(m.markers) != 1 || !m.mark()) {
+	if !isMarked && len(m.markers) == 1 {
+		isMarked = m.mark()
+	}
+	if !isMarked {
 		return nil
 	}
 	finished := m.markers[0].ticket
@@ -74,5 +77,8 @@ func (s *Spool) IsBehind(message string, until time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	from := s.senders[string(name)]
-	return from != nil && len(from.entries) > 0 && (from.isHeld || int64(from.entries[0].second) <= until.Unix())
+	if from == nil || from.isIdle() {
+		return false
+	}
+	return from.isHeld || int64(from.entries[0].second) <= until.Unix()
 }

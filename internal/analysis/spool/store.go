@@ -120,7 +120,8 @@ func (s *Spool) headFor(lane, size int) *segment {
 
 // emptySegment returns a spare or a new segment with size bytes of room, or nil.
 func (s *Spool) emptySegment(size int) *segment {
-	if at := slices.IndexFunc(s.segments, func(g *segment) bool { return s.isSpare(g) && g.room() >= size }); at >= 0 {
+	fits := func(g *segment) bool { return s.isSpare(g) && g.room() >= size }
+	if at := slices.IndexFunc(s.segments, fits); at >= 0 {
 		return s.segments[at]
 	}
 	return s.grow(size)

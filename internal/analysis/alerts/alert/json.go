@@ -99,7 +99,9 @@ func (r *Renderer) AppendOutlined(dst []byte, e *event.Event, v *event.Verdict, 
 	}
 	if e.IsLate {
 		o.cut(dst)
-		dst = append(r.appendWritten(append(dst, `,"event_timestamp":"`...), e), '"')
+		dst = append(dst, `,"event_timestamp":"`...)
+		dst = r.appendWritten(dst, e)
+		dst = append(dst, '"')
 		o.skip(dst)
 	}
 	if form != Archive {
@@ -138,7 +140,9 @@ func appendMember(dst []byte, name, value string) []byte {
 
 func (r *Renderer) appendRule(dst []byte, e *event.Event, v *event.Verdict, form Form, o *Outline) []byte {
 	t := r.rule(v.Rule)
-	o.HasRule, o.Rule, o.Level = true, v.Rule.ID, v.Rule.Level
+	o.HasRule = true
+	o.Rule = v.Rule.ID
+	o.Level = v.Rule.Level
 	if v.Description == t.description {
 		dst = append(dst, t.described...)
 	} else {

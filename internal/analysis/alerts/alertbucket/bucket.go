@@ -47,10 +47,12 @@ func New(store objectstore.Store) *Bucket {
 
 // IsOutage reports whether an error concerns the whole bucket, so that further requests are useless.
 func IsOutage(err error) bool {
-	if _, ok := errors.AsType[*objectstore.Error](err); !ok || errors.Is(err, objectstore.ErrNotFound) || errors.Is(err, objectstore.ErrTooMany) {
+	_, isFromStore := errors.AsType[*objectstore.Error](err)
+	if !isFromStore || errors.Is(err, objectstore.ErrNotFound) || errors.Is(err, objectstore.ErrTooMany) {
 		return false
 	}
-	return !slices.Contains([]objectstore.Cause{objectstore.Archived, objectstore.Denied, objectstore.Failed}, objectstore.CauseOf(err))
+	ofOneObject := []objectstore.Cause{objectstore.Archived, objectstore.Denied, objectstore.Failed}
+	return !slices.Contains(ofOneObject, objectstore.CauseOf(err))
 }
 
 func (b *Bucket) read(ctx context.Context, name string, r objectstore.Range) (data []byte, size int64, err error) {
@@ -131,7 +133,8 @@ func (b *Bucket) Objects(ctx context.Context, f Folder, day int) ([]Object, erro
 			batches = append(batches, batch)
 		}
 	}
-	pieces, err := b.pieces(ctx, slices.DeleteFunc(batches, func(batch Batch) bool { return summaries[batch].IsSummary }))
+	hasSummary := func(batch Batch) bool { return summaries[batch].IsSummary }
+	pieces, err := b.pieces(ctx, slices.DeleteFunc(batches, hasSummary))
 	objects := slices.AppendSeq(pieces, maps.Values(summaries))
 	slices.SortFunc(objects, Object.Compare)
 	return objects, err
@@ -139,9 +142,16 @@ func (b *Bucket) Objects(ctx context.Context, f Folder, day int) ([]Object, erro
 
 // Compare orders the objects of a day by file and offset.
 func (o Object) Compare(other Object) int {
-	return cmp.Or(cmp.Compare(o.Key, other.Key), cmp.Compare(o.From, other.From), cmp.Compare(o.Run, other.Run),
-		cmp.Compare(o.To, other.To), cmp.Compare(o.Sum, other.Sum), cmp.Compare(o.Start, other.Start),
-		o.File.Compare(other.File), cmp.Compare(o.Node, other.Node))
+	return cmp.Or(
+		cmp.Compare(o.Key, other.Key),
+		cmp.Compare(o.From, other.From),
+		cmp.Compare(o.Run, other.Run),
+		cmp.Compare(o.To, other.To),
+		cmp.Compare(o.Sum, other.Sum),
+		cmp.Compare(o.Start, other.Start),
+		o.File.Compare(other.File),
+		cmp.Compare(o.Node, other.Node),
+	)
 }
 
 func (b *Bucket) pieces(ctx context.Context, batches []Batch) (pieces []Object, _ error) {

@@ -13,13 +13,19 @@ type Held struct {
 	Since int64      `json:"since,omitempty"` // the node has left out the records before this millisecond
 }
 
-// MaxRuns bounds HeldFile.Runs, and maxHeld the files and the links of a Held.
-const MaxRuns, maxHeld = 1000, 100_000
+// MaxRuns bounds HeldFile.Runs.
+const MaxRuns = 1000
+
+// maxHeld bounds the files and the links of a Held together.
+const maxHeld = 100_000
 
 // IsBounded reports whether h is nil or within the limits.
 func (h *Held) IsBounded() bool {
+	if h == nil {
+		return true
+	}
 	hasManyRuns := func(f HeldFile) bool { return len(f.Runs) > MaxRuns }
-	return h == nil || len(h.Files)+len(h.Links) <= maxHeld && !slices.ContainsFunc(h.Files, hasManyRuns)
+	return len(h.Files)+len(h.Links) <= maxHeld && !slices.ContainsFunc(h.Files, hasManyRuns)
 }
 
 // Unlimited is the size of a file that is growing, or whose size is unknown.

@@ -136,10 +136,12 @@ func (x *Index) parseHead(head []byte, headAt int64) bool {
 	if binary.Read(in, order, &p) != nil || p.Blocks > maxBlocks || p.Stripes == 0 || p.Stripes > maxStripes {
 		return false
 	}
-	entries, stripes := make([]entry, p.Blocks), make([]checked, p.Stripes)
+	entries := make([]entry, p.Blocks)
+	stripes := make([]checked, p.Stripes)
 	if binary.Read(in, order, entries) != nil || binary.Read(in, order, stripes) != nil {
 		return false
 	}
+
 	x.Previous = p.Previous
 	x.Blocks = make([]Block, len(entries))
 	piece := &Object{Batch: x.Batch, From: x.From, To: x.From}
@@ -157,9 +159,11 @@ func (x *Index) parseHead(head []byte, headAt int64) bool {
 		piece.To += int64(e.TextSize)
 		if e.EndsPiece {
 			piece.Sum = e.PieceSum
-			piece, packedAt = &Object{Batch: x.Batch, From: piece.To, To: piece.To}, 0
+			piece = &Object{Batch: x.Batch, From: piece.To, To: piece.To}
+			packedAt = 0
 		}
 	}
+
 	for _, s := range stripes {
 		if s.Size == 0 || s.Size > maxStripe {
 			return false
@@ -172,7 +176,8 @@ func (x *Index) parseHead(head []byte, headAt int64) bool {
 
 // read returns a range of the unwrapped index, which must have it.
 func (x *Index) read(ctx context.Context, from, to int64) ([]byte, error) {
-	first, end := x.start+wrappedAt(from), x.start+wrappedAt(to-1)+1
+	first := x.start + wrappedAt(from)
+	end := x.start + wrappedAt(to-1) + 1
 	if first >= x.tailAt {
 		return unwrap(x.tail[first-x.tailAt:end-x.tailAt], from), nil
 	}
@@ -192,7 +197,8 @@ func (x *Index) readChecked(ctx context.Context, p part) ([]byte, error) {
 func (x *Index) Lacking(ctx context.Context, words []uint64) ([]bool, error) {
 	lacks := make([]bool, len(x.Blocks))
 	readStripe := x.stripeReader(ctx)
-	for _, word := range slices.Backward(words[:min(len(words), maxAskedWords)]) { // a pair follows its words, and is rarer
+	asked := words[:min(len(words), maxAskedWords)]
+	for _, word := range slices.Backward(asked) { // a pair follows its words, and is rarer
 		if !slices.Contains(lacks, false) {
 			break
 		}
@@ -283,7 +289,8 @@ func (b *Block) Inflate(buffer, packed []byte) ([]byte, error) {
 	if err != nil {
 		return nil, b.piece.failure(ErrDamaged)
 	}
-	text := bytes.NewBuffer(slices.Grow(buffer[:0], int(b.TextSize)+2*bytes.MinRead))
+	buffer = slices.Grow(buffer[:0], int(b.TextSize)+2*bytes.MinRead)
+	text := bytes.NewBuffer(buffer)
 	size, err := text.ReadFrom(io.LimitReader(in, int64(b.TextSize)+1))
 	if err != nil || size != int64(b.TextSize) {
 		return nil, b.piece.failure(ErrDamaged)
@@ -305,5 +312,6 @@ func (x *Index) BlockAt(offset int64) *Block {
 	if offset < x.From || offset >= x.To {
 		return nil
 	}
-	return &x.Blocks[sort.Search(len(x.Blocks), func(i int) bool { return x.Blocks[i].End() > offset })]
+	i := sort.Search(len(x.Blocks), func(i int) bool { return x.Blocks[i].End() > offset })
+	return &x.Blocks[i]
 }

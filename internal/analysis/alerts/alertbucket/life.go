@@ -33,16 +33,19 @@ func (f Folder) Mark(l Life) string {
 	if l.Stopped == 0 {
 		return f.marksPath() + fmt.Sprintf(startedForm, maxTime-l.Started, l.Disk, l.Renewal)
 	}
-	return f.marksPath() + fmt.Sprintf(stoppedForm, maxTime-l.Started, l.Disk, l.Stopped, l.Last.Day, l.Last.Number, l.Last.Token, l.Last.Size)
+	return f.marksPath() + fmt.Sprintf(stoppedForm, maxTime-l.Started, l.Disk, l.Stopped,
+		l.Last.Day, l.Last.Number, l.Last.Token, l.Last.Size)
 }
 
 func (f Folder) parseMark(name string) (l Life, ok bool) {
 	var left int64
 	base := strings.TrimPrefix(name, f.marksPath())
-	_, _ = fmt.Sscanf(base, stoppedForm, &left, &l.Disk, &l.Stopped, &l.Last.Day, &l.Last.Number, &l.Last.Token, &l.Last.Size) // a start's name fits only the first two fields
-	_, _ = fmt.Sscanf(base, startedForm, &left, &l.Disk, &l.Renewal)                                                           // likewise for a stop's name
+	// The form that doesn't apply stops after the two common fields. Comparing the names shows a failure.
+	_, _ = fmt.Sscanf(base, stoppedForm, &left, &l.Disk, &l.Stopped, &l.Last.Day, &l.Last.Number, &l.Last.Token, &l.Last.Size)
+	_, _ = fmt.Sscanf(base, startedForm, &left, &l.Disk, &l.Renewal)
 	l.Started = maxTime - left
-	return l, 0 <= left && left <= maxTime && 0 <= l.Stopped && l.Stopped <= maxTime && f.Mark(l) == name
+	hasValidTimes := 0 <= left && left <= maxTime && 0 <= l.Stopped && l.Stopped <= maxTime
+	return l, hasValidTimes && f.Mark(l) == name
 }
 
 // Ending is the last life of one of a node's disks.

@@ -72,8 +72,10 @@ func (o Object) Name() string {
 // parseBatch reads the start of a name in a day's folder.
 func (f Folder) parseBatch(day int, name string) (b Batch, ok bool) {
 	b = Batch{Folder: f, File: dayfile.ID{Day: day}}
-	_, err := fmt.Sscanf(strings.TrimPrefix(name, f.dayPath(day)), "%9d-%15d-%x-%15d", &b.File.Number, &b.Start, &b.Key, &b.Run)
-	return b, err == nil && b.File.Number >= 0 && b.Start >= 0 && b.Run > 0 && strings.HasPrefix(name, b.path())
+	base := strings.TrimPrefix(name, f.dayPath(day))
+	_, err := fmt.Sscanf(base, "%9d-%15d-%x-%15d", &b.File.Number, &b.Start, &b.Key, &b.Run)
+	isInRange := b.File.Number >= 0 && b.Start >= 0 && b.Run > 0
+	return b, err == nil && isInRange && strings.HasPrefix(name, b.path())
 }
 
 // parseObject is the inverse of Object.Name.

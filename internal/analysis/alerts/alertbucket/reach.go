@@ -26,18 +26,23 @@ type Reach struct {
 
 func (r *Reach) add(x *Index, until int64) {
 	for i := range x.Blocks {
-		if b := &x.Blocks[i]; b.Oldest <= b.Newest && b.Newest <= until {
-			r.Settled = max(r.Settled, b.Settled)
-			if b.Newest >= r.Newest {
-				r.Newest, r.Batch, r.End = b.Newest, x.Batch, b.End()
-			}
+		b := &x.Blocks[i]
+		if b.Oldest > b.Newest || b.Newest > until {
+			continue
+		}
+		r.Settled = max(r.Settled, b.Settled)
+		if b.Newest >= r.Newest {
+			r.Newest = b.Newest
+			r.Batch = x.Batch
+			r.End = b.End()
 		}
 	}
 }
 
 // Reach returns the end of the uploads whose records are no newer than until. days is the result of Days.
 func (b *Bucket) Reach(ctx context.Context, f Folder, days []int, until int64) (r Reach, _ error) {
-	end, _ := slices.BinarySearch(days, dayfile.DayOf(time.UnixMilli(min(until, maxTime)).AddDate(0, 0, 2))) // in any time zone
+	laterDay := time.UnixMilli(min(until, maxTime)).AddDate(0, 0, 2) // in any time zone
+	end, _ := slices.BinarySearch(days, dayfile.DayOf(laterDay))
 	for _, day := range slices.Backward(days[max(end-maxEdgeDays, 0):end]) {
 		objects, err := b.Objects(ctx, f, day)
 		if err != nil {
@@ -65,11 +70,13 @@ func (b *Bucket) Oldest(ctx context.Context, f Folder, firstDay int) (int64, err
 	if err != nil {
 		return 0, err
 	}
-	indexes, err := b.Open(ctx, slices.CompactFunc(objects, func(a, b Object) bool { return a.Key == b.Key }))
+	firstOfEachFile := slices.CompactFunc(objects, func(a, b Object) bool { return a.Key == b.Key })
+	indexes, err := b.Open(ctx, firstOfEachFile)
 	if err != nil || len(indexes) == 0 {
 		return 0, err
 	}
-	return slices.MinFunc(indexes, func(a, b *Index) int { return cmp.Compare(a.Oldest, b.Oldest) }).Oldest, nil
+	oldest := slices.MinFunc(indexes, func(a, b *Index) int { return cmp.Compare(a.Oldest, b.Oldest) })
+	return oldest.Oldest, nil
 }
 
 // HasBeginning reports whether the bucket has the first piece of the first file that is left of a day.
@@ -117,6 +124,7 @@ func (b *Bucket) Saved(ctx context.Context, l Lost) (until int64, _ error) {
 		}
 		until = r.Settled
 	}
+
 	lives, err := b.Lives(ctx, l.Folder)
 	if err != nil {
 		return 0, err
@@ -145,18 +153,21 @@ func (b *Bucket) savedOfFile(ctx context.Context, l Lost) (r Reach, isWhole bool
 	if err != nil {
 		return r, false, err
 	}
+
+	recordEnd := cmp.Or(l.Last.End, maxOffset)
 	var end int64
 	var lasts []Object // those with the record, and the one before
 	for _, o := range objects {
-		if o.Key != l.Key || o.From > end || o.From >= cmp.Or(l.Last.End, maxOffset) {
+		if o.Key != l.Key || o.From > end || o.From >= recordEnd {
 			continue
 		}
 		end = max(end, o.To)
-		if o.To < cmp.Or(l.Last.End, maxOffset) {
+		if o.To < recordEnd {
 			lasts = slices.DeleteFunc(lasts, func(earlier Object) bool { return earlier.Run == o.Run })
 		}
 		lasts = append(lasts, o)
 	}
+
 	indexes, err := b.Open(ctx, lasts)
 	if err != nil {
 		return r, false, err

@@ -60,8 +60,13 @@ func NewPiece(b Batch, from int64, blocks []Packed, previous Link, settled int64
 		d.Rows += block.Rows
 		d.tables = append(d.tables, block.Table)
 		d.entries = append(d.entries, entry{
-			TextSize: uint32(block.Size), PackedSize: uint32(len(block.data)), FilterSize: uint32(len(block.Filter)),
-			Columns: checkedOf(block.Columns), Oldest: block.Oldest, Newest: block.Newest, Settled: min(settled, block.Newest),
+			TextSize:   uint32(block.Size),
+			PackedSize: uint32(len(block.data)),
+			FilterSize: uint32(len(block.Filter)),
+			Columns:    checkedOf(block.Columns),
+			Oldest:     block.Oldest,
+			Newest:     block.Newest,
+			Settled:    min(settled, block.Newest),
 		})
 	}
 	d.Sum = crc32.ChecksumIEEE(content)
@@ -81,7 +86,8 @@ func (d *Draft) Extend(next *Draft) {
 // Summary returns the summary of a batch. d must have all pieces that the batch will ever have.
 func (d *Draft) Summary() (name string, content []byte) {
 	content = d.appendIndex(nil)
-	return Object{Batch: d.Batch, To: d.To, Sum: crc32.ChecksumIEEE(content), IsSummary: true}.Name(), content
+	summary := Object{Batch: d.Batch, To: d.To, Sum: crc32.ChecksumIEEE(content), IsSummary: true}
+	return summary.Name(), content
 }
 
 func (d *Draft) appendIndex(dst []byte) []byte {
@@ -103,12 +109,14 @@ func (d *Draft) appendIndex(dst []byte) []byte {
 		}
 		stripes[i] = checkedOf(index[start:])
 	}
+
 	head := appendFixed(nil, preamble{d.previous, uint32(len(d.entries)), uint32(len(stripes))})
 	head = appendFixed(head, d.entries)
 	head = appendFixed(head, stripes)
 	index = append(index, head...)
 	dst = appendWrapped(dst, index)
-	return appendWrapped(dst, appendFixed(nil, footer{checkedOf(head), uint32(len(index)), version}))
+	end := footer{checkedOf(head), uint32(len(index)), version}
+	return appendWrapped(dst, appendFixed(nil, end))
 }
 
 func appendFixed[T preamble | []entry | []checked | footer](dst []byte, value T) []byte {

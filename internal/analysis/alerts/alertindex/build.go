@@ -29,7 +29,7 @@ func (r *Reader) build(e *Extent, visit func(path, value []byte)) *Block {
 	for line := range bytes.Lines(r.text) {
 		if isRecord := b.record.Read(&b.walker, line, visit); isRecord {
 			b.addRecord(&b.record, offset)
-		} else if len(bytes.Trim(line, " \t\r\n")) > 0 && (len(b.kind) == 0 || b.kind[len(b.kind)-1] != Damaged) { // a run of damaged lines is one row
+		} else if len(bytes.Trim(line, " \t\r\n")) > 0 && !b.endsDamaged() { // a run of damaged lines is one row
 			b.addRow(0, Damaged, 0, offset)
 		}
 		offset += len(line)
@@ -83,6 +83,8 @@ func (b *builder) reset() {
 	b.words.reset()
 	b.values.reset()
 }
+
+func (b *builder) endsDamaged() bool { return len(b.kind) > 0 && b.kind[len(b.kind)-1] == Damaged }
 
 func (b *builder) addRecord(rec *Record, offset int) {
 	b.oldest, b.newest = min(b.oldest, rec.Time), max(b.newest, rec.Time)

@@ -130,7 +130,9 @@ func DaysAround(days []int, since, until time.Time) []int {
 	if !until.IsZero() {
 		end, _ = slices.BinarySearch(days, dayfile.DayOf(until)+1)
 	}
-	return days[max(min(first, end)-margin, 0):min(end+margin, len(days))]
+	first = max(min(first, end)-margin, 0)
+	end = min(end+margin, len(days))
+	return days[first:end]
 }
 
 // Deleted returns the days of a period that had records according to their checksum files,
@@ -157,7 +159,8 @@ func (l *Listing) Breaks(lastDay int) (breaks []Break) {
 	known := slices.Concat(l.Files, l.signed)
 	slices.SortFunc(known, dayfile.ID.Compare)
 	for i := 1; i < len(known) && known[i].Day <= lastDay; i++ {
-		earlier, later := dayfile.ID{Day: known[i-1].Day}, dayfile.ID{Day: known[i].Day}
+		earlier := dayfile.ID{Day: known[i-1].Day}
+		later := dayfile.ID{Day: known[i].Day}
 		if !earlier.Date().AddDate(0, 0, 1).Before(later.Date()) {
 			continue
 		}

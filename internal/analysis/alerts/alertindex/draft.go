@@ -77,7 +77,9 @@ func (d *Draft) Add(text []byte, o *alert.Outline) {
 			d.addPart(part)
 		}
 	}
-	d.words = d.words[:known+d.seen.words.keepNew(d.words[known:])]
+	newWords := d.seen.words.keepNew(d.words[known:])
+	d.words = d.words[:known+newWords]
+
 	id, err := strconv.ParseUint(o.Agent, 10, 31)
 	d.names = append(d.names, o.Name...)
 	r := row{time: o.Time, rule: Absent, level: Absent, agent: agent.ID(id), nameEnd: int32(len(d.names)), wordEnd: int32(len(d.words))}

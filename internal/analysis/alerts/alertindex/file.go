@@ -39,7 +39,9 @@ func (e *Extent) End() int64 { return e.Start + int64(e.Size) }
 
 // describe sets the size and the checksums of e.
 func (e *Extent) describe(text []byte) {
-	e.Size, e.textSum, e.endSum = len(text), sum(text), sum(text[max(len(text)-endBytes, 0):])
+	e.Size = len(text)
+	e.textSum = sum(text)
+	e.endSum = sum(text[max(len(text)-endBytes, 0):])
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -113,7 +113,8 @@ func (f *File) readIndex(path string, known []Extent) (head []byte, isWhole bool
 	if len(known) > 0 {
 		last := known[len(known)-1]
 		if e, ok := read(last.bodyAt - recordHead); ok && e == last {
-			f.Blocks, f.indexEnd = known, last.bodyEnd()
+			f.Blocks = known
+			f.indexEnd = last.bodyEnd()
 		}
 	}
 	for {
@@ -121,7 +122,8 @@ func (f *File) readIndex(path string, known []Extent) (head []byte, isWhole bool
 		if !ok || e.Start != f.Indexed() {
 			return head, isWhole
 		}
-		f.Blocks, f.indexEnd = append(f.Blocks, e), e.bodyEnd()
+		f.Blocks = append(f.Blocks, e)
+		f.indexEnd = e.bodyEnd()
 	}
 }
 

@@ -63,12 +63,14 @@ type fileState struct {
 	lookedAt time.Time
 }
 
-// lock locks x.mu, and prepares the zero value.
+// lock locks x.mu. Its first call creates the maps and the channels.
 func (x *Indexer) lock() (unlock func()) {
 	x.mu.Lock()
 	if x.files == nil {
-		x.files, x.inUse = map[fileKey]*fileState{}, map[fileKey]*fileState{}
-		x.noted, x.changed = make(chan struct{}, 1), make(chan struct{}, 1)
+		x.files = map[fileKey]*fileState{}
+		x.inUse = map[fileKey]*fileState{}
+		x.noted = make(chan struct{}, 1)
+		x.changed = make(chan struct{}, 1)
 	}
 	return x.mu.Unlock
 }
@@ -131,7 +133,7 @@ func (x *Indexer) NoteChange() {
 
 // Run indexes new records until ctx ends.
 func (x *Indexer) Run(ctx context.Context) error {
-	x.lock()()
+	x.lock()() // creates the channels
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { x.makeRounds(ctx) })
@@ -220,6 +222,7 @@ func (x *Indexer) index(ctx context.Context, s *fileState, isGrowing bool, r *Re
 	if f.IsIndexed() || !f.Compressed && !f.lacksIndex(f.Indexed(), isGrowing) {
 		return name, nil
 	}
+
 	x.report.setLag(s.fileKey, f.Rest(isGrowing).Left())
 	if !reserve.Of(f.data).AllowsUpkeep() {
 		return name, reserve.ErrReached

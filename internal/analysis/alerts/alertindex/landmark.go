@@ -146,7 +146,8 @@ func (f *File) lastPacked(end int64) (Landmark, error) {
 	}
 	var r Reader
 	if f.IsIndexed() {
-		e := &f.Blocks[sort.Search(len(f.Blocks)-1, func(i int) bool { return f.Blocks[i].End() >= end })]
+		i := sort.Search(len(f.Blocks)-1, func(i int) bool { return f.Blocks[i].End() >= end })
+		e := &f.Blocks[i]
 		if err := r.ReadText(f, e); err != nil {
 			return Landmark{}, err
 		}

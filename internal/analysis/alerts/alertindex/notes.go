@@ -71,7 +71,8 @@ func (n *Notes) Add(d *Draft, offset int64, text []byte) {
 	p := &piece{start: offset, rows: slices.Clone(d.rows), names: slices.Clone(d.names), words: slices.Clone(d.words)}
 	end, sum := 0, uint32(0)
 	for i := range p.rows {
-		line := text[end : end+bytes.IndexByte(text[end:], '\n')+1]
+		length := bytes.IndexByte(text[end:], '\n') + 1
+		line := text[end : end+length]
 		end += len(line)
 		sum = crc32.Update(sum, castagnoli, line)
 		p.rows[i].end, p.rows[i].sum = int32(end), sum
@@ -120,7 +121,8 @@ func (n *Notes) block(start int64) []*piece {
 	}
 	at := start
 	for i, p := range n.pieces {
-		if p.start+int64(p.before(p.rowAt(at)).end) != at {
+		rowStart := p.start + int64(p.before(p.rowAt(at)).end)
+		if rowStart != at {
 			break
 		}
 		at = p.end()
@@ -147,7 +149,8 @@ func (r *Reader) assemble(f *File, start int64, pieces []*piece) (e Extent, ok b
 		for i := first; i < len(p.rows) && e.Size < blockgzip.BlockSize; i++ {
 			previous, last = last, p.rows[i]
 			name := p.names[previous.nameEnd:last.nameEnd]
-			b.addRecord(&Record{Time: last.time, Rule: int(last.rule), Level: int(last.level), Agent: last.agent, Name: name}, e.Size)
+			record := Record{Time: last.time, Rule: int(last.rule), Level: int(last.level), Agent: last.agent, Name: name}
+			b.addRecord(&record, e.Size)
 			e.Size += int(last.end - previous.end)
 		}
 		for _, word := range p.words[:last.wordEnd] {
@@ -155,10 +158,12 @@ func (r *Reader) assemble(f *File, start int64, pieces []*piece) (e Extent, ok b
 		}
 		e.textSum = shiftSum(e.textSum^before.sum, int(last.end-before.end)) ^ last.sum
 	}
+
 	lineSize := int(last.end - previous.end)
 	r.text = resize(r.text, max(lineSize, endBytes))
 	_, err := f.data.ReadAt(r.text, e.End()-int64(len(r.text)))
-	if err != nil || e.Size > maxLine || crc32.Update(previous.sum, castagnoli, r.text[len(r.text)-lineSize:]) != last.sum {
+	lastLine := r.text[len(r.text)-lineSize:]
+	if err != nil || e.Size > maxLine || crc32.Update(previous.sum, castagnoli, lastLine) != last.sum {
 		return e, false
 	}
 	e.endSum = sum(r.text[len(r.text)-endBytes:])

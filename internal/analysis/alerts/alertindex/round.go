@@ -21,9 +21,11 @@ import (
 const (
 	// changeInterval is how often the Indexer looks whether the current directories have changed.
 	changeInterval = 5 * time.Second
-	// Other changes are found by a round after 30 s. With many files it comes later, so that the rounds
-	// take a 10,000th of the time.
-	minRoundInterval, maxRoundInterval, restPerRound = 30 * time.Second, 10 * time.Minute, 10_000
+	// Other changes are found by a round after minRoundInterval. With many files it comes later, because
+	// the pause is restPerRound times as long as the round.
+	minRoundInterval = 30 * time.Second
+	maxRoundInterval = 10 * time.Minute
+	restPerRound     = 10_000
 	// stepTime is how long a round goes on with older files, before it returns to the newest.
 	stepTime = 10 * time.Second
 )
@@ -34,9 +36,11 @@ func (x *Indexer) dirs() [2]Dir { return [...]Dir{{Home: x.Home}, {Home: x.Home,
 func (x *Indexer) makeRounds(ctx context.Context) {
 	lifecycle.Sleep(ctx, followInterval) // the start has more urgent work
 	for ctx.Err() == nil {
-		before, start := x.directoryTimes(), time.Now()
+		before := x.directoryTimes()
+		start := time.Now()
 		if isDone, _ := x.Round(ctx); isDone { // x.report has the error
-			x.waitForChange(ctx, before, min(max(restPerRound*time.Since(start), minRoundInterval), maxRoundInterval))
+			interval := min(max(restPerRound*time.Since(start), minRoundInterval), maxRoundInterval)
+			x.waitForChange(ctx, before, interval)
 		}
 	}
 }
@@ -93,7 +97,8 @@ func (x *Indexer) update(ctx context.Context, d Dir) (isDone bool, failure error
 	entries, _ := os.ReadDir(dir) // writing reports the failure
 	listing, listErr := d.List()  // searches report the failure
 	used := map[string]bool{}
-	isDone, end := true, time.Now().Add(stepTime)
+	isDone = true
+	end := time.Now().Add(stepTime)
 	for i, id := range slices.Backward(listing.Files) {
 		s := x.state(d, id)
 		if ctx.Err() != nil || time.Now().After(end) {
@@ -107,6 +112,7 @@ func (x *Indexer) update(ctx context.Context, d Dir) (isDone bool, failure error
 			failure = cmp.Or(failure, err)
 		}
 	}
+
 	isDone = isDone && time.Now().Before(end) // the last look may have paused
 	if !isDone || listErr != nil || ctx.Err() != nil {
 		return isDone, failure

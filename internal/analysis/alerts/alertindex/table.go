@@ -22,8 +22,8 @@ type Table struct {
 // indexed bytes of f, it takes the record of f's index instead of parsing the text.
 func (r *Reader) Table(f *File, e Extent, indexed int64) Table {
 	known := f.blockAt(e.Start)
-	isKnown := known != nil && e.End() <= indexed && known.Start == e.Start && known.Size == e.Size && known.textSum == e.textSum
-	if isKnown && r.readBody(f, known) {
+	isKnown := known != nil && known.Start == e.Start && known.Size == e.Size && known.textSum == e.textSum
+	if isKnown && e.End() <= indexed && r.readBody(f, known) {
 		e = *known
 	} else {
 		r.buildWhole(&e)

@@ -146,7 +146,14 @@ func (w *writer) writeUnnoted(ctx context.Context, notes *Notes) error {
 		b.buildWhole(&b.extent)
 		return nil
 	}
-	return pace.Pipeline(ctx, w.pacer, read, pace.Stage[block]{Do: build, IsParallel: true}, pace.Stage[block]{Do: w.appendBlock})
+	return w.runPipeline(ctx, read, build)
+}
+
+// runPipeline reads blocks, builds their records in parallel, and appends these in order.
+func (w *writer) runPipeline(ctx context.Context, read, build func(*block) error) error {
+	building := pace.Stage[block]{Do: build, IsParallel: true}
+	appending := pace.Stage[block]{Do: w.appendBlock}
+	return pace.Pipeline(ctx, w.pacer, read, building, appending)
 }
 
 func (b *block) read(stream *Stream) (err error) {
@@ -160,11 +167,13 @@ func (b *block) read(stream *Stream) (err error) {
 // writeCompressed takes the records from the index of the file's plain form where it can. It inflates
 // the whole file only if packing, which may be nil, doesn't list its blocks.
 func (w *writer) writeCompressed(ctx context.Context, packing *Packing) error {
-	f, plain := w.file, &File{}
+	f := w.file
+	plain := &File{}
 	plain.readIndex(f.dir.indexPath(f.ID, false), nil)
 	defer plain.Close()
 	isListed := packing.describes(f)
-	stream, count := f.Rest(false), 0
+	stream := f.Rest(false)
+	count := 0
 	next := func(b *block) error {
 		b.number = count
 		count++
@@ -187,7 +196,7 @@ func (w *writer) writeCompressed(ctx context.Context, packing *Packing) error {
 		b.buildWhole(&b.extent)
 		return nil
 	}
-	err := pace.Pipeline(ctx, w.pacer, next, pace.Stage[block]{Do: build, IsParallel: true}, pace.Stage[block]{Do: w.appendBlock})
+	err := w.runPipeline(ctx, next, build)
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,8 @@ func Join(args []string) (string, error) {
 	for i, arg := range args {
 		words := strings.Fields(arg)
 		plain := slices.DeleteFunc(slices.Clone(words), func(word string) bool {
-			return strings.ContainsAny(word, ":*") || slices.Contains([]string{"and", "or", "not"}, strings.ToLower(word))
+			isOperator := slices.Contains([]string{"and", "or", "not"}, strings.ToLower(word))
+			return strings.ContainsAny(word, ":*") || isOperator
 		})
 		switch {
 		case len(words) == 0: // an unset variable must not widen the search
@@ -39,7 +40,9 @@ func Join(args []string) (string, error) {
 // Mark returns two lines: the part of the query around the mistake, and carets under the mistake.
 func (e *Error) Mark() (line, carets string) {
 	const context = 60 // characters on each side
-	before, wrong, after := []rune(e.Query[:e.Start]), []rune(e.Query[e.Start:e.End]), []rune(e.Query[e.End:])
+	before := []rune(e.Query[:e.Start])
+	wrong := []rune(e.Query[e.Start:e.End])
+	after := []rune(e.Query[e.End:])
 	if len(before) > context {
 		before = append([]rune("…"), before[len(before)-context:]...)
 	}
@@ -48,6 +51,7 @@ func (e *Error) Mark() (line, carets string) {
 	} else if len(after) > context {
 		after = append(after[:context], '…')
 	}
-	line = strings.NewReplacer("\t", " ", "\r", " ", "\n", " ").Replace(string(before) + string(wrong) + string(after))
+	toSpaces := strings.NewReplacer("\t", " ", "\r", " ", "\n", " ")
+	line = toSpaces.Replace(string(before) + string(wrong) + string(after))
 	return line, strings.Repeat(" ", len(before)) + strings.Repeat("^", max(len(wrong), 1))
 }

@@ -60,7 +60,8 @@ var productFields = map[string][]string{
 // members lists what an alert can hold at its top level. An object is listed with its
 // members, or with "*" if decoders and rules choose their names.
 var members = map[string][]string{
-	"timestamp": nil, "event_timestamp": nil, "id": nil, "location": nil, "full_log": nil, "previous_output": nil, "previous_log": nil, "previous_agents": nil,
+	"timestamp": nil, "event_timestamp": nil, "id": nil, "location": nil, "full_log": nil,
+	"previous_output": nil, "previous_log": nil, "previous_agents": nil,
 	"agent": {"id", "name", "ip", "labels", "groups", "device"}, "manager": {"name"}, "cluster": {"name", "node"},
 	"predecoder": {"timestamp", "hostname", "program_name"}, "decoder": {"name", "parent", "accumulate", "fts", "ftscomment"},
 	"rule": {"*"}, "data": {"*"}, "syscheck": {"*"}, "agentless": {"*"},

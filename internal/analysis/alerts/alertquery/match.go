@@ -77,8 +77,9 @@ func (e *Expr) alternativeFields() (fields []string) {
 	}
 	for _, arg := range e.Args {
 		first := e.Args[0]
-		isSame := arg.Op == first.Op && arg.Prefix == first.Prefix && slices.Equal(arg.Parts, first.Parts) && arg.Min == first.Min && arg.Max == first.Max
-		if !isSame || !strings.HasPrefix(arg.Field, "data.") {
+		hasSameTest := arg.Op == first.Op && arg.Prefix == first.Prefix && slices.Equal(arg.Parts, first.Parts)
+		hasSameRange := arg.Min == first.Min && arg.Max == first.Max
+		if !hasSameTest || !hasSameRange || !strings.HasPrefix(arg.Field, "data.") {
 			return nil
 		}
 		fields = append(fields, arg.Field)

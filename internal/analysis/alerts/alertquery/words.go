@@ -128,7 +128,8 @@ func hashASCII(hash uint64, text []byte) (uint64, int) {
 
 // hashWord returns the hash and the end of the word at an offset, which may be empty.
 func hashWord(text []byte, start int) (hash uint64, end int) {
-	for hash, end = fnvBasis, start; ; {
+	hash, end = fnvBasis, start
+	for {
 		var size int
 		hash, size = hashASCII(hash, text[end:])
 		end += size
@@ -136,7 +137,8 @@ func hashWord(text []byte, start int) (hash uint64, end int) {
 		r = lower(r)
 		kind := classOf(r)
 		if kind == letter || kind == ideograph && end == start {
-			hash, end = (hash^uint64(r))*fnvPrime, end+size
+			hash = (hash ^ uint64(r)) * fnvPrime
+			end = end + size
 		}
 		if kind != letter {
 			return hash, end

@@ -30,7 +30,7 @@ func (j *Journal) Append(b *Batch) {
 	j.mu.Lock()
 	full := j.waitForRoom(b.files)
 	j.number(b)
-	much := false
+	shouldFlush := false
 	var lossy []*folder
 	for _, f := range j.files {
 		folder := f.folder
@@ -41,18 +41,19 @@ func (j *Journal) Append(b *Batch) {
 		case f.drop(b):
 			lossy = append(lossy, folder)
 		}
-		much = much || folder.waiting >= flushSize && folder.failing == nil
+		shouldFlush = shouldFlush || folder.waiting >= flushSize && folder.failing == nil
 	}
-	j.queued.add(commit{true, b.Finished, b.Changes})
+	j.queued.add(commit{isDue: true, finished: b.Finished, changes: b.Changes})
 	j.copying.Add(1)
 	j.mu.Unlock()
+
 	j.fill(b)
 	for _, folder := range lossy {
 		j.reportLoss(folder)
 	}
 	b.reset()
 	wakeup.Notify(j.wake)
-	if much {
+	if shouldFlush {
 		wakeup.Notify(j.hurry)
 	}
 }
@@ -87,8 +88,9 @@ func (j *Journal) number(b *Batch) {
 // reserve gives b a place in f's buffer. The caller holds j.mu.
 func (j *Journal) reserve(f *file, b *Batch) {
 	count, size := b.measure(f.kind)
-	b.places = append(b.places, place{kind: f.kind, offset: f.size, notes: f.notes})
-	b.places[len(b.places)-1].text = j.extend(f, size)
+	p := place{kind: f.kind, offset: f.size, notes: f.notes}
+	p.text = j.extend(f, size)
+	b.places = append(b.places, p)
 	f.queued.count += count
 	if f.givesPosition {
 		f.queued.noteArrival(b.OldestAlert)

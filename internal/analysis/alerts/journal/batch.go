@@ -50,7 +50,8 @@ type record struct {
 }
 
 func (r *record) setPosition(position int64) {
-	r.position, r.size = position, r.end-r.start
+	r.position = position
+	r.size = r.end - r.start
 	if r.gap < 0 {
 		return
 	}
@@ -128,7 +129,8 @@ const maxKept = 2 * defaultBuffer
 func (b *Batch) reset() {
 	b.Text = emptied(b.Text)
 	b.records, b.Finished, b.Changes = b.records[:0], b.Finished[:0], emptied(b.Changes)
-	b.OldestAlert, b.files = time.Time{}, 0
+	b.OldestAlert = time.Time{}
+	b.files = 0
 	b.places = slices.Delete(b.places, 0, len(b.places))
 	b.alerts.Reset()
 	b.archives.Reset()

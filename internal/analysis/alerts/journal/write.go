@@ -87,17 +87,20 @@ func (j *Journal) writeAll() (ok bool) {
 			outcomes = append(outcomes, outcome{file: f})
 		}
 	}
+
 	var writing sync.WaitGroup
 	for i := range outcomes {
 		o := &outcomes[i]
 		write := func() { o.n, o.err = j.write(o.file) }
-		if j.o.Commit != nil && len(o.file.writing) >= flushSize && i < len(outcomes)-1 {
+		isLast := i == len(outcomes)-1
+		if j.o.Commit != nil && len(o.file.writing) >= flushSize && !isLast {
 			writing.Go(write)
 		} else {
 			write()
 		}
 	}
 	writing.Wait()
+
 	ok = true
 	for _, o := range outcomes {
 		j.mu.Lock()

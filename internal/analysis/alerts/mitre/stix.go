@@ -169,7 +169,8 @@ func latest(all []*object) (objects []*object) {
 	for i := range all {
 		switch at, seen := index[all[i].ID]; {
 		case !seen:
-			index[all[i].ID], objects = len(objects), append(objects, all[i])
+			index[all[i].ID] = len(objects)
+			objects = append(objects, all[i])
 		case all[i].Modified.After(objects[at].Modified):
 			objects[at] = all[i]
 		}

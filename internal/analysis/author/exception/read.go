@@ -149,6 +149,9 @@ func literalIn(submatches []string) (_ string, ok bool) {
 	return string(parsed.Rune), true
 }
 
+// originFields maps the filters' fields for an event's origin to their names in a Condition.
+var originFields = map[string]string{"_agent": AgentID, "_location": Location}
+
 var withoutEscapes = strings.NewReplacer(`\\`, `\`, `\*`, "*", `\?`, "?")
 
 func readFilter(f File) (s Summary, _ error) {
@@ -166,11 +169,12 @@ func readFilter(f File) (s Summary, _ error) {
 	if json.Unmarshal(documents[0], &d) != nil || d.Filter.Condition != "silenced" {
 		return s, errEdited
 	}
+
 	s.Rule = s.readTitle(d.Title)
 	for _, key := range slices.Sorted(maps.Keys(d.Filter.Silenced)) {
 		value := d.Filter.Silenced[key]
 		field, modifier, _ := strings.Cut(key, "|")
-		if origin, ok := map[string]string{"_agent": AgentID, "_location": Location}[field]; ok {
+		if origin, ok := originFields[field]; ok {
 			field = origin
 		}
 		switch plain := withoutEscapes.Replace(value); {

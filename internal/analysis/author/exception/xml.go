@@ -102,7 +102,10 @@ func (x *Exception) prepareRule() error {
 		}
 	}
 	for _, r := range x.rules.Rules.Rules {
-		x.Counts = x.Counts || (r.Counts != nil || r.Scenario != "") && slices.ContainsFunc(c.Chain, func(l explain.Link) bool { return l.ID == r.ID })
+		isRule := func(l explain.Link) bool { return l.ID == r.ID }
+		if (r.Counts != nil || r.Scenario != "") && slices.ContainsFunc(c.Chain, isRule) {
+			x.Counts = true
+		}
 	}
 	for _, by := range c.XML.CountedBy {
 		if !by.Counts.Regex { // such a rule counts the exception's events too
@@ -110,7 +113,9 @@ func (x *Exception) prepareRule() error {
 		}
 	}
 	for _, root := range x.rules.Rules.Roots {
-		if r := root.Rule; r.Scenario.Takes(c.XML.Login) || r.Scenario == rule.BreakIn && c.XML.Login == rule.Guessing {
+		r := root.Rule
+		followsGuessing := r.Scenario == rule.BreakIn && c.XML.Login == rule.Guessing
+		if r.Scenario.Takes(c.XML.Login) || followsGuessing {
 			x.affect(&r.Rule, r.File)
 		}
 	}

@@ -88,7 +88,8 @@ func (t *inquiry) whyNot(r *rule.Rule) (reasons []string) {
 		}
 	}
 	remembers := func(c rule.Condition) bool { return c.Test == rule.Diff || c.Test == rule.FirstSeen }
-	if !tried && unmet == nil && r.Counts == nil && r.Scenario == "" && !slices.ContainsFunc(r.Conditions, remembers) {
+	isStateless := r.Counts == nil && r.Scenario == "" && !slices.ContainsFunc(r.Conditions, remembers)
+	if !tried && unmet == nil && isStateless {
 		reasons = append(reasons, "the event meets the rule's own conditions")
 	}
 	return reasons

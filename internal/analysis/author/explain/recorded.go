@@ -103,7 +103,8 @@ func eachValue(object json.RawMessage, f func(path, value string, isList bool)) 
 	var members func(prefix string)
 	members = func(prefix string) {
 		for s.Enter('{'); s.More('}'); {
-			path, first := prefix+s.Key(), s.Peek()
+			path := prefix + s.Key()
+			first := s.Peek()
 			switch first {
 			case '{':
 				members(path + ".")

@@ -66,7 +66,8 @@ const nodeBytes = 192
 func (s *sessions) add(added *session, limit, room int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	others := slices.SortedFunc(maps.Values(s.byToken), func(a, b *session) int { return b.used.Compare(a.used) })
+	newestFirst := func(a, b *session) int { return b.used.Compare(a.used) }
+	others := slices.SortedFunc(maps.Values(s.byToken), newestFirst)
 	isCounted := map[*ruleset.Ruleset]bool{added.rules: true} // the cache holds it anyway
 	for i, other := range others {
 		room -= nodeBytes * (other.rules.Rules.Nodes + len(other.rules.Sigma.Rules))
@@ -212,7 +213,8 @@ func (t *session) analyseArray(texts []string, question explain.Question) (highe
 		}
 		t.worker.Trace = nil // the steps of thousands of records wouldn't fit into a reply
 	}
-	highest.report.Sigma, highest.events = matches, len(texts)
+	highest.report.Sigma = matches
+	highest.events = len(texts)
 	return highest
 }
 

@@ -57,7 +57,8 @@ func (p *splitter) readArrays(isEnd bool) (err error) {
 		}
 		text = text[used:]
 	}
-	a.unread, a.wanted = []byte(text), 2*len(text)
+	a.unread = []byte(text)
+	a.wanted = 2 * len(text)
 	return err
 }
 
@@ -130,7 +131,8 @@ func (s *source) join(r record) {
 	if !s.joiner.IsEmpty() {
 		s.holdJoined(s.joiner.Expire(at, nil))
 	}
-	if r.form != auditEvent && (r.form != logLine || !strings.Contains(r.text, "std")) {
+	mayBePart := r.form == auditEvent || r.form == logLine && strings.Contains(r.text, "std") // stdout or stderr
+	if !mayBePart {
 		s.hold(r)
 		return
 	}

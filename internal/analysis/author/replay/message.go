@@ -137,7 +137,11 @@ const archiveStampLength = len("2026 Dec 18 21:33:39 ")
 
 // isArchiveLine reports whether a line begins with "STAMP (AGENT) ADDRESS->" or "STAMP HOST->".
 func isArchiveLine(line string) bool {
-	if len(line) <= archiveStampLength || strings.Trim(line[:4], "0123456789") != "" || line[4] != ' ' || line[archiveStampLength-1] != ' ' {
+	if len(line) <= archiveStampLength {
+		return false
+	}
+	beginsWithYear := strings.Trim(line[:4], "0123456789") == "" && line[4] == ' '
+	if !beginsWithYear || line[archiveStampLength-1] != ' ' {
 		return false
 	}
 	sender, _, ok := strings.Cut(line[archiveStampLength:], "->")

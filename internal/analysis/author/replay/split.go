@@ -62,7 +62,8 @@ type splitter struct {
 func (p *splitter) split(in *bufio.Reader) error {
 	const exportStart = "__CURSOR="
 	limit := maxRecord
-	if buffered, _ := in.Peek(in.Buffered()); unwrap.MayBeArray(strings.TrimPrefix(string(buffered), "\ufeff")) {
+	buffered, _ := in.Peek(in.Buffered())
+	if unwrap.MayBeArray(strings.TrimPrefix(string(buffered), "\ufeff")) {
 		limit = maxArrayLine
 	}
 	lines := textfile.Lines(in, limit)

@@ -26,7 +26,10 @@ func (c *checker) checkDecoderOptions(d *decoder) {
 		c.report(noEffect, d.place(jsonOptions...), "The options for JSON are ignored: decoder %s doesn't use %s.", d.name, jsonPlugin).
 			advise("Move them to the decoder with that plugin.")
 	}
-	switch plugin, offset := d.text("plugin_decoder"), d.offset("plugin_decoder"); {
+
+	plugin := d.text("plugin_decoder")
+	offset := d.offset("plugin_decoder")
+	switch {
 	case plugin == jsonPlugin && offset == "after_regex":
 		c.report(noEffect, d.place("plugin_decoder"), "%s can't continue after a regex.", plugin).
 			advise(`Match the text before the JSON with <prematch>, and write offset="after_prematch".`)
@@ -55,6 +58,7 @@ func (c *checker) checkChildOptions(d *decoder) {
 		}
 		return
 	}
+
 	head := first(parent.children, func(other *decoder) bool { return other.name == d.name })
 	owner := parent
 	if head.has("prematch") {

@@ -95,7 +95,8 @@ func (c *checker) checkJoined(d *definition) {
 	for _, e := range d.Children {
 		name := strings.ToLower(e.Name)
 		_, isPattern := defaultLanguage(name)
-		isJoined := isPattern && name != "field" || slices.Contains([]string{"if_sid", "if_group", "if_level", "if_matched_group"}, name)
+		selectsRules := slices.Contains([]string{"if_sid", "if_group", "if_level", "if_matched_group"}, name)
+		isJoined := isPattern && name != "field" || selectsRules
 		if !isJoined || e.Text == "" {
 			continue
 		}

@@ -80,7 +80,8 @@ func (f *family) lacks(s rule.Subject, name string) bool {
 	case f == nil || f.hasPlugin:
 		return false
 	case s >= rule.FirstDynamic:
-		isOfEnvelope := strings.HasPrefix(name, decoders.SyslogPrefix) || strings.HasPrefix(name, event.ShipperPrefix) || slices.Contains(unwrap.FieldNames[:], name)
+		hasEnvelopePrefix := strings.HasPrefix(name, decoders.SyslogPrefix) || strings.HasPrefix(name, event.ShipperPrefix)
+		isOfEnvelope := hasEnvelopePrefix || slices.Contains(unwrap.FieldNames[:], name)
 		return !f.dynamic[name] && !isOfEnvelope
 	case s == rule.User || s == rule.SrcUser:
 		return !f.static[rule.Subject(event.SrcUser)] && !f.static[rule.Subject(event.DstUser)]

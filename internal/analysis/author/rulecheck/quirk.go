@@ -105,7 +105,8 @@ func languageOf(e *rulexml.Element, normal match.Language) match.Language {
 func (c *checker) checkLastCounts(d *definition, names ...string) {
 	for _, name := range names {
 		all := d.all(name)
-		if e := first(all, func(e *rulexml.Element) bool { return e.Text != all[len(all)-1].Text }); e != nil {
+		differsFromLastOne := func(e *rulexml.Element) bool { return e.Text != all[len(all)-1].Text }
+		if e := first(all, differsFromLastOne); e != nil {
 			kind := strings.ToLower(d.Name)
 			c.report(noEffect, d.at(e), "Only the last <%s> of a %s counts.", name, kind).advise("Write one %s for each.", kind)
 		}
@@ -180,7 +181,8 @@ func (c *checker) checkOptions(d *definition) {
 				advise("Give the option to a rule that raises alerts.")
 		}
 	}
-	if strings.Trim(attribute(d.Element, "ignore"), "0") != "" && isSilent {
+	pauses := strings.Trim(attribute(d.Element, "ignore"), "0") != ""
+	if pauses && isSilent {
 		c.report(noEffect, d.place(), "The attribute ignore has no effect with level 0 or noalert, and children don't inherit it.").
 			advise("Give it to the rule whose alerts should pause.")
 	}
@@ -190,10 +192,12 @@ func (c *checker) checkOptions(d *definition) {
 func (t *tree) checkInTree(e *entry) {
 	d := e.source
 	alerting := first(e.parents, func(p *entry) bool { return p.Level > 0 && !p.NoAlert && !p.NoLog })
-	if e.NoAlert && e.children == nil && e.Counts == nil && alerting != nil && attribute(d.Element, "overwrite") != "yes" {
+	isSilentLeaf := e.NoAlert && e.children == nil && e.Counts == nil
+	if isSilentLeaf && alerting != nil && attribute(d.Element, "overwrite") != "yes" {
 		t.report(noEffect, e.place(), "Rule %d silences nothing: with noalert and no children, it leaves its events to %s.", e.ID, alerting).
 			advise(`Write level="0" without noalert.`)
 	}
+
 	category := d.text("category")
 	if len(d.all("category")) == 1 && e.hasRootBesides(category, map[*entry]bool{}) {
 		t.report(noEffect, d.place("category"), "<category> is ignored in a rule that names its parents, so rule %d gets events of another category than %s.", e.ID, category).
@@ -202,6 +206,7 @@ func (t *tree) checkInTree(e *entry) {
 	if d.has("if_matched_regex") && !d.has("check_diff") && e.Counts == nil {
 		t.report(noEffect, d.place("if_matched_regex"), "Rule %d counts nothing, because the rule that it overwrites doesn't count.", e.ID).advise("Write a rule with a new id.")
 	}
+
 	mayBeNew := func(decoder string) bool { return t.families[decoder] == nil || t.families[decoder].hasFTS }
 	if d.has("if_fts") && e.reached && !slices.ContainsFunc(e.decoders, mayBeNew) {
 		t.report(missingField, d.place("if_fts"), "Rule %d never fires: <if_fts> needs an <fts> in decoder %s.", e.ID, e.decoders[0]).

@@ -84,7 +84,9 @@ func mayBeDocker(text string) bool {
 	if !isObject {
 		return false
 	}
-	switch name, _, _ := strings.Cut(strings.TrimPrefix(skipBlanks(rest), `"`), `"`); name {
+	first := strings.TrimPrefix(skipBlanks(rest), `"`)
+	name, _, _ := strings.Cut(first, `"`)
+	switch name {
 	case "log", "stream", "attrs", "time", "date", NameMember:
 		return strings.Contains(rest, `stream"`)
 	}

@@ -66,6 +66,7 @@ func (c *Cursor) Next(text string, isFull bool) Step {
 		}
 		return Step{Start: end, End: end}
 	}
+
 	rest := strings.TrimLeft(text, blanks+",")
 	start := len(text) - len(rest)
 	switch {
@@ -78,6 +79,7 @@ func (c *Cursor) Next(text string, isFull bool) Step {
 	case rest[0] != '{':
 		return c.leave(start)
 	}
+
 	var n Nesting
 	length, outcome := n.scan(rest)
 	switch {
@@ -130,7 +132,11 @@ func isOrdinary(text string) bool {
 	line, _, _ := strings.Cut(text[:min(len(text), MaxLine)], "\n")
 	end, outcome := new(Nesting).scan(line)
 	rest := skipBlanks(line[end:])
-	return outcome == Advanced && (rest != "" && !MayBeArray(rest) || Records(line[:end]) == nil)
+	if outcome != Advanced {
+		return false
+	}
+	hasOtherText := rest != "" && !MayBeArray(rest)
+	return hasOtherText || Records(line[:end]) == nil
 }
 
 // close leaves the array whose "]" ends at the offset end. If members other than metadata follow,

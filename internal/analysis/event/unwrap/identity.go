@@ -41,8 +41,9 @@ func identityInPath(path string) identity {
 	if id, _, ok := strings.Cut(file, "-json.log"); ok && isID(id) {
 		return identity{id: id}
 	}
-	if names, id := cutLast(strings.TrimSuffix(file, ".log"), "-"); isID(id) && strings.Count(names, "_") == 2 {
-		pod, rest, _ := strings.Cut(names, "_")
+	prefix, id := cutLast(strings.TrimSuffix(file, ".log"), "-")
+	if isID(id) && strings.Count(prefix, "_") == 2 {
+		pod, rest, _ := strings.Cut(prefix, "_")
 		namespace, name, _ := strings.Cut(rest, "_")
 		return identity{name: name, id: id, pod: pod, namespace: namespace}
 	}

@@ -84,7 +84,8 @@ func (j *Joiner[Tag]) Add(e *event.Event, tag Tag) []Line[Tag] {
 	if u == nil {
 		return append(j.takeReady(), Line[Tag]{Text: e.Full, Tags: []Tag{tag}})
 	}
-	if len(u.content)+len(e.Full) >= MaxLine && u.content != "" || len(u.tags) == maxParts {
+	isTooLong := len(u.content)+len(e.Full) >= MaxLine && u.content != ""
+	if isTooLong || len(u.tags) == maxParts {
 		j.cut(u)
 	}
 	j.extend(u, &p, e.Received, tag)
@@ -106,8 +107,13 @@ func (j *Joiner[Tag]) continued(p *part) (found *unended[Tag]) {
 			u.isSingle = false // another event has come between
 		}
 	}
+	if found == nil {
+		return nil
+	}
 	// A collector that sends consecutive records singly isn't meant to join them, and rules rely on that.
-	if found != nil && (p.hasSyscall || found.isSingle && p.isSingle || found.isShort && found.second != p.second) {
+	areSentSingly := found.isSingle && p.isSingle
+	isLaterLine := found.isShort && found.second != p.second
+	if p.hasSyscall || areSentSingly || isLaterLine {
 		j.end(found)
 		return nil
 	}
@@ -138,7 +144,8 @@ func (j *Joiner[Tag]) extend(u *unended[Tag], p *part, now time.Time, tag Tag) {
 	}
 	j.added++
 	if len(u.tags) == 0 {
-		u.due, u.order = now.Add(wait), j.added
+		u.due = now.Add(wait)
+		u.order = j.added
 	}
 	u.isShort = p.isShort
 	u.second = p.second
@@ -161,7 +168,8 @@ func (j *Joiner[Tag]) extend(u *unended[Tag], p *part, now time.Time, tag Tag) {
 // pass makes the text of u ready, unless it has no new part.
 func (j *Joiner[Tag]) pass(u *unended[Tag]) {
 	if len(u.tags) > 0 {
-		j.ready = append(j.ready, Line[Tag]{u.before + u.content + u.after, u.tags, u.isFragment})
+		text := u.before + u.content + u.after
+		j.ready = append(j.ready, Line[Tag]{Text: text, Tags: u.tags, IsFragment: u.isFragment})
 		u.tags = nil
 	}
 }
@@ -170,7 +178,8 @@ func (j *Joiner[Tag]) pass(u *unended[Tag]) {
 func (j *Joiner[Tag]) cut(u *unended[Tag]) {
 	j.pass(u)
 	j.bytes -= u.size
-	u.before, u.content, u.after, u.size = "", "", "", 0
+	u.size = 0
+	u.before, u.content, u.after = "", "", ""
 	u.isFragment = !u.isAudit
 }
 
@@ -197,7 +206,8 @@ func (j *Joiner[Tag]) takeReady() []Line[Tag] {
 // arrived before the deadline may still be on their way to Add.
 func (j *Joiner[Tag]) Expire(now time.Time, mayGrow func(last Tag, due time.Time) bool) []Line[Tag] {
 	isCrowded := j.count > maxUnended/2 || j.bytes > maxHeldBytes/2
-	for _, u := range j.selected(func(u *unended[Tag]) bool { return !u.due.After(now) }) {
+	isDue := func(u *unended[Tag]) bool { return !u.due.After(now) }
+	for _, u := range j.selected(isDue) {
 		isHeld := len(u.tags) > 0
 		switch {
 		case isHeld && mayGrow != nil && mayGrow(u.tags[len(u.tags)-1], u.due):
@@ -213,7 +223,8 @@ func (j *Joiner[Tag]) Expire(now time.Time, mayGrow func(last Tag, due time.Time
 
 // Flush is like Expire, but returns all waiting events.
 func (j *Joiner[Tag]) Flush() []Line[Tag] {
-	for _, u := range j.selected(func(u *unended[Tag]) bool { return len(u.tags) > 0 }) {
+	hasNewParts := func(u *unended[Tag]) bool { return len(u.tags) > 0 }
+	for _, u := range j.selected(hasNewParts) {
 		j.pass(u)
 	}
 	return j.takeReady()

@@ -3,7 +3,6 @@ package httpinput
 import (
 	"bufio"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -52,7 +51,8 @@ func (b *buffer) read(r Request) error {
 		return err
 	}
 	source := bufio.NewReader(&wire{body: r.Body})
-	if start, _ := source.Peek(len(gzipMagic)); !isPacked && string(start) != gzipMagic { // the next read repeats an error
+	start, _ := source.Peek(len(gzipMagic)) // the next read repeats an error
+	if !isPacked && string(start) != gzipMagic {
 		return b.fill(source)
 	}
 	unpacked, err := gzip.NewReader(source)
@@ -118,7 +118,7 @@ func (w *wire) Read(p []byte) (n int, _ error) {
 	case w.read > maxBody:
 		w.err = errLargeBody
 	case w.err != nil && !errors.Is(w.err, io.EOF):
-		w.err = &refusal{http.StatusServiceUnavailable, fmt.Sprintf("the body broke off or stalled after %d bytes; try again", w.read)}
+		w.err = refuse(http.StatusServiceUnavailable, "the body broke off or stalled after %d bytes; try again", w.read)
 	}
 	return n, w.err
 }

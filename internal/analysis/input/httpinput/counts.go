@@ -56,8 +56,9 @@ func (c Counts) Plus(other Counts) Counts {
 	if other.LastEvent.After(c.LastEvent) {
 		c.LastEvent = other.LastEvent
 	}
-	gravity := cmp.Compare(min(other.Refused, 1), min(c.Refused, 1))
-	if gravity > 0 || gravity == 0 && !other.LastRefusal.Before(c.LastRefusal) {
+	hasRefused, otherHasRefused := c.Refused > 0, other.Refused > 0
+	isGraver := otherHasRefused && !hasRefused
+	if isGraver || otherHasRefused == hasRefused && !other.LastRefusal.Before(c.LastRefusal) {
 		c.LastRefusal, c.Cause = other.LastRefusal, other.Cause
 	}
 	c.Events += other.Events
@@ -96,7 +97,8 @@ func (in *Input) countEvents(sender string, events int) {
 }
 
 func (in *Input) countRefusal(sender string, from netip.Addr, r refusal) {
-	t, sender := &in.tally, cmp.Or(sender, Stranger)
+	t := &in.tally
+	sender = cmp.Or(sender, Stranger)
 	in.cfg.Metrics.Inc(refusedRequests, sender, strconv.Itoa(r.status))
 	t.lines.Log(in.cfg.Log, slog.LevelWarn, fmt.Sprintf("The HTTP input answered %d to sender %s.", r.status, sender),
 		slog.String("address", from.String()), slog.String("cause", r.cause))
@@ -112,13 +114,15 @@ func (in *Input) countRefusal(sender string, from netip.Addr, r refusal) {
 	defer t.mu.Unlock()
 	t.invalid++
 	t.warning.Update(time.Now(), t.invalid, func() (detail, remedy string) {
-		return fmt.Sprintf("A batch of sender %s was refused: %s.", sender, r.cause), "Correct the sender, and send these logs again. 'testudo senders list' counts the refusals."
+		return fmt.Sprintf("A batch of sender %s was refused: %s.", sender, r.cause),
+			"Correct the sender, and send these logs again. 'testudo senders list' counts the refusals."
 	})
 }
 
 // Run clears the warning about refused batches when it has expired, until ctx ends.
 func (in *Input) Run(ctx context.Context) error {
-	for t := &in.tally; lifecycle.WaitTick(ctx, 10*time.Second); {
+	t := &in.tally
+	for lifecycle.WaitTick(ctx, 10*time.Second) {
 		t.mu.Lock()
 		t.warning.Update(time.Now(), t.invalid, nil) // the count hasn't grown, so no description is needed
 		t.mu.Unlock()

@@ -59,8 +59,9 @@ type Input struct {
 // New returns an Input.
 func New(cfg Config) *Input {
 	return &Input{
-		cfg: cfg, maxMemory: max(garbage.Fit[int64](4*maxBody), 2*maxBody),
-		tally: tally{counts: map[string]Counts{}, warning: status.Losses{Health: cfg.Health, Condition: batchRefused}},
+		cfg:       cfg,
+		maxMemory: max(garbage.Fit[int64](4*maxBody), 2*maxBody),
+		tally:     tally{counts: map[string]Counts{}, warning: status.Losses{Health: cfg.Health, Condition: batchRefused}},
 	}
 }
 
@@ -96,7 +97,8 @@ func (in *Input) Answer(r Request) Answer {
 
 // tokenOf returns the bearer token, or the password of a shipper that has only basic authentication.
 func tokenOf(r *http.Request) string {
-	if scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	if strings.EqualFold(scheme, "Bearer") {
 		return strings.TrimSpace(token)
 	}
 	_, password, _ := r.BasicAuth()
@@ -132,7 +134,8 @@ type batch func(*writer) error
 
 // batchOf chooses the format of a body by the request's path and content type.
 func batchOf(r *http.Request, body []byte) (batch, error) {
-	isOTLP, media := pathOf(r) == OTLPPath, mediaType(r)
+	isOTLP := pathOf(r) == OTLPPath
+	media := mediaType(r)
 	switch {
 	case isOTLP && isProtobuf(r):
 		return otlpBatch(body), nil

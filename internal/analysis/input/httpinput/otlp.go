@@ -76,7 +76,8 @@ type otlpReader struct {
 
 func otlpBatch(logsData []byte) batch {
 	return func(w *writer) error {
-		r, isOTLP := otlpReader{to: w}, len(logsData) == 0
+		r := otlpReader{to: w}
+		isOTLP := len(logsData) == 0
 		for logs := range r.all(logsData, tagResourceLogs) {
 			isOTLP = true
 			r.resourceLogs(logs)

@@ -112,7 +112,8 @@ func (c *converter) message(t protoType, depth int) {
 	isEmpty, hasKnown := true, false
 	for c.Enter('{'); c.More('}'); {
 		m, isKnown := t.member(c.Key())
-		isEmpty, hasKnown = false, hasKnown || isKnown
+		isEmpty = false
+		hasKnown = hasKnown || isKnown
 		switch {
 		case !isKnown || c.Peek() == 'n':
 			c.Skip(maxDepth)
@@ -145,8 +146,9 @@ func (c *converter) field(m member, depth int) {
 	c.out = append(c.out, 0x80, 0x80, 0x80, 0)
 	start := len(c.out)
 	c.message(m.of, depth+1)
+	length := len(c.out) - start
 	for i := range 4 {
-		c.out[start-4+i] |= byte((len(c.out)-start)>>(7*i)) & 0x7f
+		c.out[start-4+i] |= byte(length>>(7*i)) & 0x7f
 	}
 }
 

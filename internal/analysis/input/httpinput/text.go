@@ -74,7 +74,8 @@ func locate(err error, text, advice string) error {
 	}
 	at := min(syntax.Offset, len(text))
 	column := at - strings.LastIndexByte(text[:at], '\n')
-	return refuse(http.StatusBadRequest, "line %d, column %d: the JSON needs %s here%s", textfile.LineAt(text, at), column, syntax.Want, advice)
+	line := textfile.LineAt(text, at)
+	return refuse(http.StatusBadRequest, "line %d, column %d: the JSON needs %s here%s", line, column, syntax.Want, advice)
 }
 
 type jsonReader struct {
@@ -110,7 +111,8 @@ func (r *jsonReader) record() {
 	case '"':
 		value = r.String()
 	case '{':
-		value, write = r.Value(maxDepth), r.to.object
+		value = r.Value(maxDepth)
+		write = r.to.object
 	default:
 		r.Expected("an object or a string")
 	}

@@ -99,7 +99,8 @@ func (w *writer) object(text string) error {
 		return err
 	}
 	if isBlank(line) {
-		line, w.fields = text, w.fields[:shared]
+		line = text
+		w.fields = w.fields[:shared]
 	}
 	err = w.line(line)
 	w.fields = w.fields[:shared]

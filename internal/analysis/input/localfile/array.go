@@ -47,7 +47,8 @@ func (f *form) decodeUnits(text string, n int) string { return f.decode(text[:n*
 // number of bytes consumed.
 func (t *tail) readArray(s *sender, c *chunk, used int) (length int, outcome unwrap.Outcome) {
 	width := len(t.form.newline)
-	units, rest := c.units[used/width:], c.text[used:]
+	units := c.units[used/width:]
+	rest := c.text[used:]
 	mark := len(units) - len(strings.TrimPrefix(units, "\ufeff"))
 	units, rest = units[mark:], rest[mark:]
 	isInside := t.at.Array.IsInside()
@@ -57,6 +58,7 @@ func (t *tail) readArray(s *sender, c *chunk, used int) (length int, outcome unw
 	case !isInside && !t.mayOpenArray(units, rest):
 		return 0, unwrap.NotArray
 	}
+
 	var step unwrap.Step
 	if !isInside {
 		step.End = t.wholeArray(units, rest)
@@ -71,6 +73,7 @@ func (t *tail) readArray(s *sender, c *chunk, used int) (length int, outcome unw
 	if step.Outcome != unwrap.Advanced {
 		return 0, step.Outcome
 	}
+
 	length = mark + step.End*width
 	after := positionAfter(c.data[:c.before+used+length], t.at.Offset+int64(used+length))
 	after.Array = t.at.Array
@@ -93,7 +96,8 @@ func (t *tail) mayOpenArray(units, rest string) bool {
 	case config.FormatAudit, config.FormatLines, config.FormatRegex:
 		return false
 	}
-	if t.at.InLongLine || units == "" || units[0] == '\n' || units[0] == '\r' || !unwrap.MayBeArray(units[:min(len(units), maxIndent)]) {
+	isEmptyLine := units == "" || units[0] == '\n' || units[0] == '\r'
+	if t.at.InLongLine || isEmptyLine || !unwrap.MayBeArray(units[:min(len(units), maxIndent)]) {
 		return false
 	}
 	line, _, _ := strings.Cut(units, "\n")

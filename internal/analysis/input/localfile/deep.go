@@ -28,7 +28,8 @@ func elements(pattern string) []string {
 // descend returns the roots and up to limit directories below them, other than hidden ones. It
 // includes symbolic links to directories, but doesn't search them for more, because they can form loops.
 func (l *listing) descend(roots []string, limit int) []string {
-	dirs, links := slices.Clone(roots), []string(nil)
+	dirs := slices.Clone(roots)
+	var links []string
 	for i := 0; i < len(dirs); i++ {
 		entries, err := os.ReadDir(dirs[i])
 		l.report(dirs[i], err)

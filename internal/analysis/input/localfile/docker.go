@@ -51,7 +51,8 @@ func readContainerName(log string) string {
 	if !strings.Contains(filepath.Base(log), "-json.log") {
 		return ""
 	}
-	file, _, err := openfile.Regular(os.OpenFile, filepath.Join(filepath.Dir(log), dockerConfig))
+	configPath := filepath.Join(filepath.Dir(log), dockerConfig)
+	file, _, err := openfile.Regular(os.OpenFile, configPath)
 	if err != nil {
 		return ""
 	}

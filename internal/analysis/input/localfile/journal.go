@@ -1,7 +1,6 @@
 package localfile
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -143,7 +142,10 @@ func (j *journal) follow(ctx context.Context, s *sender) error {
 		rest.boot = ""
 	}
 	j.reported.update(j.c, journalUnreadable, nil)
-	return cmp.Or(j.read(ctx, s, rest, "--follow"), errors.New("it has ended"))
+	if err := j.read(ctx, s, rest, "--follow"); err != nil {
+		return err
+	}
+	return errors.New("it has ended")
 }
 
 // catchUp sends the entries that the journal has now. It doesn't use --follow, with which some
@@ -171,7 +173,8 @@ func (j *journal) read(ctx context.Context, s *sender, from selection, args ...s
 			isMissing = false
 		case from.skippedBoot != "" && bootOf(at) == from.skippedBoot:
 		default:
-			s.source, s.position = journalSource, append(s.position[:0], at...)
+			s.source = journalSource
+			s.position = append(s.position[:0], at...)
 			sent := j.out.events.Load()
 			j.send(s, entry)
 			if s.err == nil {

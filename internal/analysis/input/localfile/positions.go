@@ -149,7 +149,8 @@ func (p position) appendTo(b []byte) []byte {
 	}
 	skipped := p.Array.Skipped
 	b = binary.BigEndian.AppendUint16(append(b, byte(p.Array.Place)), skipped.Depth)
-	return append(appendFlag(b, skipped.InString), skipped.Last)
+	b = appendFlag(b, skipped.InString)
+	return append(b, skipped.Last)
 }
 
 func appendFlag(b []byte, isSet bool) []byte {
@@ -191,7 +192,10 @@ func save[T any](c *Collector, file statefile.File[T], value T) bool {
 	if err == nil {
 		err = file.Write(c.o.Home, text)
 	}
-	condition := map[string]status.Declaration{layout.LogPositions: positionsUnsaved, layout.JournaldCursor: cursorUnsaved}[file.Name]
+	condition := positionsUnsaved
+	if file.Name == layout.JournaldCursor {
+		condition = cursorUnsaved
+	}
 	if err == nil || len(c.sections) == 0 {
 		c.o.Health.Clear(condition)
 		return true

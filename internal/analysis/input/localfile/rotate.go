@@ -170,7 +170,8 @@ func (f *follower) readDir(name string) []dirEntry {
 
 // has reports whether a file contains the bytes that a tail read last.
 func (f *follower) has(candidate found, t *tail) bool {
-	if isCompressed(candidate.name) && !isAhead(t.Modified) && candidate.info.ModTime().Before(t.Modified.Truncate(time.Second)) {
+	isOlder := !isAhead(t.Modified) && candidate.info.ModTime().Before(t.Modified.Truncate(time.Second))
+	if isCompressed(candidate.name) && isOlder {
 		return false // too old to be the tail's file, so don't bother to decompress it
 	}
 	file, _, err := openfile.Regular(os.OpenFile, candidate.name)
@@ -213,19 +214,23 @@ func isAhead(at time.Time) bool { return at.Round(0).After(time.Now()) }
 // rotatedTo. After the clock was set back, only logrotate's numbers tell: NAME.1 follows NAME.2.
 func (t *tail) precedes(generation found, rotatedTo string) bool {
 	if isAhead(t.Seen) {
-		number := func(name string) uint64 {
-			n, err := strconv.ParseUint(strings.TrimPrefix(strings.TrimSuffix(name, ".gz"), t.Name+"."), 10, 8)
-			if err != nil { // also for a date, which is out of range
-				return 0
-			}
-			return n
-		}
-		if own, other := number(rotatedTo), number(generation.name); other > 0 && other < own {
+		own, other := t.rotationNumber(rotatedTo), t.rotationNumber(generation.name)
+		if other > 0 && other < own {
 			return true
 		}
 	}
 	written := generation.info.ModTime()
 	return written.After(t.Seen.Add(-clockTick)) && !isAhead(written)
+}
+
+// rotationNumber returns the N of a file NAME.N or NAME.N.gz, or 0 for any other name.
+func (t *tail) rotationNumber(name string) uint64 {
+	plain := strings.TrimSuffix(name, ".gz")
+	n, err := strconv.ParseUint(strings.TrimPrefix(plain, t.Name+"."), 10, 8)
+	if err != nil { // also for a date, which is out of range
+		return 0
+	}
+	return n
 }
 
 // adoptMissed adds tails for rotated files that were never read: those written and rotated

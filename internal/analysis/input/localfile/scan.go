@@ -67,7 +67,8 @@ func (s *section) excludes(path string, now time.Time) bool {
 }
 
 func isCompressed(name string) bool {
-	return slices.Contains([]string{".gz", ".bz2", ".xz", ".zst", ".zip", ".tgz", ".lz4", ".7z", ".gzip"}, strings.ToLower(filepath.Ext(name)))
+	extension := strings.ToLower(filepath.Ext(name))
+	return slices.Contains([]string{".gz", ".bz2", ".xz", ".zst", ".zip", ".tgz", ".lz4", ".7z", ".gzip"}, extension)
 }
 
 // matches reports whether name equals pattern, or matches it as a shell wildcard.

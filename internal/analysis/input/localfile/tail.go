@@ -182,7 +182,9 @@ func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
 		return false, nil //nolint:nilerr // the saved position is unchanged, so the next start reads these lines again
 	}
 	next := positionAfter(buffer[:before+used], start+int64(used))
-	next.InLongLine, next.Sent, next.Array = t.at.InLongLine, t.at.Sent, t.at.Array
+	next.InLongLine = t.at.InLongLine
+	next.Sent = t.at.Sent
+	next.Array = t.at.Array
 	t.at = next
 	if t.group.lines == 0 {
 		t.Saved = next

@@ -12,16 +12,21 @@ import (
 
 const (
 	// The rate covers rateSlots intervals of slotSeconds.
-	rateSlots, slotSeconds = 12, 300
+	rateSlots   = 12
+	slotSeconds = 300
 
 	// A period of counting ends once it has both this age and this many lines.
-	periodSeconds, periodLines = 3600, 1000
+	periodSeconds = 3600
+	periodLines   = 1000
 
 	// The first exactShapes lines that aren't understood all count for the shapes, and then one in shapeStride.
-	exactShapes, shapeStride = 256, 16
+	exactShapes = 256
+	shapeStride = 16
 
 	// A sample has up to maxSample bytes, or shortSample while a node's samples exceed maxSamples.
-	maxSample, shortSample, maxSamples = 8 << 10, 160, 16 << 20
+	maxSample   = 8 << 10
+	shortSample = 160
+	maxSamples  = 16 << 20
 )
 
 // entry holds the counters of one source. Times are in Unix seconds.
@@ -158,7 +163,8 @@ func (n *entry) row(now, started int64) Row {
 	for at := oldest; at <= min(n.last, now); at += slotSeconds {
 		lines += float64(n.slots[slotOf(at)])
 	}
-	seconds := max(now-max(oldest, min(started, n.first)), 60)
+	start := max(oldest, min(started, n.first))
+	seconds := max(now-start, 60)
 	return Row{
 		Source: n.Source, IsSystemLog: n.isSystemLog, IsImproved: bits.OnesCount16(n.latest) >= 8,
 		Counts: Counts{

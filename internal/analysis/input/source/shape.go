@@ -11,7 +11,8 @@ import (
 // IsUnderstood reports whether the ruleset knows the product that has written a line. rule is the
 // rule that has matched, or nil.
 func IsUnderstood(e *event.Event, rule *event.Rule) bool {
-	return e.Decoder != nil && !isGeneral(e.Decoder) || e.Refinement != "" || rule != nil && !isCatchAll(rule.ID)
+	hasProductDecoder := e.Decoder != nil && !isGeneral(e.Decoder)
+	return hasProductDecoder || e.Refinement != "" || rule != nil && !isCatchAll(rule.ID)
 }
 
 // isGeneral reports whether a decoder knows only a syntax.

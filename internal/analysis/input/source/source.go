@@ -42,7 +42,8 @@ type Source struct {
 
 // Key returns the id by which operators name the source.
 func (s Source) Key() string {
-	sum := sha256.Sum256([]byte(strings.Join([]string{string(s.Kind), s.Name, s.Address, s.AgentID, s.AgentName, s.LocalTo}, "\x00")))
+	parts := []string{string(s.Kind), s.Name, s.Address, s.AgentID, s.AgentName, s.LocalTo}
+	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return hex.EncodeToString(sum[:8])
 }
 
@@ -129,5 +130,6 @@ func shorten(name string) string {
 		return strings.Clone(name)
 	}
 	const tail = len("... (01234567)")
-	return fmt.Sprintf("%s... (%08x)", strings.ToValidUTF8(name[:maxName-tail], ""), crc32.ChecksumIEEE([]byte(name)))
+	start := strings.ToValidUTF8(name[:maxName-tail], "")
+	return fmt.Sprintf("%s... (%08x)", start, crc32.ChecksumIEEE([]byte(name)))
 }

@@ -167,21 +167,27 @@ func (s *Shard) sweep(now int64) {
 	t := s.table
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for id, n := range s.byID {
-		idle, sender := now-n.last, n.Sender()
+	for _, n := range s.byID {
+		idle := now - n.last
+		sender := n.Sender()
 		isCrowded := t.full[sender] != 0 || t.full[Sender{Class: sender.Class}] != 0
 		if idle > keepIdle || isCrowded && idle > keepCrowded {
-			delete(s.byID, id)
-			for _, k := range n.keys {
-				delete(s.entries, k)
-			}
-			t.quota.Release(sender)
-			for _, shape := range n.shapes {
-				t.sampleBytes.Add(-int64(len(shape.Sample)))
-			}
+			s.remove(n)
 		}
 	}
 	maps.DeleteFunc(t.full, func(_ Sender, at int64) bool { return now-at > keepCrowded })
+}
+
+// remove deletes an entry. The caller holds the locks of the shard and of the table.
+func (s *Shard) remove(n *entry) {
+	delete(s.byID, n.id)
+	for _, k := range n.keys {
+		delete(s.entries, k)
+	}
+	s.table.quota.Release(n.Sender())
+	for _, shape := range n.shapes {
+		s.table.sampleBytes.Add(-int64(len(shape.Sample)))
+	}
 }
 
 // each calls visit with every entry, while its shard is locked.

@@ -108,7 +108,8 @@ func (d *Decoder) noteScanner(address, agentID string) {
 func (d *Decoder) ScannedBy(agentID string) map[string]string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	hosts, size := map[string]string{}, 0
+	hosts := map[string]string{}
+	size := 0
 	for address, scanner := range d.scanners {
 		if scanner == agentID && size < maxMovedBytes {
 			hosts[address] = d.ports[address]

@@ -80,7 +80,8 @@ func (d *Decoder) check(ctx context.Context, e *event.Event, message cjson.Value
 		return err
 	}
 	hadResult := known
-	switch isNews, isRepeat := d.stays.Check(e.AgentID, c.policyID, c.id, known && previous != c.result && c.result == "failed"); {
+	turnsFailed := known && previous != c.result && c.result == "failed"
+	switch isNews, isRepeat := d.stays.Check(e.AgentID, c.policyID, c.id, turnsFailed); {
 	case isRepeat:
 		previous = c.result
 	case isNews && previous == c.result: // it had another result in between, at another node

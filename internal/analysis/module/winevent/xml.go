@@ -103,7 +103,8 @@ func (d *document) interruptedText(xml string) (text, rest string, err error) {
 		if n < 0 {
 			n = len(xml)
 		}
-		d.joined, xml = append(d.joined, xml[:n]...), xml[n:]
+		d.joined = append(d.joined, xml[:n]...)
+		xml = xml[n:]
 		if !strings.HasPrefix(xml, "<!") {
 			return d.joined.since(start), xml, nil
 		}

@@ -128,6 +128,7 @@ func (u *Uploader) follow(source *alertindex.File) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	isNew := f == nil
 	if isNew {
 		f = new(file)
@@ -139,7 +140,8 @@ func (u *Uploader) follow(source *alertindex.File) (*file, error) {
 	}
 	switch {
 	case !source.Compressed:
-		f.Size, f.Packed = size, 0
+		f.Size = size
+		f.Packed = 0
 		if err := f.checkPlanned(source, isNew); err != nil {
 			return nil, err
 		}
@@ -148,7 +150,10 @@ func (u *Uploader) follow(source *alertindex.File) (*file, error) {
 	case source.Stored != f.Packed:
 		f.Size = max(f.Size, size)
 	}
-	f.stored, f.changed, f.isCompressed = source.Stored, source.Changed, source.Compressed
+
+	f.stored = source.Stored
+	f.changed = source.Changed
+	f.isCompressed = source.Compressed
 	f.isDamaged = false
 	f.isPlanned = f.Packed == source.Stored || !source.Compressed && f.Planned == size
 	f.waitingSince = cmp.Or(f.waitingSince, time.Now())
@@ -162,7 +167,8 @@ func (u *Uploader) follow(source *alertindex.File) (*file, error) {
 // checkPlanned begins a new run if a plain file no longer has all planned records. If it isn't known
 // where the file was cut, the run repeats some records, and searches leave them out.
 func (f *file) checkPlanned(source *alertindex.File, isFirstLook bool) error {
-	kept, isAltered := int64(0), false
+	kept := int64(0)
+	isAltered := false
 	for _, known := range slices.Backward(f.Landmarks) {
 		found, err := source.LastBefore(known.End)
 		if err != nil && !errors.Is(err, alertindex.ErrNoRecord) {
@@ -199,12 +205,14 @@ func (f *file) cutAt(end int64) {
 	}
 	f.Spans = slices.DeleteFunc(f.Spans, func(s *span) bool { return s.From >= s.To })
 	f.Landmarks = slices.DeleteFunc(f.Landmarks, func(l alertindex.Landmark) bool { return l.End > end })
-	f.Planned, f.Block = end, min(f.Block, end)
+	f.Planned = end
+	f.Block = min(f.Block, end)
 }
 
 // beginRun records how much of the file is known to be as earlier runs have seen it.
 func (f *file) beginRun(size int64) {
-	f.run, f.pieces = time.Now().UnixMilli(), 0
+	f.run = time.Now().UnixMilli()
+	f.pieces = 0
 	for _, earlier := range f.Runs {
 		f.run = max(f.run, earlier.ID+1)
 	}
@@ -213,7 +221,8 @@ func (f *file) beginRun(size int64) {
 }
 
 func appendBounded[T any](list []T, value T, limit int) []T {
-	return append(list[max(len(list)+1-limit, 0):], value)
+	excess := max(len(list)+1-limit, 0)
+	return append(list[excess:], value)
 }
 
 // plan adds a span for the new text of a file.
@@ -230,18 +239,22 @@ func (u *Uploader) plan(f *file, source *alertindex.File, settled int64) error {
 	} else if err := f.planNew(s, source); err != nil {
 		return err
 	}
-	f.isPlanned, f.waitingSince = true, time.Time{}
+	f.isPlanned = true
+	f.waitingSince = time.Time{}
 	return nil
 }
 
 // planRest plans the rest of a compressed file. That file never changes, so its run needn't be a time,
 // and its objects get the same names even if its state was lost.
 func (f *file) planRest(s *span, source *alertindex.File) {
-	f.Packed, f.pieces = source.Stored, 0
+	f.Packed = source.Stored
+	f.pieces = 0
 	if slices.ContainsFunc(f.Spans, (*span).isOpenEnded) { // the daily work has compressed it again
 		return
 	}
-	s.To, s.Run, s.Settled = alertbucket.Unlimited, int64(f.Key>>32)+1, math.MaxInt64
+	s.To = alertbucket.Unlimited
+	s.Run = int64(f.Key>>32) + 1
+	s.Settled = math.MaxInt64
 	if len(f.Runs) > 0 {
 		f.beginRun(alertbucket.Unlimited)
 		s.Run = f.run
@@ -266,7 +279,8 @@ func (f *file) planNew(s *span, source *alertindex.File) error {
 	}
 	isOvertaking := slices.ContainsFunc(f.Spans, func(earlier *span) bool { return earlier.To == s.From })
 	if f.pieces == 0 || f.pieces >= batchPieces || isOvertaking {
-		f.batch, f.pieces = s.From, 0
+		f.batch = s.From
+		f.pieces = 0
 	}
 	f.pieces++
 	s.Run, s.Batch = f.run, f.batch

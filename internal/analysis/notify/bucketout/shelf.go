@@ -48,7 +48,8 @@ func (s Shelf) read(id dayfile.ID) (*shelved, error) {
 	case found.hasPlanned(f, size):
 		found.isSizeKnown = !slices.ContainsFunc(found.Spans, (*span).isOpenEnded)
 	default:
-		found.Size, found.isSizeKnown = max(size, found.Planned+1), false
+		found.Size = max(size, found.Planned+1)
+		found.isSizeKnown = false
 	}
 	return found, nil
 }
@@ -74,7 +75,8 @@ func (s Shelf) Inspect() (w forward.Waiting, _ error) {
 		if err != nil && !isEmpty(err) {
 			failure = err
 		} else if err == nil && f.waiting() > 0 {
-			w.Add(cmp.Or(s.oldestUnsent(id, &f.state), f.changed), f.waiting())
+			since := cmp.Or(s.oldestUnsent(id, &f.state), f.changed)
+			w.Add(since, f.waiting())
 		}
 	}
 	return w, failure
@@ -191,7 +193,8 @@ func (s Shelf) Held(listing *alertindex.Listing) (held alertbucket.Held, failure
 			waitingFiles++
 			unsent = s.unsent(id, f, waitingFiles <= maxLastRecords)
 		}
-		if !f.isSizeKnown || f.isLinked || isNewest && !f.isCompressed {
+		mayGrow := f.isLinked || isNewest && !f.isCompressed
+		if !f.isSizeKnown || mayGrow {
 			f.Size = alertbucket.Unlimited
 		}
 		token := alertbucket.Token(s.folder.Node, f.Key)
@@ -201,6 +204,13 @@ func (s Shelf) Held(listing *alertindex.Listing) (held alertbucket.Held, failure
 			links = append(links, *f.Previous)
 		}
 	}
+	links = append(links, s.linksToDeleted(listing)...)
+	held.Links = slices.DeleteFunc(links, func(l alertbucket.Link) bool { return l.Day == 0 || tokens[l.Token] })
+	return held, failure
+}
+
+// linksToDeleted returns links to the days that are gone from a listing.
+func (s Shelf) linksToDeleted(listing *alertindex.Listing) (links []alertbucket.Link) {
 	for _, date := range listing.Deleted(time.Time{}, time.Time{}) {
 		links = append(links, alertbucket.LinkTo(dayfile.ID{Day: dayfile.DayOf(date)}))
 	}
@@ -210,8 +220,7 @@ func (s Shelf) Held(listing *alertindex.Listing) (held alertbucket.Held, failure
 	if len(listing.Files) > 0 && listing.IsPruned() {
 		links = append(links, s.linkInto(alertindex.Break{Before: listing.Files[0]}))
 	}
-	held.Links = slices.DeleteFunc(links, func(l alertbucket.Link) bool { return l.Day == 0 || tokens[l.Token] })
-	return held, failure
+	return links
 }
 
 // linkInto returns a link to the last of some deleted days.

@@ -73,7 +73,9 @@ func (s *state) isValid() bool {
 	isBroken := func(s *span) bool {
 		return s == nil || s.Block < 0 || s.Block > s.From || s.Batch > s.From || s.From >= s.To
 	}
-	return 0 <= s.Block && s.Block <= s.Planned && !slices.ContainsFunc(s.Spans, isBroken) && (s.Previous != nil || len(s.Spans) == 0)
+	hasValidBlock := 0 <= s.Block && s.Block <= s.Planned
+	isLinked := s.Previous != nil || len(s.Spans) == 0
+	return hasValidBlock && !slices.ContainsFunc(s.Spans, isBroken) && isLinked
 }
 
 // waiting returns about how much text isn't uploaded, and at least 1 if any isn't.
@@ -106,9 +108,12 @@ func shelfAt(s Settings, archives bool, defaultEndpoint string) Shelf {
 		s.Store.Endpoint = defaultEndpoint
 	}
 	folder := alertbucket.Folder{Node: s.Node, Archives: archives}
-	target := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", strings.TrimRight(s.Store.URL, "/"), strings.TrimRight(s.Store.Endpoint, "/"), s.Node))
+	bucketURL := strings.TrimRight(s.Store.URL, "/")
+	endpointURL := strings.TrimRight(s.Store.Endpoint, "/")
+	target := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", bucketURL, endpointURL, s.Node))
 	return Shelf{
-		folder: folder, dir: alertindex.Dir{Home: s.Dir, Archives: archives},
+		folder: folder,
+		dir:    alertindex.Dir{Home: s.Dir, Archives: archives},
 		states: fmt.Sprintf("%s/%s-%x", layout.BucketStates, folder.Kind(), target[:8]),
 	}
 }
@@ -123,7 +128,8 @@ func (s Shelf) stateFile(day int, key uint64) statefile.File[state] {
 func (s Shelf) load(id dayfile.ID, key uint64) (state, error) {
 	saved, err := s.stateFile(id.Day, key).LoadFrom(s.dir.Home)
 	isUsable := err == nil && saved.isValid() && saved.Key == key && saved.File.Day == id.Day
-	if isUsable || err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, statefile.ErrDamaged) {
+	isReadError := err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, statefile.ErrDamaged)
+	if isUsable || isReadError {
 		return saved, err
 	}
 	return state{Version: stateVersion, File: id, Key: key}, nil
@@ -139,7 +145,8 @@ func (s Shelf) listStates() []fs.DirEntry {
 func (s Shelf) hasUploaded() bool {
 	entries := s.listStates()
 	return slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
-		saved, err := statefile.File[state]{Name: s.states + "/" + entry.Name(), Version: stateVersion}.LoadFrom(s.dir.Home)
+		stateFile := statefile.File[state]{Name: s.states + "/" + entry.Name(), Version: stateVersion}
+		saved, err := stateFile.LoadFrom(s.dir.Home)
 		return err == nil && saved.Previous != nil
 	})
 }
@@ -149,7 +156,8 @@ func (s Shelf) keyOf(f *alertindex.File) (uint64, error) {
 	first, err := f.First()
 	if errors.Is(err, alertindex.ErrNoRecord) && hasText(f) || isDamage(f, err) { // its beginning is damaged
 		return uint64(f.ID.Number) + 1, nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return 0, err
 	}
 	saved, err := s.load(f.ID, first.Sum)
@@ -198,7 +206,8 @@ func (s Shelf) linkBefore(id dayfile.ID, key uint64) (link alertbucket.Link) {
 		other, err := s.load(other.File, other.Key)
 		if err == nil && other.File.Compare(id) <= 0 && other.File.Compare(link.File()) > 0 {
 			link = alertbucket.LinkTo(other.File)
-			link.Token, link.Size = alertbucket.Token(s.folder.Node, other.Key), other.Size
+			link.Token = alertbucket.Token(s.folder.Node, other.Key)
+			link.Size = other.Size
 		}
 	}
 	if pruned := s.dir.Pruned(); pruned.Precedes(id) && pruned.File.Compare(link.File()) > 0 {

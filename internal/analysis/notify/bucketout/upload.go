@@ -79,7 +79,8 @@ func (u *Uploader) openSpan(f *file, s *span) error {
 		u.indexes.ReadIndex(source)
 	}
 	s.Indexed = cmp.Or(s.Indexed, new(source.Indexed()))
-	s.source, s.section = source, source.Section(s.Block, s.From, s.To)
+	s.source = source
+	s.section = source.Section(s.Block, s.From, s.To)
 	return nil
 }
 
@@ -108,6 +109,7 @@ func (u *Uploader) pack(s *span) (blocks []alertbucket.Packed, err error) {
 		blocks = blocks[:len(blocks)+1]
 		return &blocks[len(blocks)-1], e
 	}
+
 	workers := int64(runtime.GOMAXPROCS(0))
 	if !u.isFlushing {
 		workers = (workers + 1) / 2
@@ -137,13 +139,15 @@ func (u *Uploader) addPieces(ctx context.Context, f *file, s *span, blocks []ale
 	}
 	attempts := make([]*attempt, 0, stepBlocks/pieceBlocks)
 	var adding sync.WaitGroup
-	from, batch := s.From, u.batchOf(f, s)
+	from := s.From
+	batch := u.batchOf(f, s)
 	for group := range slices.Chunk(blocks, pieceBlocks) {
 		a := new(attempt)
 		start, own := from, batch
 		adding.Go(func() {
 			piece, content := alertbucket.NewPiece(own, start, group, *f.Previous, s.Settled)
-			a.piece, a.err = piece, u.add(ctx, piece.Name(), content)
+			a.piece = piece
+			a.err = u.add(ctx, piece.Name(), content)
 		})
 		for _, block := range group {
 			from += int64(block.Size)
@@ -155,6 +159,7 @@ func (u *Uploader) addPieces(ctx context.Context, f *file, s *span, blocks []ale
 		attempts = append(attempts, a)
 	}
 	adding.Wait()
+
 	for _, a := range attempts {
 		if a.err != nil {
 			return a.err
@@ -165,7 +170,9 @@ func (u *Uploader) addPieces(ctx context.Context, f *file, s *span, blocks []ale
 		}
 		// The process that has planned an inherited span may have continued its batch, before a restore.
 		mayContinue := s.planned.IsZero() && !s.isOpenEnded() && a.piece.To >= s.To
-		s.From, s.Block, s.Batch = a.piece.To, a.piece.To, a.next
+		s.From = a.piece.To
+		s.Block = a.piece.To
+		s.Batch = a.next
 		u.remember(a.piece, mayContinue)
 	}
 	return nil

@@ -27,7 +27,8 @@ const (
 	// indexTime is how long a span with whole blocks waits for the node's index, which saves parsing them.
 	indexTime = 2500 * time.Millisecond
 	// A flood is planned floodFactor times as often, so that uploading it fits into the minute.
-	floodText, floodFactor = 32 << 20, 4
+	floodText   = 32 << 20
+	floodFactor = 4
 	// While the analysis is busy, a backlog rests restFactor times as long as it works.
 	restFactor = 3
 
@@ -149,12 +150,14 @@ func (u *Uploader) turn(ctx context.Context) (pause time.Duration, err error) {
 // stepGently takes a step while the analysis runs. New records never rest, because their cost is a
 // small share of the analysis's own.
 func (u *Uploader) stepGently(ctx context.Context, f *file, s *span) (pause time.Duration, err error) {
-	isNew := !s.isOpenEnded() && !s.planned.Before(u.plannedAt) && f.changed.After(u.plannedAt.Add(-2*u.o.Interval))
+	isRecentlyWritten := f.changed.After(u.plannedAt.Add(-2 * u.o.Interval))
+	isNew := !s.isOpenEnded() && !s.planned.Before(u.plannedAt) && isRecentlyWritten
 	if isNew && s.Indexed == nil {
 		if s.To-s.From >= floodText {
 			u.nextPlan = u.plannedAt.Add(u.o.Interval / floodFactor)
 		}
-		wait := time.Until(s.planned.Add(min(indexTime, u.o.Interval/floodFactor/2)))
+		patience := min(indexTime, u.o.Interval/floodFactor/2)
+		wait := time.Until(s.planned.Add(patience))
 		if wait > 0 && s.To-s.From >= blockgzip.BlockSize {
 			return wait, nil
 		}
@@ -232,6 +235,7 @@ func (u *Uploader) conclude(failure error) {
 		w.Since = u.backdate(w.Since)
 	}
 	u.report.Read(u.unreadable)
+
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.waiting = w
@@ -345,6 +349,7 @@ func (u *Uploader) Close(ctx context.Context, how forward.Ending) error {
 		return nil
 	}
 	life := u.life
-	life.Stopped, life.Last = time.Now().UnixMilli(), u.linkBefore(afterAll, 0)
+	life.Stopped = time.Now().UnixMilli()
+	life.Last = u.linkBefore(afterAll, 0)
 	return u.add(ctx, u.folder.Mark(life), alertbucket.Empty())
 }

@@ -30,7 +30,11 @@ func (f *Forwarder) deliverBatch(ctx, sending context.Context, first *Alert) boo
 		switch {
 		case accepted > 0:
 			f.settleBatch(ctx, accepted)
-			return err == nil || f.deliver(ctx, sending, []*Alert{f.nextInTurn(ctx)})
+			if err == nil {
+				return true
+			}
+			refused := f.nextInTurn(ctx)
+			return f.deliver(ctx, sending, []*Alert{refused})
 		case ctx.Err() != nil:
 		case isDown:
 			f.reportSend(0, err)
@@ -57,7 +61,8 @@ func (f *Forwarder) fillBatch(ctx context.Context, first *Alert) []*Alert {
 		}
 	}
 	rest := f.ahead[:min(len(f.ahead), f.batchSize-1)]
-	batch := append(make([]*Alert, 0, 1+len(rest)), first)
+	batch := make([]*Alert, 0, 1+len(rest))
+	batch = append(batch, first)
 	for _, q := range rest {
 		batch = append(batch, q.alert)
 	}

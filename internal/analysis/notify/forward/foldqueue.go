@@ -94,7 +94,8 @@ func (m *message) alert() *Alert {
 // notice returns an alert without any of an agent's text.
 func (m *message) notice() *Alert {
 	const format = `{"timestamp":%q,"rule":{"level":%d,"id":"%d","description":"The text was refused or is gone; follow the link."},"agent":{"id":%s}}`
-	a, _ := JSON.Parse(fmt.Sprintf(format, m.First.Format(jsonTime), m.Level, m.RuleID, jsontext.AppendUTF8(nil, m.AgentID))) // it is valid
+	record := fmt.Sprintf(format, m.First.Format(jsonTime), m.Level, m.RuleID, jsontext.AppendUTF8(nil, m.AgentID))
+	a, _ := JSON.Parse(record) // it is valid
 	return a
 }
 
@@ -104,8 +105,12 @@ func (m *message) keep(a *Alert, backlog int) {
 	if backlog <= smallBacklog || len(a.Record) <= maxSampleBytes {
 		return
 	}
-	if m.sample, _ = JSON.Parse(string(a.JSON(maxSampleBytes))); m.sample != nil {
-		m.sample.File, m.sample.Offset, m.sample.CutTo = a.File, a.Offset, a.CutTo
+	shortened := a.JSON(maxSampleBytes)
+	m.sample, _ = JSON.Parse(string(shortened))
+	if m.sample != nil {
+		m.sample.File = a.File
+		m.sample.Offset = a.Offset
+		m.sample.CutTo = a.CutTo
 	}
 }
 
@@ -147,11 +152,16 @@ func (q *foldQueue) keyOf(m *message) foldKey {
 
 // add queues an alert.
 func (q *foldQueue) add(a *Alert) {
-	m := &message{At: a.start, IsHealth: a.HealthField("state") != "", Fold: Fold{
-		Count: 1, Level: min(a.Level, maxLevel), RuleID: a.RuleID, First: a.Time, Last: a.Time,
+	m := &message{At: a.start, IsHealth: a.HealthField("state") != ""}
+	m.Fold = Fold{
+		Count:   1,
+		Level:   min(a.Level, maxLevel),
+		RuleID:  a.RuleID,
+		First:   a.Time,
+		Last:    a.Time,
 		AgentID: strings.Clone(Shorten(a.agentID, maxAgentID)), // a substring would keep the whole record in memory
 		Device:  deviceOf(a),
-	}}
+	}
 	if len(a.Record) <= maxSampleBytes {
 		m.latest = a
 	}

@@ -21,8 +21,8 @@ func (s *savedQueue) isValid() bool {
 	isDamaged := func(m message) bool {
 		return m.Count < 1 || m.Level < 0 || m.Level > maxLevel || m.First.Unix() <= 0 || !m.At.isValid()
 	}
-	return s.Version == queueVersion && s.Read.isValid() &&
-		len(s.Messages) > 0 && len(s.Messages) <= maxMessages && !slices.ContainsFunc(s.Messages, isDamaged)
+	hasValidSize := len(s.Messages) > 0 && len(s.Messages) <= maxMessages
+	return s.Version == queueVersion && s.Read.isValid() && hasValidSize && !slices.ContainsFunc(s.Messages, isDamaged)
 }
 
 // saveQueue records that a message has left q.

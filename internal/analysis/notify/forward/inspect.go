@@ -111,7 +111,9 @@ func Backlogs(ctx context.Context, home confine.Dir, destinations []Destination,
 		b := Backlog{Destination: f.d.Name, Expires: f.d.expires()}
 		if f.d.Mirror != nil {
 			w, err := f.d.Mirror.Inspect()
-			b.Oldest, b.Bytes, b.Err = w.Since, w.Bytes, err
+			b.Oldest = w.Since
+			b.Bytes = w.Bytes
+			b.Err = err
 		} else if b.Err = f.load(); b.Err == nil {
 			b.Err = f.findOldest(ctx)
 			b.Oldest = f.oldest

@@ -112,6 +112,7 @@ func (r Restore) Positions() (map[string][]byte, error) {
 			archived[heir] = &s
 		}
 	}
+
 	for name, s := range own {
 		_, source, _ := splitStateFile(name)
 		joined := r.join(source, s, archived[name])
@@ -175,6 +176,7 @@ func (r Restore) join(source Source, own, archived *state) *state {
 			offsets[name] = 0 // the backup's position is in other files, unless an Arrival says otherwise
 		}
 	}
+
 	isChanged := false
 	for _, a := range r.Arrivals {
 		if source.hasFile(a.File) && (own == nil || a.Kind != Present) {

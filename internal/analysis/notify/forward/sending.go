@@ -36,7 +36,7 @@ func (f *Forwarder) sendOnce(ctx context.Context, alerts []*Alert, end position)
 		}
 	}), alerts)
 	wasMarked := f.state.UnderWay.Alerts > 0
-	f.state.UnderWay = (underWay{})
+	f.state.UnderWay = underWay{}
 	if wasMarked && err != nil { // after a success, the caller notes the new position
 		f.note()
 	}

@@ -58,7 +58,7 @@ func (a *Alert) JSON(limit int) []byte {
 		return whole
 	}
 	root := a.Tree()
-	keep := []string(nil)
+	var keep []string
 	render := func(longest int) []byte {
 		object := appendShortened(nil, root, longest, keep)
 		return escapeControls(append(object[:len(object)-1], `,"truncated":true}`...))

@@ -49,7 +49,9 @@ func (t trail) next(dir string, names []string, from, current string) position {
 		switch end, isKnown := t.Days[dayOf(name)]; {
 		case name == current:
 		case name == end.File:
-			if size := plainSize(filepath.Join(dir, name)); size > 0 && uint32(size) != end.Size && !dayfile.IsShortened(dir, name) {
+			size := plainSize(filepath.Join(dir, name))
+			hasOtherSize := size > 0 && uint32(size) != end.Size
+			if hasOtherSize && !dayfile.IsShortened(dir, name) {
 				return end.position
 			}
 		case isKnown && compareFiles(name, end.File) < 0:

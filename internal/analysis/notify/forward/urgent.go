@@ -107,6 +107,7 @@ func (f *Forwarder) sendUrgent(ctx, sending context.Context, inTurn []*Alert) {
 		f.scout.at = end
 		return
 	}
+
 	err := f.d.Send(sending, alerts)
 	f.reportAttempt(alerts, err)
 	if _, isDown := errors.AsType[*unavailableError](err); isDown {

@@ -102,7 +102,8 @@ func (m mapping) mapsStrings() bool {
 }
 
 func (m mapping) isComplete() bool {
-	return m.mapsStrings() && !slices.ContainsFunc(requiredFields, func(field string) bool { return !m.has(field) })
+	isMissing := func(field string) bool { return !m.has(field) }
+	return m.mapsStrings() && !slices.ContainsFunc(requiredFields, isMissing)
 }
 
 // supplement returns the parts of our template that m lacks.
@@ -183,7 +184,8 @@ func (s *setup) prepare(ctx context.Context, index string) error {
 		if now.Mappings.isComplete() {
 			continue
 		}
-		if err := s.client.Do(ctx, http.MethodPut, "/"+url.PathEscape(name)+"/_mapping", now.Mappings.supplement(), nil); err != nil {
+		path := "/" + url.PathEscape(name) + "/_mapping"
+		if err := s.client.Do(ctx, http.MethodPut, path, now.Mappings.supplement(), nil); err != nil {
 			return err
 		}
 		s.log.Info("Added the mappings that the indexer's templates lack.", "index", name)
@@ -210,6 +212,7 @@ func (s *setup) checkTypes(ctx context.Context) {
 		s.unchecked = err
 		return
 	}
+
 	var faults []string
 	for _, index := range slices.Backward(slices.Sorted(maps.Keys(found))) {
 		if fault := found[index].Mappings.fault(); fault != "" {

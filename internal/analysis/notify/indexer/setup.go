@@ -85,7 +85,8 @@ func (s *setup) ensure(ctx context.Context, entries []*entry) error {
 		if err := s.install(ctx); err != nil {
 			return err
 		}
-		s.prepared, s.unchecked = map[string]bool{}, nil
+		s.prepared = map[string]bool{}
+		s.unchecked = nil
 	}
 	return s.prepareIndices(ctx, entries)
 }
@@ -97,7 +98,8 @@ func (s *setup) install(ctx context.Context) error {
 	if err != nil && !isDenied(err) {
 		return err
 	}
-	if err == nil && !slices.ContainsFunc(s.templates, func(t listedTemplate) bool { return s.replacesOurs(ctx, t) }) {
+	replacesOurs := func(t listedTemplate) bool { return s.replacesOurs(ctx, t) }
+	if err == nil && !slices.ContainsFunc(s.templates, replacesOurs) {
 		if err := s.installTemplate(ctx); err != nil {
 			s.uninstalled = fmt.Errorf("install the template: %w", err)
 		}
@@ -147,7 +149,8 @@ type listedTemplate struct {
 }
 
 func (t listedTemplate) matches(index string) bool {
-	return slices.ContainsFunc(strings.Split(strings.Trim(t.Patterns, "[]"), ","), func(pattern string) bool {
+	patterns := strings.Split(strings.Trim(t.Patterns, "[]"), ",")
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		matches, _ := path.Match(strings.TrimSpace(pattern), index) // a bad pattern doesn't match
 		return matches
 	})

@@ -56,7 +56,9 @@ func (m *message) span() string {
 	if m.Fold.ShowsLater {
 		shown = "one of them"
 	}
-	return fmt.Sprintf("%d from %s to %s UTC; this is %s", m.Fold.Count, m.Fold.First.UTC().Format(time.DateTime), m.Fold.Last.UTC().Format(time.DateTime), shown)
+	first := m.Fold.First.UTC().Format(time.DateTime)
+	last := m.Fold.Last.UTC().Format(time.DateTime)
+	return fmt.Sprintf("%d from %s to %s UTC; this is %s", m.Fold.Count, first, last, shown)
 }
 
 func (m *message) linkText() string {

@@ -173,7 +173,8 @@ func dedupKey(m *message) string {
 	if agent == event.NodeID { // all syslog devices share this id
 		identity = append(identity, m.Location, m.root.Get("predecoder").Get("hostname").Text())
 	}
-	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%d %d %q", m.RuleID, m.Level, identity)))
+	key := fmt.Appendf(nil, "%d %d %q", m.RuleID, m.Level, identity)
+	return fmt.Sprintf("%x", sha256.Sum256(key))
 }
 
 // pagerDutyEvent returns an event for the Events API v2.
@@ -192,7 +193,8 @@ func pagerDutyEvent(m *message) object {
 		}.with("group", fit(strings.Join(m.Groups, ", "), maxSource, nil)).with("class", fmt.Sprint("rule ", m.RuleID)),
 	}
 	if m.link != "" {
-		event["client_url"], event["links"] = m.link, []object{{"href": m.link, "text": m.linkText()}}
+		event["client_url"] = m.link
+		event["links"] = []object{{"href": m.link, "text": m.linkText()}}
 	}
 	return event
 }

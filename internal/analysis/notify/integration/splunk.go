@@ -63,7 +63,8 @@ type unackedRequest struct {
 // sendBatch implements forward.Destination.SendBatch.
 func (i *integration) sendBatch(ctx context.Context, alerts []*forward.Alert) (accepted int, err error) {
 	if !i.hasRoomForUnacked() {
-		return 0, forward.WithRemedy(forward.Unavailable(errors.New("the collector hasn't acknowledged the earlier alerts"), 0),
+		cause := errors.New("the collector hasn't acknowledged the earlier alerts")
+		return 0, forward.WithRemedy(forward.Unavailable(cause, 0),
 			"Check Splunk's indexers, and that a load balancer sends all of this node's requests to one collector.")
 	}
 	body, count, err := i.encodeBatch(alerts)
@@ -73,8 +74,8 @@ func (i *integration) sendBatch(ctx context.Context, alerts []*forward.Alert) (a
 	r, err := i.request(ctx, i.webhook.url, body)
 	answer := parseCollectorReply(r)
 	if err != nil {
-		isPartial := r.code == http.StatusBadRequest && slices.Contains(eventCodes, answer.Code) && answer.Invalid > 0 && answer.Invalid < count
-		if isPartial {
+		isAboutEvent := r.code == http.StatusBadRequest && slices.Contains(eventCodes, answer.Code)
+		if isAboutEvent && answer.Invalid > 0 && answer.Invalid < count {
 			return answer.Invalid, err
 		}
 		return 0, err

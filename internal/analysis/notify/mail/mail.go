@@ -105,7 +105,8 @@ func newDestination(c *config.Mail, r recipient, dir string) forward.Destination
 // demands that. dir is the working directory for sendmail, if that is used. The error is
 // marked as forward.Rejected if the server refuses the text.
 func Send(ctx context.Context, c *config.Mail, dir, to, subject, body string) error {
-	_, err := deliver(ctx, dir, newMessage(c, recipient{address: to}, subject, body, "", time.Now()), new(tokenCache))
+	m := newMessage(c, recipient{address: to}, subject, body, "", time.Now())
+	_, err := deliver(ctx, dir, m, new(tokenCache))
 	return err
 }
 

@@ -74,7 +74,8 @@ func fetchToken(ctx context.Context, c *config.Mail, s *security) (*oauth2.Token
 	}
 	token, err := grant.Token(context.WithValue(ctx, oauth2.HTTPClient, client))
 	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // its own text may have the whole body
-		return nil, errors.New(strings.TrimSpace(refusal.Response.Status + " " + refusal.ErrorCode + " " + refusal.ErrorDescription))
+		reason := refusal.Response.Status + " " + refusal.ErrorCode + " " + refusal.ErrorDescription
+		return nil, errors.New(strings.TrimSpace(reason))
 	}
 	return token, err
 }

@@ -60,10 +60,12 @@ func loadSecurity(c *config.Mail) (s security, err error) {
 // secrets returns the password and the tokens, and the forms in which they are sent.
 func (s *security) secrets() []string {
 	encode := base64.StdEncoding.EncodeToString
+	oauthLogin := "user=" + s.username + "\x01auth=Bearer " + s.accessToken + "\x01\x01"
+	plainLogin := "\x00" + s.username + "\x00" + s.password
 	return []string{
-		encode([]byte("user=" + s.username + "\x01auth=Bearer " + s.accessToken + "\x01\x01")), s.accessToken,
+		encode([]byte(oauthLogin)), s.accessToken,
 		url.QueryEscape(s.refreshToken), s.refreshToken,
-		encode([]byte("\x00" + s.username + "\x00" + s.password)), encode([]byte(s.password)), url.QueryEscape(s.password), s.password,
+		encode([]byte(plainLogin)), encode([]byte(s.password)), url.QueryEscape(s.password), s.password,
 	}
 }
 

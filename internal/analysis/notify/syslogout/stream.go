@@ -130,7 +130,8 @@ func (s *stream) dial(ctx context.Context) (*link, error) {
 	if err = rawsock.SetAckTimeout(l.tcp, s.ackTimeout); err == nil && s.c.Protocol == "tls" {
 		settings.ServerName = s.c.Server
 		client := tls.Client(conn, settings)
-		l.conn, err = client, client.HandshakeContext(ctx)
+		l.conn = client
+		err = client.HandshakeContext(ctx)
 		if err != nil {
 			remedy := "check that the server has TLS on this <port>, usually 6514; for a plain port, set <protocol> to tcp"
 			if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {

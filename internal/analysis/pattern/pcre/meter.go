@@ -31,6 +31,8 @@ func (m *Meter) Add(work, bytes int) {
 // report adds the steps since its last call to the meter.
 func (m *matcher) report() {
 	const frameBytes, callBytes = 16, 4
-	m.meter.Add((m.steps-m.reported)*stepWork, m.bytes+cap(m.stack)*frameBytes+cap(m.calls)*callBytes)
+	work := (m.steps - m.reported) * stepWork
+	bytes := m.bytes + cap(m.stack)*frameBytes + cap(m.calls)*callBytes
+	m.meter.Add(work, bytes)
 	m.reported = m.steps
 }

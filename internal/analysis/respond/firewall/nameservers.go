@@ -10,8 +10,12 @@ import (
 // own address into the first, and its upstream servers into one of the others.
 var resolverFiles = []string{
 	"etc/resolv.conf",
-	"run/systemd/resolve/resolv.conf", "etc/systemd/resolved.conf", "etc/systemd/resolved.conf.d/*.conf", "run/systemd/resolved.conf.d/*.conf",
-	"run/NetworkManager/no-stub-resolv.conf", "run/dnsmasq/resolv.conf",
+	"run/systemd/resolve/resolv.conf",
+	"etc/systemd/resolved.conf",
+	"etc/systemd/resolved.conf.d/*.conf",
+	"run/systemd/resolved.conf.d/*.conf",
+	"run/NetworkManager/no-stub-resolv.conf",
+	"run/dnsmasq/resolv.conf",
 }
 
 // NameServers returns the name servers of the machine with the file system root.

@@ -48,7 +48,8 @@ func (s *server) save() {
 	saved := savedBlocks{Version: blocksFile.Version, SavedAt: time.Now()}
 	s.mu.Lock()
 	for address, until := range s.blocks {
-		saved.Blocks = append(saved.Blocks, Block{address, saved.SavedAt.Add(until.Sub(saved.SavedAt))}) // the clock may have been set since
+		remaining := until.Sub(saved.SavedAt) // by the monotonic clock, because the wall clock may have been set
+		saved.Blocks = append(saved.Blocks, Block{address, saved.SavedAt.Add(remaining)})
 	}
 	s.mu.Unlock()
 	root, err := home.Open(s.c.Home)

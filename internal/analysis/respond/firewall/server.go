@@ -166,7 +166,8 @@ func (s *server) whyProtected(ctx context.Context, address netip.Addr) string {
 		return "it is a loopback, link-local, multicast or unspecified address"
 	}
 	if time.Since(s.guardAt) >= GuardLifetime {
-		s.guard, s.guardAt = s.c.Guard(ctx), time.Now()
+		s.guard = s.c.Guard(ctx)
+		s.guardAt = time.Now()
 	}
 	return s.guard(address)
 }

@@ -71,5 +71,6 @@ func (r *Rule) holds(measure float64) bool {
 // a later event could undo the result, so a window opens with a group's first event, and is
 // judged when it closes.
 func (r *Rule) Slides() bool {
-	return r.Kind <= Sum && !r.Condition.hasNot() && !slices.ContainsFunc(r.Limits, func(l Limit) bool { return l.Operator != "gt" && l.Operator != "gte" })
+	needsWholeWindow := func(l Limit) bool { return l.Operator != "gt" && l.Operator != "gte" }
+	return r.Kind <= Sum && !r.Condition.hasNot() && !slices.ContainsFunc(r.Limits, needsWholeWindow)
 }

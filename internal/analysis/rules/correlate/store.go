@@ -121,7 +121,14 @@ func (s *Store) Add(h *Hit) (o Outcome, ok bool) {
 	w.forget(math.MinInt64, min(w.newest-keep, at-span)-1)
 	for _, to := range slices.Compact([]int64{at, min(w.newest, at+span)}) { // two only for a late hit
 		if measure, fires := w.judge(t.rule, to-span, to); fires {
-			o = Outcome{h.Key, s.nextOrder(), to - span, to, []Alert{{measure, w.evidence(to-span, to)}}, w.origins(to-span, to)}
+			o = Outcome{
+				Key:     h.Key,
+				Order:   s.nextOrder(),
+				From:    to - span,
+				To:      to,
+				Alerts:  []Alert{{measure, w.evidence(to-span, to)}},
+				Origins: w.origins(to-span, to),
+			}
 			w.forget(o.From, o.To)
 			return o, true
 		}
@@ -204,7 +211,8 @@ func (s *Store) CloseNext(now time.Time, delay time.Duration) (Outcome, bool) {
 		return s.close(due, due.front(now)), true
 	}
 	for _, t := range s.tables {
-		for w := t.front(now); w != nil && t.rule.Slides() && w.newest+w.delay < end-int64(t.rule.Span+s.lateness()); w = t.front(now) {
+		oldestKept := end - int64(t.rule.Span+s.lateness())
+		for w := t.front(now); w != nil && t.rule.Slides() && w.newest+w.delay < oldestKept; w = t.front(now) {
 			s.drop(t, w)
 		}
 	}

@@ -81,7 +81,8 @@ func (w *window) add(r *Rule, h *Hit) int64 {
 			w.textBytes -= len(w.recent[0].text)
 			w.recent = slices.Delete(w.recent, 0, 1)
 		}
-		w.recent, w.textBytes = append(w.recent, evidence{e.time, h.Evidence, h.Origin}), w.textBytes+len(h.Evidence)
+		w.recent = append(w.recent, evidence{e.time, h.Evidence, h.Origin})
+		w.textBytes += len(h.Evidence)
 	}
 	return e.time
 }
@@ -140,7 +141,8 @@ func (w *window) judge(r *Rule, from, to int64) (measure float64, fires bool) {
 	if r.Condition == nil {
 		return measure, r.holds(measure)
 	}
-	return measure, period{w, from, to}.completion(r.Condition, from, r.Kind == Sequence) != never
+	completed := period{w, from, to}.completion(r.Condition, from, r.Kind == Sequence)
+	return measure, completed != never
 }
 
 // measure returns the rule's measure, such as the count or the sum, of the hits in a time range.
@@ -199,7 +201,8 @@ func (w *window) earliest(input uint64, from, to int64) int64 {
 func (w *window) percentile(rank float64) (number float64) {
 	numberOf := func(e entry) float64 { return math.Float64frombits(e.value) }
 	for _, e := range slices.SortedFunc(slices.Values(w.entries), func(a, b entry) int { return cmp.Compare(numberOf(a), numberOf(b)) }) {
-		number, rank = numberOf(e), rank-float64(e.count)
+		number = numberOf(e)
+		rank -= float64(e.count)
 		if rank < 1e-9 { // tolerate rounding
 			break
 		}

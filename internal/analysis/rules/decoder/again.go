@@ -22,7 +22,10 @@ func (w *Worker) DecodeAgain(e *event.Event, scanner *match.Scanner, found *matc
 
 // Undo removes the decoder and the fields of an event, and the steps that Explain has recorded.
 func (w *Worker) Undo(e *event.Event) {
-	e.Decoder, e.Refinement, e.Static, e.Dynamic = nil, "", event.Fields{}, e.Dynamic[:0]
+	e.Decoder = nil
+	e.Refinement = ""
+	e.Static = event.Fields{}
+	e.Dynamic = e.Dynamic[:0]
 	if w.recorder != nil {
 		*w.recorder = recorder{}
 	}

@@ -25,7 +25,8 @@ func (d *decoding) readCEF() {
 		if (!found || name == "cef.severity") && startsWithPair(value) {
 			break // the header is short, as that of UniFi OS
 		}
-		value, rest = unescape(value, cefEscapes), after
+		value = unescape(value, cefEscapes)
+		rest = after
 		if value == "" {
 			continue
 		}

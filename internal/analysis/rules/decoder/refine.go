@@ -95,6 +95,7 @@ func (d *decoding) refine() {
 		}
 	}
 	slices.Sort(d.refining)
+
 	var named uint16 // the static fields of all <set> elements
 	for _, at := range slices.Compact(d.refining) {
 		r := of.all[at]

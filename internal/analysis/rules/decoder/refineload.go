@@ -59,7 +59,8 @@ func (d *draft) refinement(decoder *rulexml.Element) error {
 func (d *draft) checkRefining(e *rulexml.Element) error {
 	attributes, isKnown := refinementAttributes[strings.ToLower(e.Name)]
 	if !isKnown {
-		return d.RefuseWithOwnText("A decoder with <refines> can't have <%s>. %s", e.Name, rulexml.OneOf(e.Name, slices.Sorted(maps.Keys(refinementAttributes))...))
+		known := slices.Sorted(maps.Keys(refinementAttributes))
+		return d.RefuseWithOwnText("A decoder with <refines> can't have <%s>. %s", e.Name, rulexml.OneOf(e.Name, known...))
 	}
 	for _, a := range e.Attrs {
 		if !slices.Contains(attributes, strings.ToLower(a.Name)) {
@@ -107,7 +108,8 @@ func (d *draft) fieldPattern(e *rulexml.Element) (compiled *match.Pattern, err e
 	language := d.language(e, match.OSRegex)
 	compiled, err = match.Compile(language, e.Text)
 	if err != nil {
-		return nil, d.Advise("%s", rulexml.PatternAdvice(language, e.Text, err)).Refuse(fmt.Sprintf("(1452): Syntax error on regex: '%s'", e.Text))
+		advice := rulexml.PatternAdvice(language, e.Text, err)
+		return nil, d.Advise("%s", advice).Refuse(fmt.Sprintf("(1452): Syntax error on regex: '%s'", e.Text))
 	}
 	d.size += compiled.Size()
 	return compiled, nil

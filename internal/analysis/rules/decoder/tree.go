@@ -151,7 +151,9 @@ func (d *draft) compile(element string, x expression) (*pattern, error) {
 	d.size += compiled.Size()
 	p := &pattern{Pattern: compiled}
 	isByte := func(literal string) bool { return len(literal) == 1 }
-	if literals := slices.Compact(slices.Clone(compiled.Literals())); len(literals) == 1 && len(literals[0]) == 1 && !unicode.IsLetter(rune(literals[0][0])) {
+	literals := slices.Compact(slices.Clone(compiled.Literals()))
+	isSign := len(literals) == 1 && len(literals[0]) == 1 && !unicode.IsLetter(rune(literals[0][0]))
+	if isSign {
 		p.sign = literals[0]
 	} else if d.options.Literal != nil && !slices.ContainsFunc(literals, isByte) {
 		for _, literal := range compiled.Literals() {

@@ -38,7 +38,8 @@ func (w *Worker) account() uint64 {
 // client returns the key under which the event's login counts, or 0. Without the address of another
 // machine, the client's host name or else the account counts, on each host by itself.
 func (w *Worker) client(account uint64) (key uint64, hasAddress bool) {
-	e, seed := w.event, w.engine.memories.seed
+	e := w.event
+	seed := w.engine.memories.seed
 	address, _ := e.Static.Get(event.SrcIP)
 	isLocal := address == "::1" || strings.HasPrefix(address, "127.")
 	hasAddress = len(address) >= len("::1") && address != "0.0.0.0"
@@ -49,7 +50,8 @@ func (w *Worker) client(account uint64) (key uint64, hasAddress bool) {
 	if hasAddress {
 		key = hashText(seed, address)
 	} else if name, _ := dynamic(e, "srchost"); name != "" {
-		key, hasAddress = hashText(seed, name), true
+		key = hashText(seed, name)
+		hasAddress = true
 	}
 	if key == 0 {
 		return 0, false

@@ -64,7 +64,10 @@ func (r *recordReader) verdict() scenario.Note {
 	if kind < 0 || kind >= int(scenario.KindCount) {
 		r.rest, r.err = nil, errSighting
 	}
-	n := scenario.Note{Kind: scenario.Kind(kind), Pause: int64(min(max(r.number(), 0), maxPause)), IsSlow: r.flag(), IsEcho: r.flag()}
+	n := scenario.Note{Kind: scenario.Kind(kind)}
+	n.Pause = int64(min(max(r.number(), 0), maxPause))
+	n.IsSlow = r.flag()
+	n.IsEcho = r.flag()
 	for range min(r.length(), scenario.MaxHosts) {
 		n.OtherHosts = append(n.OtherHosts, r.hash())
 	}
@@ -75,11 +78,14 @@ func (r *recordReader) verdict() scenario.Note {
 // answer is a record for the worker's Learn.
 func (c *Correlator) CountLogin(record []byte, skew time.Duration) (e *event.Event, v event.Verdict, answer []byte, err error) {
 	r := recordReader{rest: record}
-	sent, productCount, hasAccount := r.verdict(), r.number(), r.flag()
+	sent := r.verdict()
+	productCount := r.number()
+	hasAccount := r.flag()
 	s, err := parseSighting(r.rest)
 	if err != nil {
 		return nil, v, nil, err
 	}
+
 	w, l := c.worker, &c.worker.login
 	c.begin(&s, skew)
 	defer w.endCounting()
@@ -88,7 +94,9 @@ func (c *Correlator) CountLogin(record []byte, skew time.Duration) (e *event.Eve
 		return s.Event, v, nil, nil
 	}
 	if sent.Kind.IsReport() || sent.Kind == scenario.BreakIn { // the worker has raised the alert
-		l.Kind, l.Pause, l.IsSlow = sent.Kind, sent.Pause, sent.IsSlow
+		l.Kind = sent.Kind
+		l.Pause = sent.Pause
+		l.IsSlow = sent.IsSlow
 		l.OtherHosts = sent.OtherHosts
 		if !hasAccount {
 			l.Account = 0
@@ -96,6 +104,7 @@ func (c *Correlator) CountLogin(record []byte, skew time.Duration) (e *event.Eve
 		w.noteLogin(notRemembered)
 		return s.Event, v, nil, nil
 	}
+
 	l.productCount = productCount
 	if fired := w.escalate(found); fired == found {
 		w.noteLogin(notRemembered)
@@ -112,17 +121,20 @@ func (w *Worker) answerLogin(skew time.Duration) []byte {
 	w.lockGlobal()
 	here, elsewhere := w.engine.memories.logins.Client(l.Client).Reported(&l.Note)
 	report := cmp.Or(here, elsewhere)
+	if report == nil || report.Kind == scenario.Excuse {
+		return nil
+	}
 	address, _ := w.event.Static.Get(event.SrcIP)
-	if report == nil || report.Kind == scenario.Excuse || l.rule.Login != rule.FailedLogin || l.Client != w.addressKey(address) {
+	if l.rule.Login != rule.FailedLogin || l.Client != w.addressKey(address) {
 		return nil
 	}
 	var record recordWriter
-	told := scenario.Note{Kind: scenario.Hearsay, Pause: report.Pause, IsSlow: report.IsSlow, IsEcho: report.IsEcho}
+	answer := scenario.Note{Kind: scenario.Hearsay, Pause: report.Pause, IsSlow: report.IsSlow, IsEcho: report.IsEcho}
 	if here != nil {
-		told.Host = l.Host
+		answer.Host = l.Host
 	}
-	record.verdict(&told)
-	record.hash(told.Host)
+	record.verdict(&answer)
+	record.hash(answer.Host)
 	record.number(int(l.Time - int64(skew.Seconds())))
 	record.number(int(l.Delay))
 	record.texts(address)
@@ -131,7 +143,8 @@ func (w *Worker) answerLogin(skew time.Duration) []byte {
 
 // Learn notes an answer of the master's CountLogin.
 func (c *Correlator) Learn(answer []byte) error {
-	r, w := recordReader{rest: answer}, c.worker
+	r := recordReader{rest: answer}
+	w := c.worker
 	n := r.verdict()
 	n.Host = r.hash()
 	n.Time = int64(r.number())

@@ -110,7 +110,8 @@ func (w *Worker) lookBack(c *rule.Counts) (newest *frequency.Event) {
 	if !ok {
 		return nil
 	}
-	m, now := w.memory, w.moment()
+	m := w.memory
+	now := w.moment()
 	if w.isShared(c) {
 		m = w.lockGlobal()
 	}
@@ -134,7 +135,7 @@ func (w *Worker) restart(c *rule.Counts, newest *frequency.Event) {
 
 func (w *Worker) markEvent(e *frequency.Event, level int) {
 	before := e.Mark.Swap(int32(level))
-	w.progress.marks = append(w.progress.marks, markChanged{e.Mark, e.ID, before, level})
+	w.progress.marks = append(w.progress.marks, markChanged{mark: e.Mark, event: e.ID, before: before, level: level})
 }
 
 // notRemembered is the result of rememberShared for an event that no frequency rule counts.

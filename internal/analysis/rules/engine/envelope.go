@@ -36,7 +36,8 @@ func (w *Worker) finishSent(e *event.Event) {
 	}
 	for i, f := range e.Dynamic {
 		isCloud := f.Name == "integration" && slices.Contains(cloudModules, f.Value)
-		if !isCloud && slices.ContainsFunc(moduleFields, func(name string) bool { return strings.EqualFold(name, f.Name) }) {
+		isSame := func(name string) bool { return strings.EqualFold(name, f.Name) }
+		if !isCloud && slices.ContainsFunc(moduleFields, isSame) {
 			e.Dynamic[i].Name = event.ShipperPrefix + f.Name
 		}
 	}
@@ -62,9 +63,13 @@ func (w *Worker) takeOffEnvelope(e *event.Event) {
 	} else {
 		w.decodeRepeated(e)
 	}
-	e.GaveUp = slices.Compact(slices.Sorted(slices.Values(slices.Concat(other.GaveUp, e.GaveUp))))
+	gaveUp := slices.Concat(other.GaveUp, e.GaveUp)
+	slices.Sort(gaveUp)
+	e.GaveUp = slices.Compact(gaveUp)
+
 	full := other.Full
-	if hasOwnDecoder || claims != nil && len(w.probe(e).unmatched(claims)) > 0 {
+	needsEnvelope := hasOwnDecoder || claims != nil && len(w.probe(e).unmatched(claims)) > 0
+	if needsEnvelope {
 		*e, other = other, *e
 		w.decoders.DecodeAgain(e, w.rules.scanners[rule.Log], &w.found)
 		if isOutput {
@@ -93,7 +98,8 @@ func keepFields(e, outer *event.Event, names ...string) {
 // decodeRepeated decodes the line in a "message repeated". It leaves any other event as it is.
 func (w *Worker) decodeRepeated(e *event.Event) {
 	if line, times := unwrap.Repeated(e.Log); times > 0 {
-		e.Log, e.Repeats = line, times-1
+		e.Log = line
+		e.Repeats = times - 1
 		w.decoders.DecodeAgain(e, w.rules.scanners[rule.Log], &w.found)
 	}
 }
@@ -128,7 +134,10 @@ func (w *Worker) decodeOutput(e, outer *event.Event, output *unwrap.Output) {
 var moduleFields = []string{"integration", "vulnerability.cve", "osquery.name", "win.system.providername"}
 
 func isAgentsDecoder(d *event.Decoder) bool {
-	return d.Name == "wazuh" || strings.HasPrefix(d.Name, "ar_log") || strings.HasPrefix(d.Type, "ossec") || decoder.IsBuiltIn(d.Name)
+	return d.Name == "wazuh" ||
+		strings.HasPrefix(d.Name, "ar_log") ||
+		strings.HasPrefix(d.Type, "ossec") ||
+		decoder.IsBuiltIn(d.Name)
 }
 
 // imitatesAgent reports whether rules would take a decoded line for a message of an agent, a module

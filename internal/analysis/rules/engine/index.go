@@ -62,7 +62,8 @@ func (b bitmap) add(children ...int32) {
 func newNodes(from []*rule.Node, built []*node) []*node {
 	nodes := make([]*node, len(from))
 	for i, n := range from {
-		children, latest := newNodes(n.Children, built), built[n.Rule.Index]
+		children := newNodes(n.Children, built)
+		latest := built[n.Rule.Index]
 		if latest == nil || !slices.Equal(latest.children, children) {
 			latest = &node{rule: n.Rule, children: children}
 			if len(children) >= minIndexed {

@@ -32,18 +32,21 @@ func (e *Engine) Preparer(meter *match.Meter) *Worker {
 // true order. If e has a decoder, Prepare works like Evaluate.
 func (w *Worker) Prepare(e *event.Event, p *Prepared) {
 	p.rules = w.rules
-	if w.scanned = e.Decoder == nil; w.scanned {
+	w.scanned = e.Decoder == nil
+	if w.scanned {
 		w.decodeLine(e)
 	} else {
 		w.decoders.Refine(e)
 	}
-	p.isDecided, p.matches = !accumulates(e) && e.ForwardedRule == 0 && !w.drops(e), p.matches[:0]
+	p.isDecided = !accumulates(e) && e.ForwardedRule == 0 && !w.drops(e)
+	p.matches = p.matches[:0]
 	if p.isDecided {
 		gaveUp := e.GaveUp
 		w.prepared = p
 		w.begin(e)
 		p.fired = w.walk()
-		w.prepared, p.parent = nil, w.parent
+		w.prepared = nil
+		p.parent = w.parent
 		if !p.isDecided {
 			e.GaveUp = gaveUp // Finish may take another way through the rules
 		}
@@ -68,7 +71,8 @@ func (w *Worker) CanFinish(p *Prepared) bool { return p.rules == w.rules }
 // Finish completes the analysis of a prepared event, for which CanFinish must hold. It returns the
 // results of [Worker.Analyse], and may be suspended likewise.
 func (w *Worker) Finish(e *event.Event, p *Prepared) (v event.Verdict, findings []Finding) {
-	p.found, w.found, w.scanned = w.found, p.found, p.scanned
+	p.found, w.found = w.found, p.found
+	w.scanned = p.scanned
 	w.accumulate(e)
 	matches := p.matches
 	if w.matcher != nil && accumulates(e) {

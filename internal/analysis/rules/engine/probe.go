@@ -31,8 +31,13 @@ func (w *Worker) probe(e *event.Event) probe {
 		return probe{}
 	}
 	trace, recorder := w.Trace, w.recorder
-	defer func() { w.Trace, w.recorder, w.prepared, w.probing = trace, recorder, nil, nil }()
-	w.Trace, w.recorder, w.prepared, w.probing = nil, nil, new(Prepared), new(probe)
+	defer func() {
+		w.Trace, w.recorder = trace, recorder
+		w.prepared, w.probing = nil, nil
+	}()
+	w.Trace, w.recorder = nil, nil
+	w.prepared = new(Prepared)
+	w.probing = new(probe)
 	w.scanned = true
 	w.begin(e)
 	w.walk()

@@ -118,7 +118,8 @@ func (r *rules) inherit(before *rules) {
 		}
 	}
 	for i, old := range before.sigma.Rules {
-		t, same := before.sigma.tallies[i], r.sigma.byKey[old.Key]
+		t := before.sigma.tallies[i]
+		same := r.sigma.byKey[old.Key]
 		if same != nil {
 			r.sigma.tallies[same.Index] = t
 		} else {

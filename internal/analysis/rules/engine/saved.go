@@ -289,7 +289,8 @@ func (r *restorer) apply(records []byte) error {
 		case loginChange:
 			r.login()
 		case attackChange:
-			last, client := logtime.Moment{Arrival: int64(r.number()), Delay: r.delay()}, r.hash()
+			last := logtime.Moment{Arrival: int64(r.number()), Delay: r.delay()}
+			client := r.hash()
 			r.postpone(0, func() { r.engine.memories.logins.Continue(client, last) })
 		case eventChange:
 			r.event()
@@ -297,7 +298,9 @@ func (r *restorer) apply(records []byte) error {
 			r.mark(r.number(), r.number())
 		case ignoreChange:
 			rules := r.engine.rules.Load()
-			rule, since, late := rules.byID[r.number()], int64(r.number()), int64(r.number())
+			rule := rules.byID[r.number()]
+			since := int64(r.number())
+			late := int64(r.number())
 			if rule != nil {
 				t := rules.tallies[rule.Index]
 				t.ignoring.Store(max(t.ignoring.Load(), since))
@@ -374,7 +377,8 @@ func (r *restorer) event() {
 }
 
 func (r *restorer) login() {
-	order, n := r.number(), r.verdict()
+	order := r.number()
+	n := r.verdict()
 	n.Time = int64(r.number())
 	n.Delay = r.delay()
 	n.Times = r.number()

@@ -24,7 +24,8 @@ type scenarios struct {
 func newScenarios(roots []*node) scenarios {
 	s := scenarios{shortest: math.MaxInt64}
 	for _, n := range roots {
-		r, timeframe := n.rule, int64(n.rule.Timeframe)
+		r := n.rule
+		timeframe := int64(n.rule.Timeframe)
 		if r.Scenario == "" {
 			continue
 		}
@@ -103,6 +104,7 @@ func (w *Worker) beginLogin(fired *rule.Rule) bool {
 	if l.Client == 0 {
 		return false
 	}
+
 	l.rule = fired
 	l.Kind = noteKinds[fired.Login]
 	if l.Kind == scenario.Failure {
@@ -114,6 +116,7 @@ func (w *Worker) beginLogin(fired *rule.Rule) bool {
 	l.Times = 1 + e.Repeats
 	l.Host = w.host()
 	l.Pause = cmp.Or(l.productTimeframe, min(w.rules.scenarios.shortest, w.rules.scenarios.limits.Timeframe))
+
 	w.progress.hasCounted = true
 	wasLocked := w.counter.locked
 	w.lockGlobal()
@@ -137,10 +140,13 @@ func (w *Worker) isOutdone(r *rule.Rule) bool {
 		return false
 	}
 	key, _ := w.client(w.account())
-	at, product, isEcho := w.moment(), w.product(), w.event.Refinement == rule.Echo
+	at := w.moment()
+	product := w.product()
+	isEcho := w.event.Refinement == rule.Echo
 	w.lockGlobal()
 	known := w.engine.memories.logins.Client(key)
-	report, _ := known.Reported(&scenario.Note{Event: frequency.Event{Time: at.Arrival, Delay: at.Delay}, Host: w.host()})
+	failure := scenario.Note{Event: frequency.Event{Time: at.Arrival, Delay: at.Delay}, Host: w.host()}
+	report, _ := known.Reported(&failure)
 	switch {
 	case report == nil || report.IsSlow:
 		return isEcho && len(known.Failures(w.counter.failures[:0], at, int64(r.Timeframe))) >= r.Frequency/2
@@ -161,14 +167,17 @@ func (w *Worker) responds(r *rule.Rule) bool {
 // completes reports whether the current login completes a scenario.
 func (w *Worker) completes(r *rule.Rule) bool {
 	l, k, all := &w.login, &w.counter, &w.rules.scenarios
-	at, timeframe := l.Moment(), int64(r.Timeframe)
-	k.seen, k.failures = 0, k.failures[:0]
+	at := l.Moment()
+	timeframe := int64(r.Timeframe)
+	k.seen = 0
+	k.failures = k.failures[:0]
 	if w.progress.isStale { // a pause has unlocked the client, and the walk will be repeated
 		return false
 	}
 	if r.Scenario == rule.BreakIn {
 		return l.hasAddress && l.known.IsBreakIn(&l.Note, timeframe, !w.sendsLogins())
 	}
+
 	silences := func(report *scenario.Note) bool {
 		return report != nil && (!report.IsSlow || timeframe > all.shortest) && !w.responds(r)
 	}
@@ -185,9 +194,13 @@ func (w *Worker) completes(r *rule.Rule) bool {
 	if silences(l.elsewhere) { // a further host needs the whole count by itself
 		k.failures = slices.DeleteFunc(k.failures, func(f *scenario.Note) bool { return f.Host != l.Host })
 	}
+
 	if r.Scenario == rule.ManyAccounts {
 		k.failures = ofOtherAccounts(k.failures, l.Account, r.Frequency)
-		k.seen = len(k.failures) + int(l.Account&1)
+		k.seen = len(k.failures)
+		if l.Account != 0 {
+			k.seen++
+		}
 	} else {
 		k.seen = l.Times
 		for _, f := range k.failures {
@@ -224,6 +237,7 @@ func (w *Worker) report(r, raised *rule.Rule) {
 	}
 	l.Pause = int64(r.Timeframe)
 	l.IsSlow = l.Pause > w.rules.scenarios.shortest
+
 	w.earlier = w.earlier[:0]
 	for i, f := range w.counter.failures {
 		l.Products |= f.Products

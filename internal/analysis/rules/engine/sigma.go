@@ -87,7 +87,8 @@ func (w *Worker) Matcher() *sigma.Matcher { return w.matcher }
 func (w *Worker) note(r *sigma.Rule, e *event.Event, earlier []string, origins []event.Origin) {
 	e.UseLocator(w.rules.locator)
 	fired := w.rules.sigma.tallies[r.Index].hits.Add(1)
-	w.findings = append(w.findings, Finding{r, e, event.Verdict{Rule: &r.Rule, Description: r.Description, Fired: int(fired), Earlier: earlier, Origins: origins}})
+	verdict := event.Verdict{Rule: &r.Rule, Description: r.Description, Fired: int(fired), Earlier: earlier, Origins: origins}
+	w.findings = append(w.findings, Finding{r, e, verdict})
 }
 
 // counting is the state of counting one event for correlations.
@@ -142,7 +143,8 @@ func (w *Worker) correlate(k counting, matches []sigmaMatch) {
 		case ended && slides:
 			w.changes.outcome(&outcome)
 			a := outcome.Alerts[0]
-			w.fire(k, p.feed, p.match.Fields, a.Measure, a.Evidence[min(1, len(a.Evidence)):], outcome.Origins)
+			earlier := a.Evidence[min(1, len(a.Evidence)):]
+			w.fire(k, p.feed, p.match.Fields, a.Measure, earlier, outcome.Origins)
 		case ended:
 			w.closed(&outcome, k.event.Received)
 		}
@@ -222,7 +224,8 @@ func (w *Worker) closed(o *correlate.Outcome, now time.Time) {
 		}
 		feeds := w.rules.sigma.byKey[s.Sigma[0].Key].Feeds
 		s.Event.Received = now
-		w.fire(newCounting(s.Event, o.To), &feeds[slices.IndexFunc(feeds, func(f sigma.Feed) bool { return f.To == r })], s.Sigma[0].Fields, a.Measure, nil, o.Origins)
+		i := slices.IndexFunc(feeds, func(f sigma.Feed) bool { return f.To == r })
+		w.fire(newCounting(s.Event, o.To), &feeds[i], s.Sigma[0].Fields, a.Measure, nil, o.Origins)
 	}
 }
 

@@ -41,7 +41,8 @@ func (w *Worker) conclude(r *rule.Rule, hits uint32) event.Verdict {
 	v.Description = w.describe(r)
 	if len(w.earlier) > 0 {
 		v.Earlier = slices.Clone(w.earlier)
-		if isOnlyDiff := v.HasPrevious && len(v.Earlier) == 2 && v.Earlier[1] == v.Previous; !isOnlyDiff {
+		isOnlyDiff := v.HasPrevious && len(v.Earlier) == 2 && v.Earlier[1] == v.Previous
+		if !isOnlyDiff {
 			v.Origins = slices.Clone(w.origins[:len(w.earlier)])
 		}
 	}

@@ -153,7 +153,8 @@ func (w *Worker) begin(e *event.Event) {
 	w.event, w.now = e, e.Received.Unix()
 	w.texts.reset(e, w.rules.tree.Subjects)
 	e.UseLocator(w.rules.locator)
-	w.progress.answers, w.progress.known = w.progress.answers[:0], 0
+	w.progress.answers = w.progress.answers[:0]
+	w.progress.known = 0
 	w.beginTiming()
 	w.beginWalk()
 }

@@ -80,7 +80,8 @@ func (m *Memory) prune(w *window, c *chain, r *Rule, now int64) {
 	c.markLate()
 	first := len(c.entries) // index of the first kept entry; kept entries are moved to the end
 	for i, e := range slices.Backward(c.entries) {
-		values, newer := c.valuesAt(i), &m.pruner
+		values := c.valuesAt(i)
+		newer := &m.pruner
 		if e.Delay.IsBacklog() {
 			newer = &m.backlogPruner
 		}

@@ -117,7 +117,8 @@ func (s Set) Locate(address string) *event.Place {
 	}
 	var place, system event.Place
 	for _, d := range s {
-		needsCountry, needsSystem := place.Country == "" && d.content&Countries != 0, system.ASN == "" && d.content&Systems != 0
+		needsCountry := place.Country == "" && d.content&Countries != 0
+		needsSystem := system.ASN == "" && d.content&Systems != 0
 		if !needsCountry && !needsSystem {
 			continue
 		}
@@ -135,7 +136,9 @@ func (s Set) Locate(address string) *event.Place {
 	if place.Country == "" && system.ASN == "" {
 		return nil
 	}
-	place.Address, place.ASN, place.Organisation = ip.String(), system.ASN, system.Organisation
+	place.Address = ip.String()
+	place.ASN = system.ASN
+	place.Organisation = system.Organisation
 	return new(place)
 }
 

@@ -76,7 +76,8 @@ func (r *flatRecord) place() event.Place {
 		p.Latitude, p.Longitude = r.Latitude, r.Longitude
 	}
 	if r.ASN != 0 {
-		p.ASN, p.Organisation = strconv.FormatUint(uint64(r.ASN), 10), r.Organisation
+		p.ASN = strconv.FormatUint(uint64(r.ASN), 10)
+		p.Organisation = r.Organisation
 	}
 	return p
 }

@@ -102,7 +102,8 @@ func (l *List) Keys() []string { return slices.Sorted(l.entries.keys) }
 // network, or a prefix that ends in a dot, such as "10.1." for 10.1.0.0/16.
 func (l *List) GetAddress(text string) (value string, ok bool) {
 	key, value, ok := l.getDotted(text)
-	if ok && key == text || l.networkCount == 0 && !strings.HasPrefix(text, "::") {
+	isExact := ok && key == text
+	if isExact || l.networkCount == 0 && !strings.HasPrefix(text, "::") {
 		return value, ok
 	}
 	ip, err := netip.ParseAddr(text)

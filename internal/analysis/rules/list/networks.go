@@ -75,7 +75,8 @@ func newNetworks(all []network) networks {
 		}
 		return cmp.Or(cmp.Compare(a.first.low, b.first.low), cmp.Compare(a.bits, b.bits), cmp.Compare(a.entry.start, b.entry.start))
 	})
-	n := networks{sorted: slices.CompactFunc(all, func(a, b network) bool { return a.first == b.first && a.bits == b.bits })}
+	isSame := func(a, b network) bool { return a.first == b.first && a.bits == b.bits }
+	n := networks{sorted: slices.CompactFunc(all, isSame)}
 	for i := range n.sorted {
 		first := n.sorted[i].first
 		n.sorted[i].parent = int32(n.climb(i-1, first))

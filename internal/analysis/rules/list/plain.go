@@ -89,7 +89,8 @@ func isDomainOrHash(word string) bool {
 		return len(word) >= 32 && strings.Trim(word, "0123456789abcdefABCDEF") == ""
 	}
 	top := word[dot+1:]
-	return dot > 0 && len(top) > 1 && strings.Contains(letters, top[:1]) && strings.Trim(word, letters+"0123456789._-") == ""
+	hasTopLevel := dot > 0 && len(top) > 1 && strings.Contains(letters, top[:1])
+	return hasTopLevel && strings.Trim(word, letters+"0123456789._-") == ""
 }
 
 // split returns the key and the value of a line in any form.

@@ -27,8 +27,22 @@ var (
 	//go:embed records.xml
 	recordsText string
 
-	healthRules = &builtInSet{"built-in/health.xml", healthText, "the cluster's health", event.HealthSource, "cluster_health", 180}
-	recordRules = &builtInSet{"built-in/records.xml", recordsText, "logins and changes", event.RecordSource, "testudo_record", 190}
+	healthRules = &builtInSet{
+		file:     "built-in/health.xml",
+		text:     healthText,
+		subject:  "the cluster's health",
+		category: event.HealthSource,
+		group:    "cluster_health",
+		rootID:   180,
+	}
+	recordRules = &builtInSet{
+		file:     "built-in/records.xml",
+		text:     recordsText,
+		subject:  "logins and changes",
+		category: event.RecordSource,
+		group:    "testudo_record",
+		rootID:   190,
+	}
 	builtInSets = []*builtInSet{healthRules, recordRules}
 )
 
@@ -63,7 +77,8 @@ func (f *file) insertBuiltIn(d *draft) {
 		f.addPlace(d, nil)
 	case d.matchedSID != 0:
 		f.addUnderRule(d, d.matchedSID)
-		d.search, d.counted = searchSID, f.byID[d.matchedSID]
+		d.search = searchSID
+		d.counted = f.byID[d.matchedSID]
 	default:
 		f.addUnderRule(d, d.builtInSet.rootID)
 	}
@@ -129,6 +144,7 @@ func (s *builtInSet) withGroup(groups string) string {
 func (t *Tree) configuredRoots() []*Node {
 	return slices.DeleteFunc(slices.Clone(t.Roots), func(n *Node) bool {
 		set := n.Rule.draft.builtInSet
-		return set != nil && !slices.ContainsFunc(t.All, func(r *Rule) bool { return r.Category == set.category && r.File != set.file })
+		isFromFile := func(r *Rule) bool { return r.Category == set.category && r.File != set.file }
+		return set != nil && !slices.ContainsFunc(t.All, isFromFile)
 	})
 }

@@ -76,7 +76,11 @@ func (l *Loader) Problems() rulexml.Problems { return l.problems }
 const maxSize = 80 << 20
 
 // Estimated memory in bytes, without texts and patterns.
-const ruleBytes, elementBytes, problemBytes = 2048, 128, 256
+const (
+	ruleBytes    = 2048
+	elementBytes = 128
+	problemBytes = 256
+)
 
 var errTooLarge = fmt.Errorf("all XML rules take more than %d MiB of memory", maxSize>>20)
 

@@ -95,10 +95,11 @@ func (r *Rule) login(parent *Rule) Login {
 	}
 	isGuessing := r.inGroup("authentication_failures") && (r.Counts != nil || inherited == Guessing)
 	countsClient := r.Counts != nil && !r.NoAlert && slices.Contains(r.Counts.Same, Subject(event.SrcIP))
+	reportsAttack := countsClient && inherited == FailedLogin && r.Level >= guessingLevel
 	switch {
 	case r.Scenario == BreakIn:
 		return NoLogin
-	case r.Scenario != "", isGuessing && r.Level > 0, countsClient && inherited == FailedLogin && r.Level >= guessingLevel:
+	case r.Scenario != "", isGuessing && r.Level > 0, reportsAttack:
 		return Guessing
 	case inherited == ExcusedGuessing, inherited == Guessing && isLower:
 		return ExcusedGuessing

@@ -15,7 +15,8 @@ func (l *Loader) Tree() *Tree {
 		if d.builtInSet == recordRules && l.byID[d.id] != d {
 			r.NoAR = true // a response to this id is meant for the user's rule, and would block operators
 		}
-		t.All[i], finished[d] = r, r
+		t.All[i] = r
+		finished[d] = r
 		if r.Counts = d.counts(); r.Counts != nil {
 			r.Counts.Rule = r
 			counts.add(d, r.Counts)
@@ -56,7 +57,9 @@ func (l *Loader) finish(d *draft) *Rule {
 	}
 	r.Description = *d.description
 	r.CVE, r.Info = d.cve, d.info
-	r.Context, r.Frequency, r.Timeframe = d.search != searchNone || d.scenario != "", d.frequency+2, d.timeframe
+	r.Context = d.search != searchNone || d.scenario != ""
+	r.Frequency = d.frequency + 2
+	r.Timeframe = d.timeframe
 	return r
 }
 

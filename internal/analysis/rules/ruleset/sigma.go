@@ -94,7 +94,8 @@ func (l *loading) sigma(lists map[string]*list.List) (set *sigma.Set, used []str
 	for _, o := range set.LeftOut {
 		switch o.Cause {
 		case sigma.Replaced: // as intended, if the copy is the user's own
-			if replacement, ok := fileOf[strings.ToLower(o.UUID)]; ok && strings.Count(replacement, "/") == strings.Count(o.File, "/") {
+			replacement, ok := fileOf[strings.ToLower(o.UUID)]
+			if ok && strings.Count(replacement, "/") == strings.Count(o.File, "/") {
 				l.problems = append(l.problems, o.Problem())
 			}
 		case sigma.BrokenFile, sigma.Mistake:

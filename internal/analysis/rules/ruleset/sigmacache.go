@@ -55,6 +55,8 @@ func (s *Source) loadSigma(lists map[string]*list.List) (set *sigma.Set, used []
 		}
 		return nil, false
 	})
-	lastSigma.digest, lastSigma.set, lastSigma.lists = digest, weak.Make(set), used
+	lastSigma.digest = digest
+	lastSigma.set = weak.Make(set)
+	lastSigma.lists = used
 	return set, used
 }

@@ -18,7 +18,8 @@ const SilencePrefix = "zz_silenced_"
 
 // IsSilence reports whether a file has the name of a silence.
 func IsSilence(file string) bool {
-	return strings.HasPrefix(path.Base(file), SilencePrefix) && (IsSigma(file) || strings.EqualFold(path.Ext(file), ".xml"))
+	isRuleFile := IsSigma(file) || strings.EqualFold(path.Ext(file), ".xml")
+	return strings.HasPrefix(path.Base(file), SilencePrefix) && isRuleFile
 }
 
 // Terms are the times of a silence. They are stored in a comment of its file, which Wazuh and earlier
@@ -49,7 +50,8 @@ func ReadTerms(content string) (Terms, *TermsError) {
 	for _, comment := range termsComment.FindAllStringSubmatch(text, -1) {
 		for word := range strings.FieldsSeq(comment[1] + comment[2]) {
 			if err := t.readWord(word); err != nil {
-				return t, &TermsError{Line: textfile.LineAt(text, strings.Index(text, comment[0])), Cause: err}
+				line := textfile.LineAt(text, strings.Index(text, comment[0]))
+				return t, &TermsError{Line: line, Cause: err}
 			}
 		}
 	}

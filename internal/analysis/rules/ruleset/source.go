@@ -74,7 +74,7 @@ func Shipped() (*Source, error) {
 	files, err := homes.ShippedFiles()
 	s := new(Source)
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		f := (File{Name: name, Text: files[name]})
+		f := File{Name: name, Text: files[name]}
 		switch {
 		case path.Ext(name) != ".xml":
 		case path.Dir(name) == layout.ShippedDecodersDir:

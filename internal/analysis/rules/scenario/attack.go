@@ -26,7 +26,10 @@ type attack struct {
 // includes reports whether a failure belongs to the attack. An exception holds only for its host.
 func (a *attack) includes(n *Note) bool {
 	at, r := n.Moment(), &a.report
-	return at.Distance(a.last) <= r.Pause && at.Distance(r.Moment()) <= max(reminder, r.Pause) && (r.Kind != Excuse || r.Host == n.Host)
+	if r.Kind == Excuse && r.Host != n.Host {
+		return false
+	}
+	return at.Distance(a.last) <= r.Pause && at.Distance(r.Moment()) <= max(reminder, r.Pause)
 }
 
 // leadsTo reports whether a login comes during the attack, or within timeframe seconds of it.
@@ -48,7 +51,8 @@ func (c *Client) Reported(failure *Note) (here, elsewhere *Note) {
 		return nil, nil
 	}
 	for i := range c.attacks {
-		a, best := &c.attacks[i], &elsewhere
+		a := &c.attacks[i]
+		best := &elsewhere
 		if a.report.Concerns(failure.Host) {
 			best = &here
 		}
@@ -68,14 +72,17 @@ func (c *Client) IsBreakIn(login *Note, timeframe int64, isMaster bool) bool {
 		return false
 	}
 	return slices.ContainsFunc(c.attacks, func(a attack) bool {
-		return (a.report.Kind == Report || a.report.Kind == Hearsay && isMaster) && a.leadsTo(login, timeframe)
+		counts := a.report.Kind == Report || a.report.Kind == Hearsay && isMaster
+		return counts && a.leadsTo(login, timeframe)
 	})
 }
 
 // isProlongedBy reports whether a failure comes noticeably after the last one of an attack.
 func (c *Client) isProlongedBy(failure *Note) bool {
 	for i := range c.attacks {
-		if a := &c.attacks[i]; failure.Moment().Distance(a.last) >= min(step, a.report.Pause/2) && a.includes(failure) {
+		a := &c.attacks[i]
+		isLater := failure.Moment().Distance(a.last) >= min(step, a.report.Pause/2)
+		if isLater && a.includes(failure) {
 			return true
 		}
 	}

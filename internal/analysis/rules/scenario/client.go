@@ -114,5 +114,6 @@ func (c *Client) forget(isGone func(Note) bool) {
 // size estimates the client's memory in bytes.
 func (c *Client) size() int64 {
 	const clientBytes, noteBytes, attackBytes = 160, 144, 160 + 8*MaxHosts
-	return int64(clientBytes + noteBytes*(cap(c.failures)+cap(c.breakIns)) + attackBytes*cap(c.attacks) + c.textBytes + c.textBytes/8)
+	notes := cap(c.failures) + cap(c.breakIns)
+	return int64(clientBytes + noteBytes*notes + attackBytes*cap(c.attacks) + c.textBytes + c.textBytes/8)
 }

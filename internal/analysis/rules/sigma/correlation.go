@@ -51,7 +51,8 @@ func (l *loader) addCorrelations(documents []*document) {
 		}
 		var ready, waiting []*document
 		for _, d := range documents {
-			if slices.ContainsFunc(inputNames(member(d.Node, "correlation")), func(name string) bool { return pending[strings.ToLower(name)] > 0 }) {
+			isPending := func(name string) bool { return pending[strings.ToLower(name)] > 0 }
+			if slices.ContainsFunc(inputNames(member(d.Node, "correlation")), isPending) {
 				waiting = append(waiting, d)
 			} else {
 				ready = append(ready, d)
@@ -135,9 +136,19 @@ const (
 	maxTimespan = 366 * day
 )
 
+var timespanUnits = map[string]time.Duration{
+	"s": time.Second,
+	"m": time.Minute,
+	"h": time.Hour,
+	"d": day,
+	"w": 7 * day,
+	"M": year / 12,
+	"y": year,
+}
+
 func parseTimespan(text string) (time.Duration, bool) {
 	digits := strings.TrimRight(text, "smhdwMy")
-	unit := map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": day, "w": 7 * day, "M": year / 12, "y": year}[text[len(digits):]]
+	unit := timespanUnits[text[len(digits):]]
 	n, err := strconv.Atoi(digits)
 	return time.Duration(n) * unit, err == nil && unit > 0 && n > 0 && n <= int(maxTimespan/unit)
 }

@@ -41,7 +41,8 @@ func (d *document) describe() *Rule {
 		}
 	}
 	if member(d.Node, "detection") == nil {
-		r.Groups, r.Counted = r.Groups+"sigma_correlation,", inputNames(member(d.Node, "correlation"))
+		r.Groups += "sigma_correlation,"
+		r.Counted = inputNames(member(d.Node, "correlation"))
 		return r
 	}
 	r.Logsource = logsourceOf(member(d.Node, "logsource"), textOf(d.Node, "taxonomy"))

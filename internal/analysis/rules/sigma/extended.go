@@ -69,6 +69,7 @@ func (l *loader) readExtended(file string, c *Correlation, at *yaml.Node) error 
 	if len(at.Value) > maxExtendedBytes {
 		return mistake(at, "the condition has more than %d bytes; split the correlation", maxExtendedBytes)
 	}
+
 	p := conditionParser{loader: l, definitions: map[string]*yaml.Node{}, compiled: map[string]*node{}}
 	inputs := map[string]int{}
 	unused := slices.Clone(c.Inputs)
@@ -82,6 +83,7 @@ func (l *loader) readExtended(file string, c *Correlation, at *yaml.Node) error 
 		p.definitions[name] = at
 		p.compiled[name] = &node{op: opTest, selection: name}
 	}
+
 	root, err := p.parse(at)
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@ package sigma
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -29,6 +28,7 @@ func (l *loader) addFilter(d *document) error {
 	if references == nil || len(items(references)) == 0 && !hasLogsource {
 		return mistake(section, "the filter has no 'rules'; list their ids, or write 'rules: any' for all rules of its logsource")
 	}
+
 	f := Filter{File: d.file, Line: member(section, "condition").Line, Keeps: condition.holdsWithoutSelections()}
 	l.Filters = append(l.Filters, f)
 	verb := "drop"
@@ -63,5 +63,10 @@ func (l *loader) filtered(d *document, references []*yaml.Node) (rules []*Rule) 
 		return rules
 	}
 	wanted := logsourceOf(member(d.Node, "logsource"), textOf(d.Node, "taxonomy")).orAny()
-	return append(rules, slices.DeleteFunc(slices.Clone(l.Rules), func(r *Rule) bool { return !wanted.covers(r.Logsource) })...)
+	for _, r := range l.Rules {
+		if wanted.covers(r.Logsource) {
+			rules = append(rules, r)
+		}
+	}
+	return rules
 }

@@ -107,7 +107,9 @@ func (l *loader) addSource(entry *yaml.Node) (err error) {
 			return err
 		}
 		for key, value := range pairs(fields) {
-			if s.fields[nameKey(key.Value)] = textsIn(value); s.fields[nameKey(key.Value)] == nil {
+			eventNames := textsIn(value)
+			s.fields[nameKey(key.Value)] = eventNames
+			if eventNames == nil {
 				return mistake(value, "the field %.64q needs a name in the event, or a list of names", key.Value)
 			}
 		}
