@@ -96,7 +96,8 @@ func (w *worker) expire(ctx context.Context, days []*day, firstKept time.Time) (
 		return days, nil
 	}
 	if waits, err := grace.Load(w.Home); err != nil || waits.Has(limit) {
-		w.Log.Warn("A retention that has come with earlier settings waits a day, and then deletes old logs.", "limit", limit.String())
+		w.Log.Warn("A retention that has come with earlier settings waits a day, and then deletes old logs.",
+			"limit", limit.String())
 		return days, err
 	}
 	var failed failures

@@ -8,7 +8,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-var lagBytes = Metrics.Gauge("compression_lag_bytes", "Text of past days' alerts, archives and firewall logs that waits to be compressed.")
+var lagBytes = Metrics.Gauge("compression_lag_bytes",
+	"Text of past days' alerts, archives and firewall logs that waits to be compressed.")
 
 // behindCondition means that the compression of past days takes, or will take, over 12 hours
 // (docs/reference/alerts.md#old-files).
@@ -66,7 +67,8 @@ func (w *worker) noteProgress(b *block) error {
 	hours := spent.Hours() * total / float64(l.done)
 	if spent >= sampleTime && hours > maxCompressionTime.Hours() {
 		w.Health.Raise(behindCondition,
-			fmt.Sprintf("Compressing the %.1f GiB of past days takes about %.0f hours. Above 24 hours for one day, the node never catches up.", total/(1<<30), hours),
+			fmt.Sprintf("Compressing the %.1f GiB of past days takes about %.0f hours. Above 24 hours for one day, the node never catches up.",
+				total/(1<<30), hours),
 			"Give the node more processors or fewer agents, or write less: set <alerts_log> or <logall> to no in etc/ossec.conf.")
 	}
 	return nil

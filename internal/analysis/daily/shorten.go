@@ -52,7 +52,8 @@ func (w *worker) shorten(ctx context.Context, d *day) (isDone bool, err error) {
 		case err != nil:
 			return false, err
 		}
-		w.Log.Warn("Deleted the oldest records of a file, because the full disk had no room to compress it.", "path", name, "until", at.Format(dueFormat))
+		w.Log.Warn("Deleted the oldest records of a file, because the full disk had no room to compress it.",
+			"path", name, "until", at.Format(dueFormat))
 		return true, w.remove(name)
 	}
 }

@@ -93,9 +93,17 @@ func (e *Event) decodeHealth() bool {
 	e.Full = h.text()
 	e.Log = e.Full
 	e.addMembers(healthMember, []DynamicField{
-		{"state", string(h.State)}, {"severity", h.Severity}, {"condition", h.Condition}, {"node", h.Node},
-		{"summary", h.Summary}, {"detail", h.Detail}, {"remedy", h.Remedy}, {"since", h.since()},
-		{"agent_id", h.AgentID}, {"agent_name", h.AgentName}, {"lines", h.Lines},
+		{"state", string(h.State)},
+		{"severity", h.Severity},
+		{"condition", h.Condition},
+		{"node", h.Node},
+		{"summary", h.Summary},
+		{"detail", h.Detail},
+		{"remedy", h.Remedy},
+		{"since", h.since()},
+		{"agent_id", h.AgentID},
+		{"agent_name", h.AgentName},
+		{"lines", h.Lines},
 	})
 	return true
 }

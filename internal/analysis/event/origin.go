@@ -62,5 +62,6 @@ func (o Origin) Append(dst []byte) []byte {
 	if o.Name() == 0 {
 		return dst
 	}
-	return strconv.AppendUint(append(dst, '/'), uint64(o.Name()), 16)
+	dst = append(dst, '/')
+	return strconv.AppendUint(dst, uint64(o.Name()), 16)
 }

@@ -90,8 +90,18 @@ func (e *Event) decodeRecord() bool {
 		e.Static.Set(SrcUser, cmp.Or(r.SudoUser, r.User))
 	}
 	e.addMembers(recordMember, []DynamicField{
-		{"time", stamp}, {"kind", r.Kind}, {"outcome", r.Outcome}, {"summary", r.Summary}, {"action", r.Action}, {"object", r.Object},
-		{"user", r.User}, {"sudo_user", r.SudoUser}, {"address", r.Address}, {"node", r.Node}, {"request", r.Request}, {"code", r.Code},
+		{"time", stamp},
+		{"kind", r.Kind},
+		{"outcome", r.Outcome},
+		{"summary", r.Summary},
+		{"action", r.Action},
+		{"object", r.Object},
+		{"user", r.User},
+		{"sudo_user", r.SudoUser},
+		{"address", r.Address},
+		{"node", r.Node},
+		{"request", r.Request},
+		{"code", r.Code},
 	})
 	return true
 }

@@ -169,7 +169,8 @@ func (a *analyser) parse(stored spool.Event) bool {
 	a.isAttempt = e.IsReplay
 	if e.IsReplay && !a.service.spool.BeginReplay(stored.Ticket) {
 		a.counter.refuse(len(message))
-		a.service.noteDropped(slog.LevelError, "crash", "The node has crashed repeatedly while it analysed one event; the event is skipped.", message)
+		a.service.noteDropped(slog.LevelError, "crash",
+			"The node has crashed repeatedly while it analysed one event; the event is skipped.", message)
 		return false
 	}
 	return true

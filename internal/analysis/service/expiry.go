@@ -38,7 +38,8 @@ func (l *loader) dropExpired() *ruleset.Ruleset {
 	rules, problems, err := source.Compile()
 	if err != nil {
 		l.expiry = expiry{}
-		l.log.Error("An expired silence still hides alerts, because the ruleset doesn't load without it; correct the rules that refer to it.", slog.Any("error", err))
+		l.log.Error("An expired silence still hides alerts, because the ruleset doesn't load without it; correct the rules that refer to it.",
+			slog.Any("error", err))
 		if faults := l.faults(&candidate{problems: problems, err: err}); faults != nil {
 			l.refuse(faults)
 		}

@@ -82,9 +82,16 @@ type candidate struct {
 
 func newLoader(c *Config, log *slog.Logger) *loader {
 	l := &loader{
-		c: c, log: log.With(logging.Task("Ruleset")), quiet: settleTime, settings: RulesetSettings(c.Settings),
-		changed: make(chan struct{}, 1), asked: make(chan *reload), checked: make(chan *reload), reload: newReload(), onIdle: func() {},
-		files: c.Notifier.Watch(),
+		c:        c,
+		log:      log.With(logging.Task("Ruleset")),
+		quiet:    settleTime,
+		settings: RulesetSettings(c.Settings),
+		changed:  make(chan struct{}, 1),
+		asked:    make(chan *reload),
+		checked:  make(chan *reload),
+		reload:   newReload(),
+		onIdle:   func() {},
+		files:    c.Notifier.Watch(),
 	}
 	l.state.Store(&RulesetState{})
 	l.seen = l.stamp()

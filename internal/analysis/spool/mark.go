@@ -64,7 +64,8 @@ func (m *mark) write(file *os.File) error {
 func (s *Spool) createMark() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	segments := bytes.Repeat([]byte{noSegment}, len(s.segments)+1) // never empty, so that the list has its block before the disk fills
+	// Never empty, so that the list has its block before the disk fills.
+	segments := bytes.Repeat([]byte{noSegment}, len(s.segments)+1)
 	for number, g := range s.segments {
 		if g != nil {
 			segments[number] = hasSegment
@@ -169,7 +170,9 @@ func (s *Spool) reportLosses(files []fs.DirEntry, isUnfinished func(sequence uin
 func (s *Spool) reportMissing(segments []byte, files []fs.DirEntry) {
 	for number, state := range segments {
 		name := (&segment{number: uint32(number)}).name()
-		_, exists := slices.BinarySearchFunc(files, name, func(f fs.DirEntry, name string) int { return strings.Compare(f.Name(), name) })
+		_, exists := slices.BinarySearchFunc(files, name, func(f fs.DirEntry, name string) int {
+			return strings.Compare(f.Name(), name)
+		})
 		if state == hasSegment && !exists {
 			s.missing++
 			s.noteDamage(name, 0, "the file is missing")

@@ -274,7 +274,9 @@ func (s *Spool) Overdue(since, until, due time.Time) (senders []string) {
 		if from.isIdle() || int64(from.entries[0].second) >= due.Unix() {
 			continue
 		}
-		i, _ := slices.BinarySearchFunc(from.entries, since.Unix(), func(e entry, second int64) int { return cmp.Compare(int64(e.second), second) })
+		i, _ := slices.BinarySearchFunc(from.entries, since.Unix(), func(e entry, second int64) int {
+			return cmp.Compare(int64(e.second), second)
+		})
 		if i < len(from.entries) && (until.IsZero() || time.Unix(int64(from.entries[i].second), 0).Before(until)) {
 			senders = append(senders, name)
 		}

@@ -21,7 +21,8 @@ func (r *Renderer) appendData(dst []byte, e *event.Event, o *Outline) []byte {
 		if len(dst) > members {
 			dst = append(dst, ',')
 		}
-		dst = append(append(dst, '"'), field.Name()...)
+		dst = append(dst, '"')
+		dst = append(dst, field.Name()...)
 		dst = o.appendMember(dst, `":`, value)
 	}
 	if len(e.Dynamic) > 0 && !e.IsFIM() { // appendSyscheck writes the fields of FIM events

@@ -207,7 +207,9 @@ func appendOrigins(dst []byte, v *event.Verdict) []byte {
 			lines += strings.Count(v.Earlier[i], "\n")
 		}
 		for range lines {
-			dst = append(origin.Append(append(dst, '"')), `",`...)
+			dst = append(dst, '"')
+			dst = origin.Append(dst)
+			dst = append(dst, `",`...)
 		}
 	}
 	return append(dst[:len(dst)-1], ']')

@@ -45,7 +45,8 @@ func (l *layout) addMembers(t tree, object int32) {
 		if i != t[object].first {
 			l.text = append(l.text, ',')
 		}
-		l.text = append(jsontext.AppendValid(l.text, t[i].name), ':')
+		l.text = jsontext.AppendValid(l.text, t[i].name)
+		l.text = append(l.text, ':')
 		if t[i].field != isObject {
 			l.holes = append(l.holes, hole{int32(len(l.text)), t[i].field})
 			continue

@@ -17,16 +17,22 @@ func appendPlace(dst []byte, p *event.Place) []byte {
 	}
 	dst = appendMember(dst, `,"GeoLocation":{"ip":`, p.Address)
 	for _, member := range [...]struct{ name, value string }{
-		{`,"country_code":`, p.Country}, {`,"country_name":`, p.CountryName}, {`,"region_name":`, p.Region}, {`,"city_name":`, p.City},
-		{`,"asn":`, p.ASN}, {`,"as_org":`, p.Organisation},
+		{`,"country_code":`, p.Country},
+		{`,"country_name":`, p.CountryName},
+		{`,"region_name":`, p.Region},
+		{`,"city_name":`, p.City},
+		{`,"asn":`, p.ASN},
+		{`,"as_org":`, p.Organisation},
 	} {
 		if member.value != "" {
 			dst = appendMember(dst, member.name, member.value)
 		}
 	}
 	if p.Latitude != 0 || p.Longitude != 0 {
-		dst = strconv.AppendFloat(append(dst, `,"location":{"lat":`...), p.Latitude, 'f', -1, 32)
-		dst = strconv.AppendFloat(append(dst, `,"lon":`...), p.Longitude, 'f', -1, 32)
+		dst = append(dst, `,"location":{"lat":`...)
+		dst = strconv.AppendFloat(dst, p.Latitude, 'f', -1, 32)
+		dst = append(dst, `,"lon":`...)
+		dst = strconv.AppendFloat(dst, p.Longitude, 'f', -1, 32)
 		dst = append(dst, '}')
 	}
 	return append(dst, '}')
@@ -37,5 +43,6 @@ func appendPlaceLine(dst []byte, p *event.Place) []byte {
 	if p == nil || p.Country == "" {
 		return dst
 	}
-	return appendOneLine(append(dst, "\n"+placeTitle...), p.Label())
+	dst = append(dst, "\n"+placeTitle...)
+	return appendOneLine(dst, p.Label())
 }

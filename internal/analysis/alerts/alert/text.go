@@ -61,7 +61,9 @@ func (r *Renderer) AppendText(dst []byte, e *event.Event, v *event.Verdict, labe
 		dst = appendFieldLines(dst, e.Dynamic)
 	}
 	if e.IsLate {
-		dst = append(r.appendWritten(append(dst, "event_timestamp: "...), e), '\n')
+		dst = append(dst, "event_timestamp: "...)
+		dst = r.appendWritten(dst, e)
+		dst = append(dst, '\n')
 	}
 	for _, text := range v.Earlier {
 		dst = append(append(dst, text...), '\n')

@@ -82,7 +82,14 @@ func (d *Draft) Add(text []byte, o *alert.Outline) {
 
 	id, err := strconv.ParseUint(o.Agent, 10, 31)
 	d.names = append(d.names, o.Name...)
-	r := row{time: o.Time, rule: Absent, level: Absent, agent: agent.ID(id), nameEnd: int32(len(d.names)), wordEnd: int32(len(d.words))}
+	r := row{
+		time:    o.Time,
+		rule:    Absent,
+		level:   Absent,
+		agent:   agent.ID(id),
+		nameEnd: int32(len(d.names)),
+		wordEnd: int32(len(d.words)),
+	}
 	if o.HasRule {
 		r.rule = int32(o.Rule)
 	}

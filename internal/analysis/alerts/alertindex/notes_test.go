@@ -49,8 +49,11 @@ func (d *drafter) batch(first, count int, padding string) {
 	d.draft.Reset()
 	for n := first; n < first+count; n++ {
 		e := event.Event{
-			AgentID: fmt.Sprintf("%03d", n%7), Location: "(web) any->auth.log", Hostname: fmt.Sprint("web-", n%7), Received: time.UnixMilli(1.8e12 + int64(n)),
-			Full: fmt.Sprintf("Failed password for user%d from 10.0.%d.7 port 22%s", n, n%256, padding),
+			AgentID:  fmt.Sprintf("%03d", n%7),
+			Location: "(web) any->auth.log",
+			Hostname: fmt.Sprint("web-", n%7),
+			Received: time.UnixMilli(1.8e12 + int64(n)),
+			Full:     fmt.Sprintf("Failed password for user%d from 10.0.%d.7 port 22%s", n, n%256, padding),
 		}
 		d.add(&e, &event.Verdict{Rule: loginRule, Description: loginRule.Description, Fired: n}, nil, alert.Alert)
 	}
@@ -213,14 +216,29 @@ func FuzzDraft(f *testing.F) {
 	f.Fuzz(func(t *testing.T, full, location, name, value string, flags uint8) {
 		own := func(field string) string { return value + " " + field + "word" }
 		e := event.Event{
-			AgentID: []string{"000", "017"}[flags&1], Kind: []byte{'2', event.KindFIM}[flags>>1&1], IsLate: flags&4 != 0, Received: time.UnixMilli(1.8e12),
-			Full: full, Location: location, Hostname: own("host"), Program: own("program"), HasProgram: flags&4 != 0, Decoder: &event.Decoder{Name: own("decoder")},
-			Dynamic: []event.DynamicField{{Name: name, Value: value}, {Name: "other", Value: own("field")}},
+			AgentID:    []string{"000", "017"}[flags&1],
+			Kind:       []byte{'2', event.KindFIM}[flags>>1&1],
+			IsLate:     flags&4 != 0,
+			Received:   time.UnixMilli(1.8e12),
+			Full:       full,
+			Location:   location,
+			Hostname:   own("host"),
+			Program:    own("program"),
+			HasProgram: flags&4 != 0,
+			Decoder:    &event.Decoder{Name: own("decoder")},
+			Dynamic:    []event.DynamicField{{Name: name, Value: value}, {Name: "other", Value: own("field")}},
 		}
 		e.Static.Set(event.SrcIP, "203.0.113.77")
 		e.UseLocator(everywhere{})
 		rule := &event.Rule{ID: 7, Level: int(flags & 8), Groups: own("group"), Sigma: &event.SigmaRule{Author: full + " author"}}
-		v := event.Verdict{Rule: rule, Description: own("rule"), Fired: 4711, Earlier: []string{own("earlier")}, HasPrevious: true, Previous: own("previous")}
+		v := event.Verdict{
+			Rule:        rule,
+			Description: own("rule"),
+			Fired:       4711,
+			Earlier:     []string{own("earlier")},
+			HasPrevious: true,
+			Previous:    own("previous"),
+		}
 		d := newDrafter()
 		d.add(&e, &v, alert.NewLabels([]alert.Label{{Key: name, Value: own("label")}}, false), alert.Form(flags>>4&1))
 		var rec Record

@@ -120,9 +120,9 @@ func (r *report) publishLag(health *status.Board, all lag) {
 	case r.behindSince.IsZero():
 		r.behindSince = time.Now()
 	case time.Since(r.behindSince) >= maxLagTime:
+		const remedy = "After an upgrade or a restore, wait. If the amount doesn't fall, free disk space or give the node more processors."
 		gibibytes := float64(all.bytes) / (1 << 30)
 		detail := fmt.Sprintf("%.1f GiB of alerts and archives have no index yet, so searches of them are slow.", gibibytes)
-		health.Raise(behind, detail,
-			"After an upgrade or a restore, wait. If the amount doesn't fall, free disk space or give the node more processors.")
+		health.Raise(behind, detail, remedy)
 	}
 }

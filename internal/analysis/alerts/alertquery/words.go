@@ -138,7 +138,7 @@ func hashWord(text []byte, start int) (hash uint64, end int) {
 		kind := classOf(r)
 		if kind == letter || kind == ideograph && end == start {
 			hash = (hash ^ uint64(r)) * fnvPrime
-			end = end + size
+			end += size
 		}
 		if kind != letter {
 			return hash, end

@@ -161,7 +161,8 @@ func (j *Journal) complete(f *file, reports *[]func()) error {
 	if err := spool.SyncFile(f.open); err != nil && !errors.Is(err, syscall.EINVAL) {
 		path := f.path
 		*reports = append(*reports, func() {
-			j.o.Log.Warn("Can't write a finished log file to disk; a power failure could lose its last records.", "path", path, "err", err)
+			j.o.Log.Warn("Can't write a finished log file to disk; a power failure could lose its last records.",
+				"path", path, "err", err)
 		})
 	}
 	return nil

@@ -39,7 +39,8 @@ func scenarioScope(r *rule.Rule) string {
 	if r.Scenario == rule.BreakIn {
 		group = "authentication_success"
 	}
-	return fmt.Sprintf(" is a scenario; it is tried after a rule of the group %s and of level %d or less has fired for an address or an account, and no other scenario has", group, r.Level)
+	return fmt.Sprintf(" is a scenario; it is tried after a rule of the group %s and of level %d or less has fired for an address or an account, and no other scenario has",
+		group, r.Level)
 }
 
 // isEscalated reports whether a scenario has taken the event from the other rules.

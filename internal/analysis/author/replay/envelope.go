@@ -30,7 +30,8 @@ func (p *splitter) take(line string) error {
 		p.lines++
 		return p.add(line)
 	}
-	a.unread = append(append(a.unread, line...), '\n')
+	a.unread = append(a.unread, line...)
+	a.unread = append(a.unread, '\n')
 	if len(a.unread) < a.wanted {
 		return nil
 	}

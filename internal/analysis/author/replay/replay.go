@@ -90,7 +90,13 @@ func Run(ctx context.Context, inputs []Input, o Options) (*Report, error) {
 	window := cmp.Or(o.Window, min(max(sortBytes/max(len(inputs), 1), minWindow), maxWindow))
 	sources := make([]*source, len(inputs))
 	for i, in := range inputs {
-		sources[i] = &source{Input: in, index: i, window: window, chunks: make(chan []record), clock: logtime.NewClock(o.Zone, o.Start, in.Written)}
+		sources[i] = &source{
+			Input:  in,
+			index:  i,
+			window: window,
+			chunks: make(chan []record),
+			clock:  logtime.NewClock(o.Zone, o.Start, in.Written),
+		}
 		tasks.Go(func() { sources[i].read(reading, o.Progress) })
 	}
 

@@ -22,11 +22,13 @@ func (c *checker) checkAddresses(loaded *ruleset.Ruleset, r *rule.Rule) {
 		hasRegion := (test.Subject == rule.SrcGeoIP || test.Subject == rule.DstGeoIP) && loaded.GeoIP.Has(geoip.Cities)
 		switch {
 		case isAddress && test.Test == rule.InList && test.Lookup < rule.AddressMatchKey && test.List.HasRanges():
-			c.report(neverMatches, at, "Rule %d finds no address in the networks of %s: its lookup compares texts.", r.ID, test.Text).
+			c.report(neverMatches, at, "Rule %d finds no address in the networks of %s: its lookup compares texts.",
+				r.ID, test.Text).
 				advise(`Write lookup="address_match_key" or lookup="not_address_match_key".`)
 		case hasRegion && test.Test == rule.Matches && test.Pattern.Language() != match.PCRE2:
 			if code := bareCountry.FindStringSubmatch(test.Pattern.String()); code != nil {
-				c.report(alwaysMatches, at, "Rule %d also matches each region whose name contains %s, in any country.", r.ID, code[1]).
+				c.report(alwaysMatches, at, "Rule %d also matches each region whose name contains %s, in any country.",
+					r.ID, code[1]).
 					advise("Write ^%s.", code[1])
 			}
 		}

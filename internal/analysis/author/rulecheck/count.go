@@ -70,7 +70,9 @@ func (t *tree) checkDifferent(e *entry) {
 			t.report(noEffect, e.source.place("different_field"), "Rule %d never compares %s: its events lack the field, or have it as a static field, which <different_field> doesn't see.", e.ID, name).
 				advise("Correct the name. For a static field, use its own element, such as <different_srcip/> or <different_user/>.")
 		case e.Frequency > 2:
-			t.report(differsFromLast, e.place(), "Rule %d needs only two different values of %s: the earlier events must differ from the last one, not from each other.", e.ID, name).
+			t.report(differsFromLast, e.place(),
+				"Rule %d needs only two different values of %s: the earlier events must differ from the last one, not from each other.",
+				e.ID, name).
 				advise("For %d different values, write a Sigma correlation of the type value_count.", e.Frequency)
 		}
 	}

@@ -18,12 +18,14 @@ func (c *checker) checkDecoderOptions(d *decoder) {
 	c.checkLastCounts(d.definition, "order", "type", "plugin_decoder", "json_null_field", "json_array_structure")
 	c.checkFirstSeen(d)
 	if text := d.text("use_own_name"); d.has("use_own_name") && !slices.Contains([]string{"true", "false", "no"}, text) {
-		c.report(misreadValue, d.place("use_own_name"), "<use_own_name> reads %.20q as false.", text).advise("Write <use_own_name>true</use_own_name>.")
+		c.report(misreadValue, d.place("use_own_name"), "<use_own_name> reads %.20q as false.", text).
+			advise("Write <use_own_name>true</use_own_name>.")
 	}
 	top := cmp.Or(d.lastParent, d)
 	readsJSON := func(other *decoder) bool { return other.text("plugin_decoder") == jsonPlugin }
 	if d.has(jsonOptions...) && !readsJSON(d) && !slices.ContainsFunc(top.children, readsJSON) {
-		c.report(noEffect, d.place(jsonOptions...), "The options for JSON are ignored: decoder %s doesn't use %s.", d.name, jsonPlugin).
+		c.report(noEffect, d.place(jsonOptions...), "The options for JSON are ignored: decoder %s doesn't use %s.",
+			d.name, jsonPlugin).
 			advise("Move them to the decoder with that plugin.")
 	}
 
@@ -34,7 +36,8 @@ func (c *checker) checkDecoderOptions(d *decoder) {
 		c.report(noEffect, d.place("plugin_decoder"), "%s can't continue after a regex.", plugin).
 			advise(`Match the text before the JSON with <prematch>, and write offset="after_prematch".`)
 	case offset != "" && decoders.ReadsWholeLog(plugin):
-		c.report(noEffect, d.place("plugin_decoder"), "The offset is ignored: %s always reads the whole log.", plugin).advise("Remove the offset.")
+		c.report(noEffect, d.place("plugin_decoder"), "The offset is ignored: %s always reads the whole log.", plugin).
+			advise("Remove the offset.")
 	}
 	if d.lastParent != nil {
 		c.checkChildOptions(d)
@@ -52,7 +55,8 @@ func (c *checker) checkChildOptions(d *decoder) {
 	if d.has("prematch") {
 		for _, name := range []string{"type", "accumulate"} {
 			if parent.has(name) && !d.has(name) && parent.text(name) != "syslog" {
-				c.report(noEffect, d.place(), "Decoder %s has a <prematch>, so its events don't get the <%s> of its parent.", d.name, name).
+				c.report(noEffect, d.place(), "Decoder %s has a <prematch>, so its events don't get the <%s> of its parent.",
+					d.name, name).
 					advise("Give the child its own <%s>.", name)
 			}
 		}
@@ -68,7 +72,9 @@ func (c *checker) checkChildOptions(d *decoder) {
 		isDefault := slices.Contains([]string{"syslog", "false", "string", "array"}, e.Text) && !owner.has(e.Name)
 		isRepeated := owner.has(e.Name) && owner.text(e.Name) == e.Text
 		if !isDefault && !isRepeated {
-			c.report(noEffect, d.at(e), "<%s> is ignored in a child without <prematch>: its events get the options of the decoder at %s.", e.Name, owner.place()).
+			c.report(noEffect, d.at(e),
+				"<%s> is ignored in a child without <prematch>: its events get the options of the decoder at %s.",
+				e.Name, owner.place()).
 				advise("Put it into the first child of this name, and give that child a <prematch>.")
 		}
 	}
@@ -90,9 +96,11 @@ func (c *checker) checkFirstSeen(d *decoder) {
 		for _, name := range listItems(e.Text) {
 			switch {
 			case name == "extra_data":
-				c.report(misreadValue, d.at(e), "<fts> reads extra_data as data, which is another field.").advise("Name the field data in <order> and <fts>.")
+				c.report(misreadValue, d.at(e), "<fts> reads extra_data as data, which is another field.").
+					advise("Name the field data in <order> and <fts>.")
 			case !hasOrder && !decoders.IsFixedFTSName(name):
-				c.report(noEffect, d.at(e), "<fts> ignores %.60q, because no <order> comes before it.", name).advise("Put <fts> after <order>.")
+				c.report(noEffect, d.at(e), "<fts> ignores %.60q, because no <order> comes before it.", name).
+					advise("Put <fts> after <order>.")
 			}
 		}
 	}

@@ -103,7 +103,8 @@ func (c *checker) checkJoined(d *definition) {
 		if left := before[name]; left != "" {
 			end, start := left[len(left)-1], e.Text[0]
 			if (isWord(end) || end == '$') && (isWord(start) || start == '^') {
-				f := c.report(joinedElements, d.at(e), "The <%s> elements of a %s are joined into one text: '%s'.", name, kind, left+e.Text).
+				f := c.report(joinedElements, d.at(e), "The <%s> elements of a %s are joined into one text: '%s'.",
+					name, kind, left+e.Text).
 					advise("For either of them, put | between the texts. For both, move one into a child %s.", kind)
 				if name == "if_sid" {
 					f.advise("Write one element with commas between the ids.")

@@ -40,7 +40,8 @@ func (t *tree) checkGroupParents(e *entry, element string) {
 	}
 	groups := rule.SplitGroups(others[0].Groups)
 	if i := slices.IndexFunc(groups, match.CompileWords(pattern).Match); i >= 0 {
-		t.report(extraParents, e.source.place(element), "<%s> matches parts of names: %q also selects group %q (%s).", element, pattern, groups[i], ids(others)).
+		t.report(extraParents, e.source.place(element), "<%s> matches parts of names: %q also selects group %q (%s).",
+			element, pattern, groups[i], ids(others)).
 			advise("End the name with a comma, or name the parents with <if_sid>.")
 	}
 }

@@ -21,7 +21,8 @@ func (c *checker) checkHours(d *definition) {
 		switch {
 		case !ok:
 		case isNegated && hours.Outside:
-			c.report(misreadValue, d.at(e), "%s is read as %s: the ! is ignored before a range that crosses midnight.", e.Text, text).
+			c.report(misreadValue, d.at(e), "%s is read as %s: the ! is ignored before a range that crosses midnight.",
+				e.Text, text).
 				advise("Write <time>%s-%s</time>.", strings.TrimSpace(to), strings.TrimSpace(from))
 		case hours.From == hours.To:
 			c.report(misreadValue, d.at(e), "The range %s lasts one minute, not a whole hour or day.", text).
@@ -37,12 +38,15 @@ func (c *checker) checkLookups(d *definition) {
 		hasValue := slices.ContainsFunc(e.Attrs, func(a rulexml.Attr) bool { return strings.EqualFold(a.Name, "check_value") })
 		switch {
 		case lookup == "address_match_key_value":
-			c.report(misreadValue, d.at(e), "address_match_key_value is inverted: it holds if the address is missing or its value doesn't match.").
+			c.report(misreadValue, d.at(e),
+				"address_match_key_value is inverted: it holds if the address is missing or its value doesn't match.").
 				advise("Use match_key_value, or address_match_key with a list of just these addresses.")
 		case lookup == "match_key_value" && !hasValue:
-			c.report(neverMatches, d.at(e), "match_key_value never holds without check_value.").advise(`Add check_value="PATTERN", or write lookup="match_key".`)
+			c.report(neverMatches, d.at(e), "match_key_value never holds without check_value.").
+				advise(`Add check_value="PATTERN", or write lookup="match_key".`)
 		case lookup != "match_key_value" && hasValue:
-			c.report(noEffect, d.at(e), "check_value is ignored: this lookup tests only the key.").advise(`Write lookup="match_key_value".`)
+			c.report(noEffect, d.at(e), "check_value is ignored: this lookup tests only the key.").
+				advise(`Write lookup="match_key_value".`)
 		}
 	}
 }
@@ -63,7 +67,8 @@ func (c *checker) checkSwitches(d *definition) {
 		switch {
 		case !isSwitch:
 		case takesField && strings.ContainsAny(text, ",|"):
-			c.report(misreadValue, d.at(e), "%.60q is read as the name of one field.", e.Text).advise("Write one <%s> for each field.", e.Name)
+			c.report(misreadValue, d.at(e), "%.60q is read as the name of one field.", e.Text).
+				advise("Write one <%s> for each field.", e.Name)
 		case !takesField && !slices.Contains([]string{"", "yes", "true", "1"}, text):
 			c.report(noEffect, d.at(e), "The text %.60q is ignored: <%s> applies whatever it contains.", e.Text, e.Name).
 				advise("Write <%s/>, or remove the element to turn it off.", e.Name)
@@ -83,10 +88,12 @@ func (c *checker) checkRepeated(d *definition) {
 		case last[name] == nil:
 			last[name] = e
 		case isNegated(e) != isNegated(last[name]):
-			c.report(joinedElements, d.at(e), "The <%s> elements form one condition, and only the last one says whether it is negated.", name).
+			c.report(joinedElements, d.at(e),
+				"The <%s> elements form one condition, and only the last one says whether it is negated.", name).
 				advise("Move the negated condition into a child rule.")
 		case attribute(e, "type") != "" && languageOf(e, language) != languageOf(last[name], language):
-			c.report(joinedElements, d.at(e), "The <%s> elements form one pattern, and only the type of the last one counts.", name).
+			c.report(joinedElements, d.at(e),
+				"The <%s> elements form one pattern, and only the type of the last one counts.", name).
 				advise("Give them all the same type.")
 		}
 	}
@@ -129,7 +136,9 @@ func (c *checker) checkNegation(p *pattern) {
 		c.report(misreadValue, p.at, "<%s> looks for the character !, which negates only an osmatch pattern.", p.element).
 			advise(`In a rule, remove it and add negate="yes". In a decoder, write ^(?!TEXT) with type="pcre2".`)
 	case canNegate && laterNot.MatchString(p.text):
-		c.report(misreadValue, p.at, "<%s> looks for the character ! after the |. Only a ! at the start negates, and it covers all alternatives.", p.element).
+		c.report(misreadValue, p.at,
+			"<%s> looks for the character ! after the |. Only a ! at the start negates, and it covers all alternatives.",
+			p.element).
 			advise("For neither a nor b, write !a|b.")
 	case canNegate && exclamation.MatchString(p.text):
 		c.report(misreadValue, p.at, "The first ! negates <%s>, so it holds for every text without %.60q.", p.element, p.text[1:]).
@@ -142,7 +151,8 @@ func (c *checker) checkPorts(p *pattern) {
 	switch {
 	case p.element != "srcport" && p.element != "dstport":
 	case barePorts.MatchString(p.text):
-		c.report(misreadValue, p.at, "<%s> matches parts of a number, as 22 does in 2222.", p.element).advise("Anchor each port, as in ^22$|^443$.")
+		c.report(misreadValue, p.at, "<%s> matches parts of a number, as 22 does in 2222.", p.element).
+			advise("Anchor each port, as in ^22$|^443$.")
 	case portRange.MatchString(p.text):
 		c.report(misreadValue, p.at, "<%s> looks for the text %.60q: it has no ranges or lists.", p.element, p.text).
 			advise(`Write ^22$|^443$, or a pattern such as ^60[0-9]{2}$ with type="pcre2".`)
@@ -154,13 +164,16 @@ func (c *checker) checkOverruled(d *definition) {
 	const firstChildID = 10
 	parents := []string{"if_sid", "if_group", "if_level"}
 	if d.id < firstChildID && d.has(parents...) {
-		c.report(noEffect, d.place(parents...), "A rule with an id below 10 is a root, so its parents are ignored.").advise("Give it an id from 100000 on.")
+		c.report(noEffect, d.place(parents...), "A rule with an id below 10 is a root, so its parents are ignored.").
+			advise("Give it an id from 100000 on.")
 	}
 	if d.has("if_level") && d.has("if_matched_sid") && !d.has("if_sid", "if_group") {
-		c.report(noEffect, d.place("if_level"), "<if_level> is ignored in a rule that has <if_matched_sid>.").advise("Name the parents with <if_sid> or <if_group>.")
+		c.report(noEffect, d.place("if_level"), "<if_level> is ignored in a rule that has <if_matched_sid>.").
+			advise("Name the parents with <if_sid> or <if_group>.")
 	}
 	if e := first(d.Children, isComparison); e != nil && d.has("check_diff") {
-		c.report(noEffect, d.at(e), "<%s> is ignored: <check_diff> always compares with the rule's last log of the same host.", e.Name).
+		c.report(noEffect, d.at(e), "<%s> is ignored: <check_diff> always compares with the rule's last log of the same host.",
+			e.Name).
 			advise("Remove it, and write one rule for each kind of log.")
 	}
 }
@@ -177,7 +190,8 @@ func (c *checker) checkOptions(d *definition) {
 		case option(opposite) != nil:
 			c.report(noEffect, d.at(e), "Of %s and %s, only the later one counts.", name, opposite).advise("Remove one of them.")
 		case isSilent || option("no_log") != nil:
-			c.report(noEffect, d.at(e), "%s is ignored: a rule with level 0, noalert or no_log raises no alert, and children don't inherit options.", name).
+			c.report(noEffect, d.at(e),
+				"%s is ignored: a rule with level 0, noalert or no_log raises no alert, and children don't inherit options.", name).
 				advise("Give the option to a rule that raises alerts.")
 		}
 	}
@@ -194,22 +208,28 @@ func (t *tree) checkInTree(e *entry) {
 	alerting := first(e.parents, func(p *entry) bool { return p.Level > 0 && !p.NoAlert && !p.NoLog })
 	isSilentLeaf := e.NoAlert && e.children == nil && e.Counts == nil
 	if isSilentLeaf && alerting != nil && attribute(d.Element, "overwrite") != "yes" {
-		t.report(noEffect, e.place(), "Rule %d silences nothing: with noalert and no children, it leaves its events to %s.", e.ID, alerting).
+		t.report(noEffect, e.place(), "Rule %d silences nothing: with noalert and no children, it leaves its events to %s.",
+			e.ID, alerting).
 			advise(`Write level="0" without noalert.`)
 	}
 
 	category := d.text("category")
 	if len(d.all("category")) == 1 && e.hasRootBesides(category, map[*entry]bool{}) {
-		t.report(noEffect, d.place("category"), "<category> is ignored in a rule that names its parents, so rule %d gets events of another category than %s.", e.ID, category).
+		t.report(noEffect, d.place("category"),
+			"<category> is ignored in a rule that names its parents, so rule %d gets events of another category than %s.",
+			e.ID, category).
 			advise("Remove it, and narrow the rule with <decoded_as> or other parents.")
 	}
 	if d.has("if_matched_regex") && !d.has("check_diff") && e.Counts == nil {
-		t.report(noEffect, d.place("if_matched_regex"), "Rule %d counts nothing, because the rule that it overwrites doesn't count.", e.ID).advise("Write a rule with a new id.")
+		t.report(noEffect, d.place("if_matched_regex"),
+			"Rule %d counts nothing, because the rule that it overwrites doesn't count.", e.ID).
+			advise("Write a rule with a new id.")
 	}
 
 	mayBeNew := func(decoder string) bool { return t.families[decoder] == nil || t.families[decoder].hasFTS }
 	if d.has("if_fts") && e.reached && !slices.ContainsFunc(e.decoders, mayBeNew) {
-		t.report(missingField, d.place("if_fts"), "Rule %d never fires: <if_fts> needs an <fts> in decoder %s.", e.ID, e.decoders[0]).
+		t.report(missingField, d.place("if_fts"), "Rule %d never fires: <if_fts> needs an <fts> in decoder %s.",
+			e.ID, e.decoders[0]).
 			advise("Name the fields to watch in the decoder, as in <fts>user, srcip</fts>.")
 	}
 }

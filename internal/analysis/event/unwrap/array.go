@@ -123,8 +123,10 @@ func laterMembers(trailer string) string {
 		name := s.Key()
 		value := s.Value(maxDepth)
 		if s.OK() && !IsMetadata(name) {
-			members = jsontext.AppendRaw(append(members, ','), name)
-			members = append(append(members, ':'), Compact(value)...)
+			members = append(members, ',')
+			members = jsontext.AppendRaw(members, name)
+			members = append(members, ':')
+			members = append(members, Compact(value)...)
 		}
 	}
 	return strings.TrimPrefix(string(members), ",")

@@ -69,8 +69,12 @@ func (o *Output) parseCRI(text string, start int) bool {
 	tags, content, _ := strings.Cut(rest, " ")
 	flag, _, _ := strings.Cut(tags, ":")
 	*o = Output{
-		Stream: stream, IsPartial: flag == "P", HasHeader: start > 0,
-		stamp: text[start : start+n], before: text[:len(text)-len(content)], content: content,
+		Stream:    stream,
+		IsPartial: flag == "P",
+		HasHeader: start > 0,
+		stamp:     text[start : start+n],
+		before:    text[:len(text)-len(content)],
+		content:   content,
 	}
 	return isStream(stream) && (flag == "P" || flag == "F")
 }

@@ -24,7 +24,8 @@ var (
 	// Metrics declares the metrics of the HTTP input.
 	Metrics = new(status.MetricSet)
 
-	storedEvents    = Metrics.Counter("sender_events_total", "Events that the HTTP input has acknowledged, by sender.", status.By("sender").Max(MaxSenders))
+	storedEvents = Metrics.Counter("sender_events_total", "Events that the HTTP input has acknowledged, by sender.",
+		status.By("sender").Max(MaxSenders))
 	refusedRequests = Metrics.Counter("sender_refusals_total", "Requests that the HTTP input has refused, by sender and status.",
 		status.By("sender").Max(MaxSenders), status.By("status"))
 )

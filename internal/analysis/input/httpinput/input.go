@@ -143,7 +143,8 @@ func batchOf(r *http.Request, body []byte) (batch, error) {
 		message, err := otlpFromJSON(body)
 		return otlpBatch(message), err
 	case isOTLP:
-		return nil, refuse(http.StatusUnsupportedMediaType, "OTLP needs the content type %s or %s; send other logs to %s", protobufType, jsonType, EventsPath)
+		return nil, refuse(http.StatusUnsupportedMediaType, "OTLP needs the content type %s or %s; send other logs to %s",
+			protobufType, jsonType, EventsPath)
 	case isProtobuf(r) || strings.HasPrefix(media, "multipart/") || strings.HasSuffix(media, "msgpack"):
 		return nil, refuse(http.StatusUnsupportedMediaType, "send lines or JSON as the whole body, or OTLP to %s", OTLPPath)
 	}

@@ -19,8 +19,10 @@ const (
 )
 
 var (
-	errLargeEvent = refuse(http.StatusRequestEntityTooLarge, "the event has more than %d KiB; split or shorten it at its source", maxEvent>>10)
-	errLargeBatch = refuse(http.StatusRequestEntityTooLarge, "the events need more than %d MiB in the spool; send smaller batches", maxStored>>20)
+	errLargeEvent = refuse(http.StatusRequestEntityTooLarge, "the event has more than %d KiB; split or shorten it at its source",
+		maxEvent>>10)
+	errLargeBatch = refuse(http.StatusRequestEntityTooLarge, "the events need more than %d MiB in the spool; send smaller batches",
+		maxStored>>20)
 )
 
 // header returns the start of each of the sender's messages.
@@ -64,7 +66,8 @@ func (w *writer) line(text string) error {
 	w.message = append(w.message[:0], w.header...)
 	w.message = append(w.message, text...)
 	if w.written != 0 || len(w.fields) > 0 {
-		w.message = strconv.AppendUint(append(w.message, 0), w.written, 10)
+		w.message = append(w.message, 0)
+		w.message = strconv.AppendUint(w.message, w.written, 10)
 		w.message = append(w.message, w.fields...)
 	}
 	w.bytes += int64(len(w.message) + spoolOverhead)
@@ -145,7 +148,9 @@ func (w *writer) flatten(s *jsontext.Scanner[string], lineName string, line *str
 
 // addField adds the field w.name.
 func (w *writer) addField(value string) {
-	w.fields = append(append(w.fields, 0), w.name...)
-	w.fields = append(append(w.fields, 0), value...)
+	w.fields = append(w.fields, 0)
+	w.fields = append(w.fields, w.name...)
+	w.fields = append(w.fields, 0)
+	w.fields = append(w.fields, value...)
 	w.work += len(w.name) + len(value)
 }

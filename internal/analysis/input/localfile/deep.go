@@ -42,7 +42,8 @@ func (l *listing) descend(roots []string, limit int) []string {
 			switch {
 			case isLink && !isDirectory(path):
 			case len(dirs)+len(links)-len(roots) == limit:
-				detail := fmt.Sprintf("Can't search all of %q, because %s stands for more than %d directories.", roots[0], anyDepth, limit)
+				detail := fmt.Sprintf("Can't search all of %q, because %s stands for more than %d directories.",
+					roots[0], anyDepth, limit)
 				l.obstacles = append(l.obstacles, obstacle{path, detail, "Narrow the <location> of <localfile>."})
 				return append(dirs, links...)
 			case isLink:

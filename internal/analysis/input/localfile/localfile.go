@@ -107,7 +107,8 @@ func New(o Options) *Collector {
 		}
 	}
 	if len(unusable) > 0 {
-		o.Health.Raise(sectionUnusable, "A log of this machine isn't read: "+unusable[0], "Correct ossec.conf and run 'testudo reload'.")
+		o.Health.Raise(sectionUnusable, "A log of this machine isn't read: "+unusable[0],
+			"Correct ossec.conf and run 'testudo reload'.")
 	}
 	c.files = newFollower(c, len(unusable) > 0)
 	c.journal = newJournal(c, len(unusable) > 0)

@@ -148,7 +148,8 @@ func (p position) appendTo(b []byte) []byte {
 		return b
 	}
 	skipped := p.Array.Skipped
-	b = binary.BigEndian.AppendUint16(append(b, byte(p.Array.Place)), skipped.Depth)
+	b = append(b, byte(p.Array.Place))
+	b = binary.BigEndian.AppendUint16(b, skipped.Depth)
 	b = appendFlag(b, skipped.InString)
 	return append(b, skipped.Last)
 }
@@ -167,7 +168,10 @@ func parsePosition(text string) (p position, ok bool) {
 	b, order := []byte(text), binary.BigEndian
 	p = position{Offset: int64(order.Uint64(b)), Sum: order.Uint32(b[8:]), Sent: int(order.Uint32(b[12:])), InLongLine: b[16] == 1}
 	if c := b[positionSize:]; len(c) == cursorSize {
-		p.Array = unwrap.Cursor{Place: unwrap.Place(c[0]), Skipped: unwrap.Nesting{Depth: order.Uint16(c[1:]), InString: c[3] == 1, Last: c[4]}}
+		p.Array = unwrap.Cursor{
+			Place:   unwrap.Place(c[0]),
+			Skipped: unwrap.Nesting{Depth: order.Uint16(c[1:]), InString: c[3] == 1, Last: c[4]},
+		}
 	}
 	return p, true
 }
@@ -178,7 +182,8 @@ func load[T any](c *Collector, file statefile.File[T], into *T) bool {
 	*into, err = file.Load(c.o.Home)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		c.o.Metrics.Inc(flawsTotal, notFound.reason)
-		c.o.Log.Warn("Can't use the saved positions in this machine's logs; lines written since the node stopped are skipped.", "file", file.Name, "error", err)
+		c.o.Log.Warn("Can't use the saved positions in this machine's logs; lines written since the node stopped are skipped.",
+			"file", file.Name, "error", err)
 	}
 	return err == nil
 }

@@ -170,8 +170,8 @@ func (f *follower) readDir(name string) []dirEntry {
 
 // has reports whether a file contains the bytes that a tail read last.
 func (f *follower) has(candidate found, t *tail) bool {
-	isOlder := !isAhead(t.Modified) && candidate.info.ModTime().Before(t.Modified.Truncate(time.Second))
-	if isCompressed(candidate.name) && isOlder {
+	lastWritten := t.Modified.Truncate(time.Second)
+	if isCompressed(candidate.name) && !isAhead(t.Modified) && candidate.info.ModTime().Before(lastWritten) {
 		return false // too old to be the tail's file, so don't bother to decompress it
 	}
 	file, _, err := openfile.Regular(os.OpenFile, candidate.name)

@@ -166,10 +166,15 @@ func (n *entry) row(now, started int64) Row {
 	start := max(oldest, min(started, n.first))
 	seconds := max(now-start, 60)
 	return Row{
-		Source: n.Source, IsSystemLog: n.isSystemLog, IsImproved: bits.OnesCount16(n.latest) >= 8,
+		Source:      n.Source,
+		IsSystemLog: n.isSystemLog,
+		IsImproved:  bits.OnesCount16(n.latest) >= 8,
 		Counts: Counts{
-			Last: time.Unix(n.last, 0).UTC(), Events: n.events, PerMinute: 60 * lines / float64(seconds),
-			Recent: n.current.lines + n.previous.lines, Understood: n.current.understood + n.previous.understood,
+			Last:       time.Unix(n.last, 0).UTC(),
+			Events:     n.events,
+			PerMinute:  60 * lines / float64(seconds),
+			Recent:     n.current.lines + n.previous.lines,
+			Understood: n.current.understood + n.previous.understood,
 		},
 	}
 }

@@ -46,7 +46,8 @@ func AppendShape(dst []byte, e *event.Event) []byte {
 		return append(dst, e.Program...)
 	case isGeneral(e.Decoder) && len(e.Dynamic) > 0:
 		for _, f := range e.Dynamic[:min(len(e.Dynamic), shapeWords)] {
-			dst = append(append(dst, f.Name...), ' ')
+			dst = append(dst, f.Name...)
+			dst = append(dst, ' ')
 		}
 		return dst
 	}
@@ -55,7 +56,8 @@ func AppendShape(dst []byte, e *event.Event) []byte {
 		if strings.ContainsAny(word, "0123456789") {
 			continue
 		}
-		dst = append(append(dst, word...), ' ')
+		dst = append(dst, word...)
+		dst = append(dst, ' ')
 		words++
 		if words == shapeWords {
 			break

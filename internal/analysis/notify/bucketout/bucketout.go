@@ -68,7 +68,12 @@ func Destinations(o Options) (all []forward.Destination) {
 	}
 	all = append(all, forward.Destination{Name: AlertsName, Source: forward.JSON, Config: o.Settings, Mirror: New(o, false)})
 	if o.Archives {
-		all = append(all, forward.Destination{Name: ArchivesName, Source: forward.Archives, Config: o.Settings, Mirror: New(o, true)})
+		all = append(all, forward.Destination{
+			Name:   ArchivesName,
+			Source: forward.Archives,
+			Config: o.Settings,
+			Mirror: New(o, true),
+		})
 	}
 	return all
 }

@@ -233,7 +233,15 @@ func (u *Uploader) plan(f *file, source *alertindex.File, settled int64) error {
 	if f.Previous == nil {
 		f.Previous = new(u.linkBefore(f.File, f.Key))
 	}
-	s := &span{From: f.Planned, To: f.Size, Block: f.Block, Number: f.File.Number, Batch: f.Planned, Settled: settled, planned: time.Now()}
+	s := &span{
+		From:    f.Planned,
+		To:      f.Size,
+		Block:   f.Block,
+		Number:  f.File.Number,
+		Batch:   f.Planned,
+		Settled: settled,
+		planned: time.Now(),
+	}
 	if source.Compressed {
 		f.planRest(s, source)
 	} else if err := f.planNew(s, source); err != nil {

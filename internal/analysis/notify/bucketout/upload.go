@@ -179,7 +179,13 @@ func (u *Uploader) addPieces(ctx context.Context, f *file, s *span, blocks []ale
 }
 
 func (u *Uploader) batchOf(f *file, s *span) alertbucket.Batch {
-	return alertbucket.Batch{Folder: u.folder, File: dayfile.ID{Day: f.File.Day, Number: s.Number}, Start: s.Batch, Key: f.Key, Run: s.Run}
+	return alertbucket.Batch{
+		Folder: u.folder,
+		File:   dayfile.ID{Day: f.File.Day, Number: s.Number},
+		Start:  s.Batch,
+		Key:    f.Key,
+		Run:    s.Run,
+	}
 }
 
 // remember keeps the index of a piece for its batch's summary, if this process knows the whole batch.

@@ -74,8 +74,11 @@ func New(o Options, archives bool) *Uploader {
 		shelf = shelfAt(o.Settings, archives, endpointOfEnvironment())
 	}
 	return &Uploader{
-		Shelf: shelf, o: o, wake: make(chan struct{}, 1),
-		files: map[dayfile.ID]*file{}, drafts: map[alertbucket.Batch]*alertbucket.Draft{},
+		Shelf:  shelf,
+		o:      o,
+		wake:   make(chan struct{}, 1),
+		files:  map[dayfile.ID]*file{},
+		drafts: map[alertbucket.Batch]*alertbucket.Draft{},
 	}
 }
 

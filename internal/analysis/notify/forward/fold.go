@@ -144,7 +144,8 @@ func (f *folder) accepted(m *message) {
 		delivered--
 	}
 	if m.Count > 1 {
-		f.foldLog.Fail(f.log, slog.LevelInfo, "A destination is behind; alike alerts share one message.", slog.Int("alerts", m.Count))
+		f.foldLog.Fail(f.log, slog.LevelInfo, "A destination is behind; alike alerts share one message.",
+			slog.Int("alerts", m.Count))
 	}
 	if m == f.queue.messages[0] || f.overtakes >= maxOvertakes {
 		f.overtakes = 0

@@ -228,7 +228,8 @@ func (f *Forwarder) stop() {
 		f.log.Warn("A destination's connection broke before the node stopped or its settings changed; it may lack the last alerts before that.")
 	}
 	if f.unacked > 0 {
-		f.log.Warn("A destination hasn't acknowledged the last alerts that it accepted; they won't be sent again.", "alerts", f.unacked)
+		f.log.Warn("A destination hasn't acknowledged the last alerts that it accepted; they won't be sent again.",
+			"alerts", f.unacked)
 	}
 	f.save()
 	f.closeNoting()

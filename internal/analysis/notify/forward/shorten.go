@@ -117,7 +117,8 @@ func escapeControls(text []byte) (escaped []byte) {
 			return append(escaped, text...)
 		}
 		r, size := utf8.DecodeRune(text[at:])
-		escaped = fmt.Appendf(append(escaped, text[:at]...), `\u%04x`, r)
+		escaped = append(escaped, text[:at]...)
+		escaped = fmt.Appendf(escaped, `\u%04x`, r)
 		text = text[at+size:]
 	}
 }

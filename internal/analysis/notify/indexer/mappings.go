@@ -44,8 +44,14 @@ const (
 
 // requiredTypes lists the fields by which searches select and count, with their usable types.
 var requiredTypes = map[string][]string{
-	"timestamp": {"date"}, "rule.level": {"long", "integer", "short", "byte"}, "rule.id": {"keyword"},
-	"agent.id": {"keyword"}, "agent.name": {"keyword"}, "manager.name": {"keyword"}, "cluster.name": {"keyword"}, "cluster.node": {"keyword"},
+	"timestamp":    {"date"},
+	"rule.level":   {"long", "integer", "short", "byte"},
+	"rule.id":      {"keyword"},
+	"agent.id":     {"keyword"},
+	"agent.name":   {"keyword"},
+	"manager.name": {"keyword"},
+	"cluster.name": {"keyword"},
+	"cluster.node": {"keyword"},
 }
 
 var requiredFields = slices.Sorted(maps.Keys(requiredTypes))
@@ -251,7 +257,8 @@ func (s *setup) verify() error {
 	if s.wrongTypes == nil {
 		return nil
 	}
-	return forward.WithRemedy(fmt.Errorf("the alert has arrived, but wrong mappings make searches fail: %w", s.wrongTypes), wrongRemedy)
+	err := fmt.Errorf("the alert has arrived, but wrong mappings make searches fail: %w", s.wrongTypes)
+	return forward.WithRemedy(err, wrongRemedy)
 }
 
 // caveat returns the sentences that follow the indexer's answer if the mappings are unknown.

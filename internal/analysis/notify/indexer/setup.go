@@ -113,7 +113,8 @@ func (s *setup) install(ctx context.Context) error {
 			return fmt.Errorf("install the pipelines for GeoIP: %w", err)
 		}
 		s.hasGeoIP = err == nil
-		s.warn(geoIPDenied, err, "Alerts are indexed without GeoLocation", "Let the node's user manage ingest pipelines, or set indexer.geoip to false.")
+		s.warn(geoIPDenied, err, "Alerts are indexed without GeoLocation",
+			"Let the node's user manage ingest pipelines, or set indexer.geoip to false.")
 	}
 	s.checkedAt = time.Now()
 	return nil

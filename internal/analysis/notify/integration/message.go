@@ -71,9 +71,15 @@ func (m *message) facts() []fact {
 		agent = "(" + a.Get("id").Text() + ") - " + a.Get("name").Text()
 	}
 	return slices.DeleteFunc([]fact{
-		{"Alerts", m.span()}, {"Agent", agent}, {"Device", m.Device}, {"Agentless Host", m.root.Get("agentless").Get("host").Text()},
-		{"Location", m.Location}, {"Rule ID", fmt.Sprintf("%d (Level %d)", m.RuleID, m.Level)},
-		{"Sigma Rule", m.SigmaID}, {"Rule Author", m.SigmaAuthor}, {"Event Time", m.Written},
+		{"Alerts", m.span()},
+		{"Agent", agent},
+		{"Device", m.Device},
+		{"Agentless Host", m.root.Get("agentless").Get("host").Text()},
+		{"Location", m.Location},
+		{"Rule ID", fmt.Sprintf("%d (Level %d)", m.RuleID, m.Level)},
+		{"Sigma Rule", m.SigmaID},
+		{"Rule Author", m.SigmaAuthor},
+		{"Event Time", m.Written},
 	}, func(f fact) bool { return strings.TrimSpace(f.value) == "" })
 }
 

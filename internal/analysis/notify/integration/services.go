@@ -40,26 +40,43 @@ var splunkChannel = uuid.NewString()
 
 var services = map[string]service{
 	config.TypeSlack: {
-		mode: forward.Folded, body: slackAttachment, escape: slackText, failure: lazyregexp.New(`^\{\s*"ok":\s*false`),
-		wrap: func(attachment object) object { return object{"attachments": []object{attachment}} },
+		mode:    forward.Folded,
+		body:    slackAttachment,
+		escape:  slackText,
+		failure: lazyregexp.New(`^\{\s*"ok":\s*false`),
+		wrap:    func(attachment object) object { return object{"attachments": []object{attachment}} },
 	},
 	config.TypeTeams: {
-		mode: forward.Folded, body: teamsCard, escape: teamsText, failure: lazyregexp.New(`Teams endpoint returned HTTP error`),
+		mode:    forward.Folded,
+		body:    teamsCard,
+		escape:  teamsText,
+		failure: lazyregexp.New(`Teams endpoint returned HTTP error`),
 		wrap: func(card object) object {
 			return object{"type": "message", "attachments": []object{{"contentType": "application/vnd.microsoft.card.adaptive", "contentUrl": nil, "content": card}}}
 		},
 	},
 	config.TypeDiscord: {
-		mode: forward.Folded, body: discordMessage, escape: discordText, pause: discordPause,
+		mode:   forward.Folded,
+		body:   discordMessage,
+		escape: discordText,
+		pause:  discordPause,
 		prepare: func(u *url.URL, _ http.Header) { // without wait, Discord doesn't report a message that it couldn't save
 			if !u.Query().Has("wait") {
 				u.RawQuery = strings.TrimPrefix(u.RawQuery+"&wait=true", "&")
 			}
 		},
 	},
-	config.TypePagerDuty: {mode: forward.Folded, body: pagerDutyEvent, defaultURL: "https://events.pagerduty.com/v2/enqueue", hasKeyInBody: true},
+	config.TypePagerDuty: {
+		mode:         forward.Folded,
+		body:         pagerDutyEvent,
+		defaultURL:   "https://events.pagerduty.com/v2/enqueue",
+		hasKeyInBody: true,
+	},
 	config.TypeSplunk: {
-		mode: forward.Batched, body: splunkEvent, keyScheme: "Splunk", failure: lazyregexp.New(`"code":\s*([1-9]|1\d)\b`), // later codes with 200 only warn of full queues
+		mode:      forward.Batched,
+		body:      splunkEvent,
+		keyScheme: "Splunk",
+		failure:   lazyregexp.New(`"code":\s*([1-9]|1\d)\b`), // later codes with 200 only warn of full queues
 		prepare: func(u *url.URL, header http.Header) {
 			if len(u.Path) <= len("/") {
 				u.Path = collectorPath + "/event"

@@ -28,7 +28,12 @@ func writeNotification(b *strings.Builder, a *forward.Alert, fromText bool) {
 	fmt.Fprintf(b, "\r\n"+startMarker+"\r\n%s\r\n\r\nReceived From: %s\r\nRule: %d fired (level %d) -> \"%s\"\r\n",
 		a.Stamp, oneLine(a.ShownOrigin()), a.RuleID, a.Level, oneLine(a.Description))
 	for _, field := range [][2]string{
-		{"", a.Credit()}, {"Event time: ", a.Written}, {"Src IP: ", a.SrcIP}, {"Src Location: ", a.SrcLocation}, {"Dst IP: ", a.DstIP}, {"User: ", a.User},
+		{"", a.Credit()},
+		{"Event time: ", a.Written},
+		{"Src IP: ", a.SrcIP},
+		{"Src Location: ", a.SrcLocation},
+		{"Dst IP: ", a.DstIP},
+		{"User: ", a.User},
 	} {
 		if field[1] != "" {
 			b.WriteString(field[0] + oneLine(field[1]) + "\r\n")

@@ -50,7 +50,13 @@ func TestOAuth(t *testing.T) {
 			s := &server{offersTLS: true, extensions: []string{"AUTH LOGIN XOAUTH2"}, replies: map[string]string{"AUTH": test.reply}}
 			s.start(t)
 			c := settings(s.address)
-			c.MailSettings = config.MailSettings{CAFile: s.caFile, Username: "u", OAuthTokenURL: provider.URL, OAuthClientID: "app", OAuthScope: "mail"}
+			c.MailSettings = config.MailSettings{
+				CAFile:        s.caFile,
+				Username:      "u",
+				OAuthTokenURL: provider.URL,
+				OAuthClientID: "app",
+				OAuthScope:    "mail",
+			}
 			if test.form == asUser {
 				c.OAuthRefreshTokenFile = refreshFile
 			}

@@ -58,6 +58,7 @@ func (s *server) save() {
 		err = blocksFile.Save(root, saved)
 	}
 	if err != nil {
-		s.failures.Fail(s.c.Log, slog.LevelWarn, "Can't save the blocks; a restart of this service would lift the latest ones.", slog.Any("err", err))
+		s.failures.Fail(s.c.Log, slog.LevelWarn, "Can't save the blocks; a restart of this service would lift the latest ones.",
+			slog.Any("err", err))
 	}
 }

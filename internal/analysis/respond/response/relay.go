@@ -44,7 +44,8 @@ func (m *message) forRelay(agent agentRow) (Command, error) {
 		return Command{}, errors.New("the alert is nested too deeply")
 	}
 	alert := string(appendWithoutMarkers(nil, root))
-	if !isKnown || version.Compare(shellSafeSince) < 0 { // assume an unknown version is old; a worker may know only its own agents' versions
+	// Assume an unknown version is old; a worker may know only its own agents' versions.
+	if !isKnown || version.Compare(shellSafeSince) < 0 {
 		alert = shellCharacters.Replace(alert)
 	}
 	return Command{Agent: agent.ID, Name: m.name, Arguments: m.extraArgs(), Alert: []byte(alert)}, nil

@@ -128,7 +128,8 @@ func (r *Responder) Respond(ctx context.Context, a *Alert) {
 	for _, source := range targetsOf(a.Event) {
 		if reason := r.whyProtected(ctx, t, source); reason != "" {
 			r.whiteListed.Add(uint64(len(definitions)))
-			r.spared.Log(r.c.Log, slog.LevelInfo, "No active response against "+logging.Cut(source)+": "+reason+".", slog.Int("rule", a.Verdict.Rule.ID))
+			text := "No active response against " + logging.Cut(source) + ": " + reason + "."
+			r.spared.Log(r.c.Log, slog.LevelInfo, text, slog.Int("rule", a.Verdict.Rule.ID))
 			return
 		}
 	}

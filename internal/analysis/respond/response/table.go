@@ -136,7 +136,9 @@ func (t *table) isWhiteListed(source string) bool {
 	case "localhost", "localhost.localdomain":
 		return true
 	}
-	return slices.ContainsFunc(t.hosts, func(p *match.Pattern) bool { return p.Match(source) || p.Match(strings.TrimPrefix(source, "::ffff:")) })
+	return slices.ContainsFunc(t.hosts, func(p *match.Pattern) bool {
+		return p.Match(source) || p.Match(strings.TrimPrefix(source, "::ffff:"))
+	})
 }
 
 // parseAddress parses an address as leniently as a response's program would. It accepts

@@ -259,7 +259,16 @@ func (s *Store) All(yield func(*Hit)) {
 			w := place.Value.(*window)
 			key := Key{identity, w.group}
 			for _, e := range w.entries {
-				yield(&Hit{Key: key, Time: e.time, Delay: w.delay, Count: e.count, Value: e.value, Sum: e.sum, Evidence: e.evidence, Origin: e.origin})
+				yield(&Hit{
+					Key:      key,
+					Time:     e.time,
+					Delay:    w.delay,
+					Count:    e.count,
+					Value:    e.value,
+					Sum:      e.sum,
+					Evidence: e.evidence,
+					Origin:   e.origin,
+				})
 			}
 			for _, e := range w.recent {
 				yield(&Hit{Key: key, Time: e.time, Evidence: e.text, Origin: e.origin})

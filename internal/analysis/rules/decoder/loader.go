@@ -101,7 +101,8 @@ func (l *Loader) Read(name string, text []byte) bool {
 		}
 		l.size += decoderBytes
 		if l.Size() > maxSize {
-			_ = f.RefuseWithOwnText("With this decoder, all decoders take more than %d MiB of memory; use fewer decoders or shorter patterns", maxSize>>20)
+			_ = f.RefuseWithOwnText("With this decoder, all decoders take more than %d MiB of memory; use fewer decoders or shorter patterns",
+				maxSize>>20)
 			return false
 		}
 	}

@@ -132,7 +132,13 @@ func (l *Loader) checkRefined() {
 		for _, r := range of.all {
 			if !l.set.Has(of.of) && !isShipped(r.file) {
 				text := fmt.Sprintf("Decoder %s refines %s, which doesn't exist; correct the name.", r.name, of.of)
-				l.problems = append(l.problems, &rulexml.Problem{File: r.file, Line: r.line, Warning: true, OwnText: true, Text: text})
+				l.problems = append(l.problems, &rulexml.Problem{
+					File:    r.file,
+					Line:    r.line,
+					Warning: true,
+					OwnText: true,
+					Text:    text,
+				})
 			}
 		}
 	}

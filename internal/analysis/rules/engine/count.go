@@ -198,7 +198,12 @@ func (w *Worker) rememberOwn(e frequency.Event) {
 // newRemembered returns the current event in the form in which it is stored, with a new id.
 func (w *Worker) newRemembered() frequency.Event {
 	w.event.BuildText()
-	e := frequency.Event{Time: w.now, Text: strings.Clone(w.event.Full), Mark: new(atomic.Int32), Sender: senderHash(w.event.AgentID)}
+	e := frequency.Event{
+		Time:   w.now,
+		Text:   strings.Clone(w.event.Full),
+		Mark:   new(atomic.Int32),
+		Sender: senderHash(w.event.AgentID),
+	}
 	e.Mark.Store(int32(w.mark))
 	e.Delay = w.moment().Delay
 	e.Origin = w.event.Origin()

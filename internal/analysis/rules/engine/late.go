@@ -43,7 +43,9 @@ func (w *Worker) logKey() uint64 {
 }
 
 // shippedLogFields lists the fields in which shippers name the file or the container of a line.
-var shippedLogFields = []string{"shipper.log.file.path", "shipper.log.file.name", "shipper.container.name", "shipper.kubernetes.pod_name"}
+var shippedLogFields = []string{
+	"shipper.log.file.path", "shipper.log.file.name", "shipper.container.name", "shipper.kubernetes.pod_name",
+}
 
 // moment returns the times of the current event. It marks a late event as such.
 func (w *Worker) moment() logtime.Moment {

@@ -310,8 +310,15 @@ func (r *restorer) apply(records []byte) error {
 			r.accumulated()
 		case hitChange:
 			h := &correlate.Hit{
-				Order: r.number(), Time: int64(r.number()), Count: r.number(), Key: correlate.Key{Rule: r.hash(), Group: r.hash()},
-				Value: r.hash(), Sum: math.Float64frombits(r.hash()), Evidence: r.text(), Origin: r.takeOrigin(), Delay: int64(r.takeDelay()),
+				Order:    r.number(),
+				Time:     int64(r.number()),
+				Count:    r.number(),
+				Key:      correlate.Key{Rule: r.hash(), Group: r.hash()},
+				Value:    r.hash(),
+				Sum:      math.Float64frombits(r.hash()),
+				Evidence: r.text(),
+				Origin:   r.takeOrigin(),
+				Delay:    int64(r.takeDelay()),
 			}
 			r.postpone(h.Order, func() { r.engine.windows.Restore(h) })
 		case outcomeChange:

@@ -88,7 +88,10 @@ func (w *Worker) escalate(fired *rule.Rule) *rule.Rule {
 
 // noteKinds maps the meaning of a rule to the note about its events.
 var noteKinds = [...]scenario.Kind{
-	rule.FailedLogin: scenario.Failure, rule.GoodLogin: scenario.Success, rule.Guessing: scenario.Report, rule.ExcusedGuessing: scenario.Excuse,
+	rule.FailedLogin:     scenario.Failure,
+	rule.GoodLogin:       scenario.Success,
+	rule.Guessing:        scenario.Report,
+	rule.ExcusedGuessing: scenario.Excuse,
 }
 
 // beginLogin fills in w.login, and locks the shared memory if the login can change it. It returns false

@@ -59,8 +59,12 @@ func decodeNested(result maxminddb.Result) (event.Place, error) {
 	var r nestedRecord
 	err := result.Decode(&r)
 	flat := flatRecord{
-		Country: r.Country.Code, City: r.City.Names.English, Latitude: r.Location.Latitude, Longitude: r.Location.Longitude,
-		ASN: r.ASN, Organisation: r.Organisation,
+		Country:      r.Country.Code,
+		City:         r.City.Names.English,
+		Latitude:     r.Location.Latitude,
+		Longitude:    r.Location.Longitude,
+		ASN:          r.ASN,
+		Organisation: r.Organisation,
 	}
 	if len(r.Regions) > 0 {
 		flat.Region = r.Regions[0].Names.English

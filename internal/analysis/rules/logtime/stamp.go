@@ -109,7 +109,10 @@ func ParseEpoch(text string) (Stamp, bool) {
 	seconds, _ := strconv.ParseInt(text[:digits], 10, 64) // can't fail
 	t, c := time.Unix(seconds, 0).UTC(), cursor(strings.TrimPrefix(text[digits:], "."))
 	year, month, day := t.Date()
-	return Stamp{year: year, month: int(month), day: day, second: int(seconds % secondsPerDay), nano: c.fraction(), hasOffset: true}, true
+	s := Stamp{year: year, month: int(month), day: day, hasOffset: true}
+	s.second = int(seconds % secondsPerDay)
+	s.nano = c.fraction()
+	return s, true
 }
 
 // Parse parses a date and a time of day at the start of text.

@@ -21,7 +21,8 @@ func (f *file) complete(d *draft) error {
 	for i, text := range [...]*string{d.description, &d.groups, d.info, d.cve} {
 		if text != nil && len(*text) > maxShown {
 			name := [...]string{"description", "group", "info", "cve"}[i]
-			return f.At(f.current, name).RefuseWithOwnText("<%s> of rule %d is longer than %d KiB; shorten it.", name, d.id, maxShown>>10)
+			return f.At(f.current, name).RefuseWithOwnText("<%s> of rule %d is longer than %d KiB; shorten it.",
+				name, d.id, maxShown>>10)
 		}
 	}
 	if d.scenario != "" {

@@ -103,7 +103,12 @@ func (l *Loader) Read(name string, text []byte) bool { return l.newFile(name).re
 
 func (l *Loader) newFile(name string) *file {
 	isShipped := l.options.IsShipped != nil && l.options.IsShipped(name)
-	return &file{Loader: l, isShipped: isShipped, Reporter: rulexml.NewReporter(name, &l.problems), joined: map[**string]*joinedText{}}
+	return &file{
+		Loader:    l,
+		isShipped: isShipped,
+		Reporter:  rulexml.NewReporter(name, &l.problems),
+		joined:    map[**string]*joinedText{},
+	}
 }
 
 func (f *file) read(text []byte) bool {
@@ -143,7 +148,8 @@ func (f *file) groups(roots []*rulexml.Element) error {
 			f.Line = element.Line
 			err := f.rule(group.Attrs[0].Value, i, element)
 			if f.Size() > maxSize {
-				return f.RefuseWithOwnText("With this rule, %v; use fewer rules or shorter patterns, and lists for many values", errTooLarge)
+				return f.RefuseWithOwnText("With this rule, %v; use fewer rules or shorter patterns, and lists for many values",
+					errTooLarge)
 			}
 			if err != nil && !errors.Is(err, rulexml.ErrSkipped) {
 				return err
@@ -173,7 +179,8 @@ func (f *file) rule(group string, position int, element *rulexml.Element) error 
 	switch {
 	case known != nil && known.builtInSet != nil && !d.overwrite:
 		f.Advise(`Give this rule another id, or add overwrite="yes" to change the built-in rule.`).
-			Warn("Rule %d has the id of a built-in rule for %s. Both rules work, and their alerts have the same id.", d.id, known.builtInSet.subject)
+			Warn("Rule %d has the id of a built-in rule for %s. Both rules work, and their alerts have the same id.",
+				d.id, known.builtInSet.subject)
 		known = nil
 	case known != nil && !d.overwrite:
 		f.Advise(`It is at %s:%d. Give this rule another id, or add overwrite="yes" to replace the first.`, known.file, known.line).
@@ -205,7 +212,8 @@ func (f *file) rule(group string, position int, element *rulexml.Element) error 
 	}
 	inserted := f.insert(d)
 	if f.places > maxPlaces {
-		return f.RefuseWithOwnText("Rule '%d' has so many parents that the rule tree exceeds %d nodes; name fewer parents", d.id, maxPlaces)
+		return f.RefuseWithOwnText("Rule '%d' has so many parents that the rule tree exceeds %d nodes; name fewer parents",
+			d.id, maxPlaces)
 	}
 	if inserted {
 		f.byID[d.id] = d

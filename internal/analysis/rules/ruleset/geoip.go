@@ -51,7 +51,12 @@ const maxGeoIPBytes = 256 << 20
 // geoIPQuota gives the databases a quarter of a limited heap.
 func geoIPQuota() *quota {
 	total := 4 * garbage.Fit[int64](maxGeoIPBytes)
-	return &quota{kind: "GeoIP databases", advice: "Use smaller ones, or raise the node's memory limit.", perFile: maxGeoIPBytes, total: total}
+	return &quota{
+		kind:    "GeoIP databases",
+		advice:  "Use smaller ones, or raise the node's memory limit.",
+		perFile: maxGeoIPBytes,
+		total:   total,
+	}
 }
 
 // openGeoIP has the databases that some ruleset uses, by path. So a changed rule or a logtest session
@@ -104,7 +109,14 @@ func (f *GeoIPFile) read(stamp FileStamp) error {
 // addGeoIP gives r its databases. A broken or missing one never refuses the ruleset.
 func (l *loading) addGeoIP(r *Ruleset) {
 	warn := func(file string, line int, text, advice string) {
-		r.GeoIPProblems = append(r.GeoIPProblems, &Problem{File: file, Line: line, Text: text, Advice: advice, Warning: true, OwnText: true})
+		r.GeoIPProblems = append(r.GeoIPProblems, &Problem{
+			File:    file,
+			Line:    line,
+			Text:    text,
+			Advice:  advice,
+			Warning: true,
+			OwnText: true,
+		})
 	}
 	var databases []*geoip.Database
 	for _, f := range l.source.GeoIP {
@@ -120,7 +132,8 @@ func (l *loading) addGeoIP(r *Ruleset) {
 	r.GeoIP = geoip.NewSet(databases...)
 	for _, needy := range r.Rules.Rules {
 		if s, ok := lackingSubject(needy, r.GeoIP); ok {
-			text := fmt.Sprintf("Rule %d never fires: %s needs a GeoIP database of %s.", needy.ID, r.Rules.SubjectName(s), s.GeoContent())
+			text := fmt.Sprintf("Rule %d never fires: %s needs a GeoIP database of %s.",
+				needy.ID, r.Rules.SubjectName(s), s.GeoContent())
 			warn(needy.File, needy.Line, text, "Put a .mmdb file into "+layout.ListsDir+" on the master.")
 		}
 	}

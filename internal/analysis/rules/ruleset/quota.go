@@ -28,7 +28,12 @@ func xmlQuota() *quota {
 // listQuota gives the lists an eighth of a limited heap, because a reload holds them several times.
 func listQuota() *quota {
 	total := 2 * garbage.Fit[int64](math.MaxInt64)
-	return &quota{kind: "lists", advice: "Shorten them, or raise the node's memory limit.", perFile: list.MaxFileBytes, total: total}
+	return &quota{
+		kind:    "lists",
+		advice:  "Shorten them, or raise the node's memory limit.",
+		perFile: list.MaxFileBytes,
+		total:   total,
+	}
 }
 
 // take counts a file, or returns a *Problem if the file is too large.

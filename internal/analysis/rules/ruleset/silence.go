@@ -129,7 +129,13 @@ func (s *Source) withoutExpired(now time.Time) (_ *Source, next time.Time, warni
 		t, err := ReadTerms(string(f.Text))
 		switch {
 		case err != nil:
-			warnings = append(warnings, &Problem{File: f.Name, Line: err.Line, Warning: true, OwnText: true, Text: "The silence is left out, because " + err.Error() + "."})
+			warnings = append(warnings, &Problem{
+				File:    f.Name,
+				Line:    err.Line,
+				Warning: true,
+				OwnText: true,
+				Text:    "The silence is left out, because " + err.Error() + ".",
+			})
 			return true
 		case t.HasExpiredAt(now):
 			return true

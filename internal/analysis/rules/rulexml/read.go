@@ -37,7 +37,13 @@ func Decode(data []byte) (string, textfile.Form, error) {
 
 // TooLarge returns the error for a file of more than limit bytes.
 func TooLarge(file string, limit int64) *Problem {
-	return &Problem{File: file, Line: 1, Text: fmt.Sprintf("The file is larger than %d MiB.", limit>>20), Advice: "Split it.", OwnText: true}
+	return &Problem{
+		File:    file,
+		Line:    1,
+		Text:    fmt.Sprintf("The file is larger than %d MiB.", limit>>20),
+		Advice:  "Split it.",
+		OwnText: true,
+	}
 }
 
 // Read returns the root elements of a file, with variables substituted and <var>
@@ -51,7 +57,8 @@ func Read(file string, data []byte) (roots []*Element, warnings Problems, err er
 	damage, _ := errors.AsType[*textfile.Error](err)
 	fresh := parser{notes: notes{file: file}, text: text, line: 1}
 	p := fresh
-	if roots, err = p.roots(); err != nil && p.elements <= maxElements { // only a second attempt, so that no file that Wazuh loads gets another meaning
+	// Only a second attempt, so that no file that Wazuh loads gets another meaning.
+	if roots, err = p.roots(); err != nil && p.elements <= maxElements {
 		p = fresh
 		p.pcreGroups = true
 		roots, err = p.roots()

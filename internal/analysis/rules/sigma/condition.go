@@ -68,7 +68,8 @@ func (l *loader) detection(file string, section *yaml.Node, other string) (*node
 		return nil, err
 	}
 	if len(textOf(section, "condition")) > maxCondition {
-		return nil, mistake(member(section, "condition"), "the condition is longer than %d MiB; use '1 of' or 'all of'", maxCondition>>20)
+		return nil, mistake(member(section, "condition"), "the condition is longer than %d MiB; use '1 of' or 'all of'",
+			maxCondition>>20)
 	}
 	p := conditionParser{loader: l, definitions: map[string]*yaml.Node{}, compiled: map[string]*node{}, sizes: map[string]int{}}
 	for key, definition := range pairs(section) {

@@ -34,8 +34,14 @@ type Feed struct {
 }
 
 var correlationTypes = map[string]correlate.Kind{
-	"event_count": correlate.Events, "value_count": correlate.Values, "temporal": correlate.Inputs, "temporal_ordered": correlate.Sequence,
-	"value_sum": correlate.Sum, "value_avg": correlate.Average, "value_percentile": correlate.Share, "value_median": correlate.Median,
+	"event_count":      correlate.Events,
+	"value_count":      correlate.Values,
+	"temporal":         correlate.Inputs,
+	"temporal_ordered": correlate.Sequence,
+	"value_sum":        correlate.Sum,
+	"value_avg":        correlate.Average,
+	"value_percentile": correlate.Share,
+	"value_median":     correlate.Median,
 }
 
 // maxChain is the number of correlations that may count one another in a row.
@@ -94,7 +100,8 @@ func (l *loader) addCorrelation(d *document) error {
 		return mistake(cmp.Or(member(section, "type"), section), "%.64q is no type of correlation; use one of %s", c.Type, strings.Join(slices.Sorted(maps.Keys(correlationTypes)), ", "))
 	}
 	if c.Span, ok = parseTimespan(textOf(section, "timespan")); !ok {
-		return mistake(cmp.Or(member(section, "timespan"), section), "'timespan' must be a number with s, m, h, d, w, M or y, such as 10m, and at most %d days", maxTimespan/day)
+		return mistake(cmp.Or(member(section, "timespan"), section),
+			"'timespan' must be a number with s, m, h, d, w, M or y, such as 10m, and at most %d days", maxTimespan/day)
 	}
 	for _, reference := range inputsOf(section) {
 		input, err := l.find(reference)

@@ -112,9 +112,11 @@ func (f parsedFile) kindOf(root *yaml.Node) (int, error) {
 	case member(f.roots[0], "action") != nil || has("action"):
 		return 0, mistake(root, isCollection)
 	case kind < 0:
-		return 0, mistake(root, "it has none of the keys %s; correct the key, or move the file out of the ruleset", strings.Join(kindKeys[:], ", "))
+		return 0, mistake(root, "it has none of the keys %s; correct the key, or move the file out of the ruleset",
+			strings.Join(kindKeys[:], ", "))
 	case slices.ContainsFunc(kindKeys[kind+1:], has):
-		return 0, mistake(root, "it has more than one of the keys %s; separate the documents with a line '---'", strings.Join(kindKeys[:], ", "))
+		return 0, mistake(root, "it has more than one of the keys %s; separate the documents with a line '---'",
+			strings.Join(kindKeys[:], ", "))
 	}
 	return kind, nil
 }

@@ -89,7 +89,8 @@ func (l *loader) readExtended(file string, c *Correlation, at *yaml.Node) error 
 		return err
 	}
 	if r := cmp.Or(unused...); r != nil {
-		return mistake(at, "the condition doesn't use the rule %.100q, or 'rules' lists it twice; correct one of them", cmp.Or(r.Name, r.Sigma.UUID))
+		return mistake(at, "the condition doesn't use the rule %.100q, or 'rules' lists it twice; correct one of them",
+			cmp.Or(r.Name, r.Sigma.UUID))
 	}
 	if root.holdsWithoutSelections() {
 		l.warn(file, at.Line, "The Sigma correlation's condition also holds without any event, but only a group with an event is judged. Add 'and' with a rule that must match.")
@@ -99,7 +100,12 @@ func (l *loader) readExtended(file string, c *Correlation, at *yaml.Node) error 
 	return nil
 }
 
-var logics = map[operator]correlate.Logic{opTest: correlate.Matched, opAnd: correlate.All, opOr: correlate.Any, opNot: correlate.Not}
+var logics = map[operator]correlate.Logic{
+	opTest: correlate.Matched,
+	opAnd:  correlate.All,
+	opOr:   correlate.Any,
+	opNot:  correlate.Not,
+}
 
 // conditionOf converts a parsed condition. It sorts operands into the order of the inputs.
 func conditionOf(n *node, inputs map[string]int) *correlate.Condition {

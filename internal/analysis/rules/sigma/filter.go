@@ -56,7 +56,9 @@ func (l *loader) filtered(d *document, references []*yaml.Node) (rules []*Rule) 
 		case strings.EqualFold(reference.Value, "any"):
 			isForAny = true
 		default:
-			l.warn(d.file, reference.Line, "The Sigma filter has no effect on %.100q, because there isn't exactly one active detection with that id or name. Correct or remove the line.", reference.Value)
+			l.warn(d.file, reference.Line,
+				"The Sigma filter has no effect on %.100q, because there isn't exactly one active detection with that id or name. Correct or remove the line.",
+				reference.Value)
 		}
 	}
 	if !isForAny {

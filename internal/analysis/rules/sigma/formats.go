@@ -85,7 +85,8 @@ func (m *Matcher) readWindows(values []event.DynamicField) {
 		if isSysmon && v.Name == "Message" { // it only repeats the values
 			continue
 		}
-		m.joinedValues = append(append(m.joinedValues, v.Value...), '\n')
+		m.joinedValues = append(m.joinedValues, v.Value...)
+		m.joinedValues = append(m.joinedValues, '\n')
 		if m.set.hasAnchoredKeywords {
 			m.put(keywordsField, v.Value)
 		}

@@ -40,7 +40,8 @@ const (
 var (
 	errFileSize  = fmt.Errorf("it is larger than %d MiB; split it", MaxFileBytes>>20)
 	errTotalSize = fmt.Errorf("with it, all Sigma files have more than %d MiB; remove some", MaxTotalBytes>>20)
-	errSetSize   = fmt.Errorf("with it, all Sigma rules take more than %d MiB of memory; use fewer rules or values, or shorter lists for placeholders", maxSetBytes>>20)
+	errSetSize   = fmt.Errorf("with it, all Sigma rules take more than %d MiB of memory; use fewer rules or values, or shorter lists for placeholders",
+		maxSetBytes>>20)
 )
 
 // largeTrees lets one goroutine at a time hold large YAML trees. The analysis, the master's check
