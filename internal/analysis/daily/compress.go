@@ -97,8 +97,8 @@ func (w *worker) dropPlain(d *day, p *part, c compressed) error {
 	return nil
 }
 
-// sparing wraps r in a reader that fails before its content takes the reserve of a file's disk.
-func sparing(beside *os.File, r io.Reader) io.Reader {
+// stopAtReserve wraps r in a reader that fails before its content takes the reserve of a file's disk.
+func stopAtReserve(beside *os.File, r io.Reader) io.Reader {
 	return readerFunc(func(buffer []byte) (int, error) {
 		if !reserve.Of(beside).AllowsUpkeep() {
 			return 0, reserve.ErrReached

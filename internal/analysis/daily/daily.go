@@ -83,7 +83,7 @@ type worker struct {
 	isOverLimit bool // the files exceed their size limit
 	lag         lag
 	retention   retention
-	turns       turns
+	roundLock   roundLock
 	blocksCut   time.Time // the last day on which cutIntoBlocks has run
 	openState   []int64   // see hasGrown
 }
@@ -205,14 +205,14 @@ func (w *worker) repeat(ctx context.Context, j *job) {
 		switch {
 		case !today.Equal(dateOf(start.Add(-w.Settings.DayWait))):
 			continue
-		case w.turns.isRoundOwed():
+		case w.roundLock.isRoundOwed():
 		case start.Before(retryAt), today.Equal(done) && (j.isUrgent == nil || !j.isUrgent(w)):
 			continue
 		}
 
 		done, retryAt = time.Time{}, time.Time{}
 		round := func(ctx context.Context) error { return j.round(w, ctx, today) }
-		switch err := w.turns.take(ctx, round); {
+		switch err := w.roundLock.take(ctx, round); {
 		case errors.Is(err, context.Canceled):
 			continue
 		case err == nil:

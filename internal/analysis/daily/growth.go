@@ -127,6 +127,6 @@ func (w *worker) began(d *day) time.Time {
 	first := d.parts[0]
 	var info unix.Statx_t
 	path := w.path(d.name(d.date, first.number) + first.suffixes()[0])
-	_ = unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_BTIME, &info) // the time stays zero
+	_ = unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_BTIME, &info) // after an error, Btime is zero
 	return time.Unix(max(info.Btime.Sec, midnight(d.date, 0).Unix()), 0)
 }

@@ -70,7 +70,7 @@ func (w *worker) pack(ctx context.Context, p *pace.Pacer, name string, beside *o
 		}
 		out.CloseWithError(err)
 	})
-	return packing, w.write(name, sparing(beside, content))
+	return packing, w.write(name, stopAtReserve(beside, content))
 }
 
 // pacer returns w.Pacer, or nil for full speed while the files exceed their size limit.

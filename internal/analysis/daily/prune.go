@@ -79,7 +79,7 @@ func (k *Keeper) Prune(ctx context.Context, o Order) (Plan, error) {
 	w := &worker{Options: k.options}
 	if o.Consent != nil {
 		w = k.finisher
-		defer w.turns.seize()()
+		defer w.roundLock.preempt()()
 	}
 	retention, err := config.ParseRetention(o.Keep)
 	if err != nil {

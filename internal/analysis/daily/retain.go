@@ -126,9 +126,9 @@ func (w *worker) loadNotices() {
 }
 
 // retain deletes the files that have expired, unless their limit waits. A file that a destination
-// hasn't finished stays until the time that a warning has announced. With onlySome, retain stops
+// hasn't finished stays until the time that a warning has announced. With stopsEarly, retain stops
 // once it has doubled the free space, or has shortened a file.
-func (w *worker) retain(ctx context.Context, all []surplus, today time.Time, onlySome bool) (hasDeleted bool, err error) {
+func (w *worker) retain(ctx context.Context, all []surplus, today time.Time, stopsEarly bool) (hasDeleted bool, err error) {
 	var failed failures
 	var freed int64
 	stays := map[series]bool{} // a gap would break the chain of checksums
@@ -141,7 +141,7 @@ func (w *worker) retain(ctx context.Context, all []surplus, today time.Time, onl
 			stays[s.series] = true
 			continue
 		}
-		if onlySome && w.undelivered(s.day) == nil {
+		if stopsEarly && w.undelivered(s.day) == nil {
 			if isDone, err := w.shorten(ctx, s.day); isDone || err != nil {
 				return isDone, err
 			}
@@ -150,7 +150,7 @@ func (w *worker) retain(ctx context.Context, all []surplus, today time.Time, onl
 		failed.add(err)
 		hasDeleted = hasDeleted || err == nil
 		freed += bytesOf(s.day)
-		if onlySome && hasDeleted && 2*freed > w.spaceOf(s.series).Free {
+		if stopsEarly && hasDeleted && 2*freed > w.spaceOf(s.series).Free {
 			break
 		}
 	}

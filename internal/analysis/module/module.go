@@ -37,8 +37,8 @@ type Env struct {
 // be after a move (docs/internals/stays.md#alerts). Call it only after a request to the Database
 // for the same message, because that waits for the agent's data.
 type Policies interface {
-	// Check says whether a result is a change, or only repeats what another node has heard. If it
-	// says neither, the stored result decides. turnsFailed is true if that differs from a failure.
+	// Check reports whether a result is a change, or repeats a result that another node has received. If
+	// both are false, the stored result decides. turnsFailed means that only the new result is a failure.
 	Check(agentID, policyID string, check int, turnsFailed bool) (isNews, isRepeat bool)
 	// Summary is like Check, for the summary of a scan.
 	Summary(agentID, policyID string, isFirst, isForced bool) (isNews, isRepeat bool)

@@ -17,7 +17,7 @@ const (
 	stoppedForm = "%015d-%x-stopped-%d-%d-%d-%x-%d.gz"
 )
 
-// Life is the time in which one process has uploaded to a folder. Its times are in milliseconds.
+// Life is the period in which one process uploaded to a folder. Its times are in milliseconds.
 type Life struct {
 	Started int64
 	Disk    uint64 // differs after the node's home was lost

@@ -92,7 +92,7 @@ func (b *Bucket) HasBeginning(ctx context.Context, f Folder, day int) (bool, err
 			firsts = append(firsts, o.Batch)
 		}
 	}
-	pieces, err := b.pieces(ctx, firsts) // a summary outlives them
+	pieces, err := b.pieces(ctx, firsts) // a summary can outlive its pieces
 	return slices.ContainsFunc(pieces, func(o Object) bool { return o.From == 0 }), err
 }
 
@@ -156,7 +156,7 @@ func (b *Bucket) savedOfFile(ctx context.Context, l Lost) (r Reach, isWhole bool
 
 	recordEnd := cmp.Or(l.Last.End, maxOffset)
 	var end int64
-	var lasts []Object // those with the record, and the one before
+	var lasts []Object // the objects that hold the last record, and each run's object before them
 	for _, o := range objects {
 		if o.Key != l.Key || o.From > end || o.From >= recordEnd {
 			continue

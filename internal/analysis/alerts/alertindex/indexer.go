@@ -39,7 +39,7 @@ type Indexer struct {
 	mu      sync.Mutex
 	files   map[fileKey]*fileState
 	inUse   map[fileKey]*fileState
-	noted   chan struct{} // much work waits in the files in use
+	noted   chan struct{} // signalled when the files in use have much to index
 	changed chan struct{} // a round is due
 }
 
@@ -56,11 +56,11 @@ type fileState struct {
 	notes   *Notes
 	packing *Packing
 
-	busy     sync.Mutex // held during a look at the file; guards the following
-	seen     stamp      // at the last look
-	index    string     // the name of its index; empty if it has none
-	err      error      // of the last look
-	lookedAt time.Time
+	busy      sync.Mutex // held during a look at the file; guards the following
+	seen      stamp      // at the last look
+	index     string     // the name of its index; empty if it has none
+	err       error      // of the last look
+	checkedAt time.Time
 }
 
 // lock locks x.mu. Its first call creates the maps and the channels.
@@ -169,6 +169,7 @@ func (x *Indexer) follow(ctx context.Context, s *fileState, r *Reader) {
 	}
 }
 
+// hints returns the data that saves reading a file. Each result may be nil.
 func (x *Indexer) hints(s *fileState) (*Notes, *Packing) {
 	defer x.lock()()
 	return s.notes, s.packing
@@ -182,7 +183,7 @@ func (x *Indexer) look(ctx context.Context, s *fileState, now stamp, r *Reader) 
 	s.seen = now
 	s.index, s.err = x.index(ctx, s, now.isGrowing, r)
 	s.seen.indexSize = s.indexSize()
-	s.lookedAt = time.Now()
+	s.checkedAt = time.Now()
 	if errors.Is(s.err, errPaused) {
 		wakeup.Notify(x.noted)
 	}
@@ -198,11 +199,11 @@ func (s *fileState) isDue(now stamp) bool {
 	const retryInterval = time.Minute
 	switch {
 	case s.err == nil, s.seen.inode != now.inode:
-		return s.seen != now || time.Since(s.lookedAt) >= 24*time.Hour // a daily check finds silent corruption
+		return s.seen != now || time.Since(s.checkedAt) >= 24*time.Hour // a daily check finds silent corruption
 	case errors.Is(s.err, errUnreadable) && !errors.Is(s.err, errUnopened) && s.seen == now: // it may be damaged near its end
-		return time.Since(s.lookedAt) >= 60*retryInterval
+		return time.Since(s.checkedAt) >= 60*retryInterval
 	}
-	return time.Since(s.lookedAt) >= retryInterval
+	return time.Since(s.checkedAt) >= retryInterval
 }
 
 // index completes the index of a file, and returns its name.

@@ -36,7 +36,7 @@ func (p *piece) bytes() int {
 	return int(unsafe.Sizeof(*p)) + len(p.rows)*int(unsafe.Sizeof(row{})) + len(p.names) + 8*len(p.words)
 }
 
-// before returns the row before one, or the zero value.
+// before returns row i-1, or the zero value for the first row.
 func (p *piece) before(i int) row {
 	if i == 0 {
 		return row{}

@@ -33,7 +33,7 @@ func (r *Reader) Table(f *File, e Extent, indexed int64) Table {
 	return Table{Oldest: e.Oldest, Newest: e.Newest, Rows: r.block.Rows(), Columns: body[:cut], Filter: body[cut:]}
 }
 
-// blockAt returns the one of f.Blocks that holds an offset, or nil.
+// blockAt returns the indexed block that holds an offset, or nil.
 func (f *File) blockAt(offset int64) *Extent {
 	i := sort.Search(len(f.Blocks), func(i int) bool { return f.Blocks[i].End() > offset })
 	if i == len(f.Blocks) {

@@ -13,10 +13,10 @@ import (
 const (
 	MaxLine = 64 << 10 // bytes of a joined event
 
-	maxParts     = 256 // of one event
-	maxPerSource = 16  // unfinished events of one location
-	maxUnended   = 16384
-	maxHeldBytes = 16 << 20
+	maxParts         = 256 // of one event
+	maxPerSource     = 16  // unfinished events of one location
+	maxPartialEvents = 16384
+	maxHeldBytes     = 16 << 20
 
 	pieceWait = 5 * time.Second
 	// AuditWait is how long the records of a system call wait for the last one.
@@ -39,15 +39,15 @@ func (l *Line[Tag]) Last() Tag { return l.Tags[len(l.Tags)-1] }
 // events. The caller gives each part a tag, and gets each tag back exactly once. The zero value is
 // ready to use. A Joiner is not safe for concurrent use.
 type Joiner[Tag any] struct {
-	sources map[uint64][]*unended[Tag] // by part.source, oldest first
+	sources map[uint64][]*partialEvent[Tag] // by part.source, oldest first
 	count   int
 	bytes   int
 	added   uint64 // number of parts so far
 	ready   []Line[Tag]
 }
 
-// unended is an event whose last part hasn't arrived.
-type unended[Tag any] struct {
+// partialEvent is an event whose last part hasn't arrived.
+type partialEvent[Tag any] struct {
 	part        // the envelope of its latest part, and the content of all
 	tags  []Tag // empty once it has been passed on
 	size  int   // bytes of its parts
@@ -99,7 +99,7 @@ func (j *Joiner[Tag]) Add(e *event.Event, tag Tag) []Line[Tag] {
 }
 
 // continued returns the event that p continues, or nil.
-func (j *Joiner[Tag]) continued(p *part) (found *unended[Tag]) {
+func (j *Joiner[Tag]) continued(p *part) (found *partialEvent[Tag]) {
 	for _, u := range j.sources[p.source] {
 		if u.id == p.id {
 			found = u
@@ -121,23 +121,23 @@ func (j *Joiner[Tag]) continued(p *part) (found *unended[Tag]) {
 }
 
 // begin returns a new, empty event for p, or nil if the joiner is full.
-func (j *Joiner[Tag]) begin(p *part) *unended[Tag] {
+func (j *Joiner[Tag]) begin(p *part) *partialEvent[Tag] {
 	if others := j.sources[p.source]; len(others) == maxPerSource {
 		j.end(others[0])
 	}
-	if j.count == maxUnended {
+	if j.count == maxPartialEvents {
 		return nil
 	}
 	if j.sources == nil {
-		j.sources = map[uint64][]*unended[Tag]{}
+		j.sources = map[uint64][]*partialEvent[Tag]{}
 	}
-	u := &unended[Tag]{part: part{source: p.source, id: p.id, isAudit: p.isAudit}}
+	u := &partialEvent[Tag]{part: part{source: p.source, id: p.id, isAudit: p.isAudit}}
 	j.sources[p.source] = append(j.sources[p.source], u)
 	j.count++
 	return u
 }
 
-func (j *Joiner[Tag]) extend(u *unended[Tag], p *part, now time.Time, tag Tag) {
+func (j *Joiner[Tag]) extend(u *partialEvent[Tag], p *part, now time.Time, tag Tag) {
 	wait := pieceWait
 	if p.isAudit {
 		wait = AuditWait
@@ -166,7 +166,7 @@ func (j *Joiner[Tag]) extend(u *unended[Tag], p *part, now time.Time, tag Tag) {
 }
 
 // pass makes the text of u ready, unless it has no new part.
-func (j *Joiner[Tag]) pass(u *unended[Tag]) {
+func (j *Joiner[Tag]) pass(u *partialEvent[Tag]) {
 	if len(u.tags) > 0 {
 		text := u.before + u.content + u.after
 		j.ready = append(j.ready, Line[Tag]{Text: text, Tags: u.tags, IsFragment: u.isFragment})
@@ -175,7 +175,7 @@ func (j *Joiner[Tag]) pass(u *unended[Tag]) {
 }
 
 // cut passes on the text of u and forgets it.
-func (j *Joiner[Tag]) cut(u *unended[Tag]) {
+func (j *Joiner[Tag]) cut(u *partialEvent[Tag]) {
 	j.pass(u)
 	j.bytes -= u.size
 	u.size = 0
@@ -184,10 +184,10 @@ func (j *Joiner[Tag]) cut(u *unended[Tag]) {
 }
 
 // end passes on u and removes it.
-func (j *Joiner[Tag]) end(u *unended[Tag]) {
+func (j *Joiner[Tag]) end(u *partialEvent[Tag]) {
 	j.cut(u)
 	j.count--
-	j.sources[u.source] = slices.DeleteFunc(j.sources[u.source], func(other *unended[Tag]) bool { return other == u })
+	j.sources[u.source] = slices.DeleteFunc(j.sources[u.source], func(other *partialEvent[Tag]) bool { return other == u })
 	if len(j.sources[u.source]) == 0 {
 		delete(j.sources, u.source)
 	}
@@ -205,8 +205,8 @@ func (j *Joiner[Tag]) takeReady() []Line[Tag] {
 // mayGrow, if not nil, gets an event's last tag and its deadline. It reports whether parts that
 // arrived before the deadline may still be on their way to Add.
 func (j *Joiner[Tag]) Expire(now time.Time, mayGrow func(last Tag, due time.Time) bool) []Line[Tag] {
-	isCrowded := j.count > maxUnended/2 || j.bytes > maxHeldBytes/2
-	isDue := func(u *unended[Tag]) bool { return !u.due.After(now) }
+	isCrowded := j.count > maxPartialEvents/2 || j.bytes > maxHeldBytes/2
+	isDue := func(u *partialEvent[Tag]) bool { return !u.due.After(now) }
 	for _, u := range j.selected(isDue) {
 		isHeld := len(u.tags) > 0
 		switch {
@@ -223,7 +223,7 @@ func (j *Joiner[Tag]) Expire(now time.Time, mayGrow func(last Tag, due time.Time
 
 // Flush is like Expire, but returns all waiting events.
 func (j *Joiner[Tag]) Flush() []Line[Tag] {
-	hasNewParts := func(u *unended[Tag]) bool { return len(u.tags) > 0 }
+	hasNewParts := func(u *partialEvent[Tag]) bool { return len(u.tags) > 0 }
 	for _, u := range j.selected(hasNewParts) {
 		j.pass(u)
 	}
@@ -231,7 +231,7 @@ func (j *Joiner[Tag]) Flush() []Line[Tag] {
 }
 
 // selected returns the events that accept selects, oldest first.
-func (j *Joiner[Tag]) selected(accept func(*unended[Tag]) bool) (all []*unended[Tag]) {
+func (j *Joiner[Tag]) selected(accept func(*partialEvent[Tag]) bool) (all []*partialEvent[Tag]) {
 	for _, events := range j.sources {
 		for _, u := range events {
 			if accept(u) {
@@ -239,7 +239,7 @@ func (j *Joiner[Tag]) selected(accept func(*unended[Tag]) bool) (all []*unended[
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b *unended[Tag]) int { return cmp.Compare(a.order, b.order) })
+	slices.SortFunc(all, func(a, b *partialEvent[Tag]) int { return cmp.Compare(a.order, b.order) })
 	return all
 }
 

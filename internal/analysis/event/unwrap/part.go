@@ -16,7 +16,7 @@ type part struct {
 	id         uint64 // hash of the stream, or of the auditd event's id
 	isLast     bool
 	isAudit    bool
-	hasSyscall bool // of auditd's records
+	hasSyscall bool // one of its auditd records is a SYSCALL
 	isSingle   bool // it is one record of auditd
 
 	// Docker cuts a line into pieces of 16 KiB, which all have its time. A short entry without a line end

@@ -160,10 +160,10 @@ func TestJoiner_Bounds(t *testing.T) {
 	expect(t, feed(j, "c", audit("SYSCALL", 99)), audit("SYSCALL", 0))
 	j.Flush()
 	passed, piece := 0, cri("stdout P "+long[:1100])
-	for i := range maxUnended {
+	for i := range maxPartialEvents {
 		passed += len(feed(j, strconv.Itoa(i), piece))
 	}
-	if j.count != maxUnended || j.bytes > maxHeldBytes || passed+len(j.Flush()) != maxUnended {
+	if j.count != maxPartialEvents || j.bytes > maxHeldBytes || passed+len(j.Flush()) != maxPartialEvents {
 		t.Errorf("%d events with %d bytes are held, and %d were passed on", j.count, j.bytes, passed)
 	}
 	j.Expire(arrival.Add(time.Minute), nil)

@@ -50,7 +50,7 @@ func (b *buffer) read(r Request) error {
 	if err := b.grow(max(int(r.HTTP.ContentLength), firstBuffer)); err != nil {
 		return err
 	}
-	source := bufio.NewReader(&wire{body: r.Body})
+	source := bufio.NewReader(&limitedBody{body: r.Body})
 	start, _ := source.Peek(len(gzipMagic)) // the next read repeats an error
 	if !isPacked && string(start) != gzipMagic {
 		return b.fill(source)
@@ -100,15 +100,15 @@ func (b *buffer) grow(size int) (err error) {
 	return err
 }
 
-// wire limits a body as it arrives. It turns the network's errors into temporary refusals, so that
+// limitedBody limits a body as it arrives. It turns the network's errors into temporary refusals, so that
 // they aren't mistaken for damaged gzip.
-type wire struct {
+type limitedBody struct {
 	body io.Reader
 	read int
 	err  error
 }
 
-func (w *wire) Read(p []byte) (n int, _ error) {
+func (w *limitedBody) Read(p []byte) (n int, _ error) {
 	if w.err != nil {
 		return 0, w.err
 	}

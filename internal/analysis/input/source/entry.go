@@ -134,7 +134,7 @@ type Counts struct {
 	Understood int64 `json:"understood"` // of the Recent lines
 }
 
-// Row is a node's knowledge of a source.
+// Row holds one node's counts for a source.
 type Row struct {
 	Source
 	Counts

@@ -235,7 +235,7 @@ func TestUploader_FollowsTheEndpointOfItsEnvironment(t *testing.T) {
 func TestUploader_RenewsItsMarkUnderANewName(t *testing.T) {
 	s := newSite(t)
 	s.flush()
-	s.conclude(io.ErrUnexpectedEOF)
+	s.publishTurn(io.ErrUnexpectedEOF)
 	s.flush()
 	s.announced = s.announced.Add(-markTime)
 	s.flush()

@@ -272,7 +272,7 @@ func (f *file) planRest(s *span, source *alertindex.File) {
 }
 
 func (f *file) planNew(s *span, source *alertindex.File) error {
-	if err := source.Sync(); err != nil { // or a power cut could put other records at uploaded offsets
+	if err := source.Sync(); err != nil { // otherwise a power cut could put other records at uploaded offsets
 		return err
 	}
 	block, err := source.BlockStart(f.Block, s.To)

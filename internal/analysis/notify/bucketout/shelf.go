@@ -14,8 +14,8 @@ import (
 	"testudo/internal/analysis/notify/forward"
 )
 
-// shelved is a day file with its saved state. state.Size is updated to the file's present size.
-type shelved struct {
+// storedFile is a day file with its saved state. state.Size is updated to the file's present size.
+type storedFile struct {
 	state
 	changed      time.Time
 	isCompressed bool
@@ -24,7 +24,7 @@ type shelved struct {
 }
 
 // read returns alertindex.ErrNoRecord for an empty file.
-func (s Shelf) read(id dayfile.ID) (*shelved, error) {
+func (s Shelf) read(id dayfile.ID) (*storedFile, error) {
 	f, err := s.dir.Open(id)
 	if err != nil {
 		return nil, err
@@ -38,7 +38,7 @@ func (s Shelf) read(id dayfile.ID) (*shelved, error) {
 	if err != nil {
 		return nil, err
 	}
-	found := &shelved{changed: f.Changed, isCompressed: f.Compressed, isLinked: f.IsLinked, isSizeKnown: true}
+	found := &storedFile{changed: f.Changed, isCompressed: f.Compressed, isLinked: f.IsLinked, isSizeKnown: true}
 	if found.state, err = s.load(id, key); err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ var (
 
 // isCut reports whether a plain file lacks planned records, and the uploader has yet to notice that. It
 // opens the file again, because the state may be newer than the size that read has seen.
-func (s Shelf) isCut(id dayfile.ID, f *shelved) bool {
+func (s Shelf) isCut(id dayfile.ID, f *storedFile) bool {
 	if f.isCompressed || len(f.Landmarks) == 0 {
 		return false
 	}
@@ -129,7 +129,7 @@ func (s Shelf) isCut(id dayfile.ID, f *shelved) bool {
 const maxLastRecords = 32
 
 // unsent describes the records of a file that wait for their upload. It returns nil if it can't read them.
-func (s Shelf) unsent(id dayfile.ID, f *shelved, wantsLast bool) *alertbucket.Unsent {
+func (s Shelf) unsent(id dayfile.ID, f *storedFile, wantsLast bool) *alertbucket.Unsent {
 	source, err := s.dir.Open(id)
 	if err != nil {
 		return nil

@@ -18,7 +18,6 @@ import (
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/blockgzip"
-	"testudo/internal/platform/confine"
 	"testudo/internal/platform/statefile"
 )
 
@@ -214,35 +213,4 @@ func (s Shelf) linkBefore(id dayfile.ID, key uint64) (link alertbucket.Link) {
 		return alertbucket.LinkTo(pruned.File)
 	}
 	return link
-}
-
-// disk is the content of layout.BucketDisk, which no backup has.
-type disk struct {
-	Version int    `json:"version"`
-	ID      uint64 `json:"id"` // the time of its creation, in nanoseconds
-}
-
-var diskFile = statefile.File[disk]{Name: layout.BucketDisk, Mode: 0o640, Version: 1}
-
-// diskID returns the number by which the bucket tells this home from the node's earlier ones.
-func diskID(home confine.Dir) (uint64, error) {
-	if d, err := diskFile.Load(home); err == nil {
-		return d.ID, nil
-	}
-	d := disk{diskFile.Version, uint64(time.Now().UnixNano())}
-	return d.ID, diskFile.Save(home, d)
-}
-
-// DiskOf returns the alertbucket.Life.Disk of a home, or 0 if it has never had a bucket.
-func DiskOf(home string) uint64 {
-	d, _ := diskFile.LoadFrom(home) // zero after an error
-	return d.ID
-}
-
-// FirstUse returns when a home first had a bucket, or the present time if it has never had one.
-func FirstUse(home string) time.Time {
-	if id := DiskOf(home); id != 0 {
-		return time.Unix(0, int64(id))
-	}
-	return time.Now()
 }

@@ -127,7 +127,7 @@ const idle = time.Duration(math.MaxInt64)
 
 // turn plans if that is due, and takes one step. It returns how long the next step should wait.
 func (u *Uploader) turn(ctx context.Context) (pause time.Duration, err error) {
-	defer func() { u.conclude(err) }()
+	defer func() { u.publishTurn(err) }()
 	if err := u.announce(ctx); err != nil {
 		u.survey(false)
 		return 0, err
@@ -147,12 +147,12 @@ func (u *Uploader) turn(ctx context.Context) (pause time.Duration, err error) {
 	if u.isFlushing {
 		return 0, u.step(ctx, f, s)
 	}
-	return u.stepGently(ctx, f, s)
+	return u.pacedStep(ctx, f, s)
 }
 
-// stepGently takes a step while the analysis runs. New records never rest, because their cost is a
+// pacedStep takes a step while the analysis runs. New records never rest, because their cost is a
 // small share of the analysis's own.
-func (u *Uploader) stepGently(ctx context.Context, f *file, s *span) (pause time.Duration, err error) {
+func (u *Uploader) pacedStep(ctx context.Context, f *file, s *span) (pause time.Duration, err error) {
 	isRecentlyWritten := f.changed.After(u.plannedAt.Add(-2 * u.o.Interval))
 	isNew := !s.isOpenEnded() && !s.planned.Before(u.plannedAt) && isRecentlyWritten
 	if isNew && s.Indexed == nil {
@@ -211,8 +211,8 @@ func (u *Uploader) newestSpan() (newest *file, s *span) {
 	return newest, s
 }
 
-// conclude publishes the outcome of a turn.
-func (u *Uploader) conclude(failure error) {
+// publishTurn publishes the outcome of a turn.
+func (u *Uploader) publishTurn(failure error) {
 	u.isWorking = failure == nil
 	if failure != nil {
 		u.closeSpans() // an open file would keep its space through an outage
@@ -220,7 +220,7 @@ func (u *Uploader) conclude(failure error) {
 	var w forward.Waiting
 	isComplete := failure == nil
 	for id, f := range u.files {
-		if f.isDamaged { // waiting can't help
+		if f.isDamaged { // it will never be uploaded, so it isn't a backlog
 			continue
 		}
 		if f.failure != nil && len(f.Spans) > 0 && !isEmpty(f.failure) {

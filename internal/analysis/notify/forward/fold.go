@@ -22,8 +22,8 @@ const (
 	maxOvertakes = 9
 )
 
-// folder delivers the messages of one foldQueue.
-type folder struct {
+// foldSender delivers the messages of one foldQueue.
+type foldSender struct {
 	*Forwarder
 	queue *foldQueue
 
@@ -39,7 +39,7 @@ type folder struct {
 // deliverFolded delivers q, and the alerts that follow, until no alert waits. From the time
 // behindAt on, it reads the whole backlog before each delivery. It reports false if ctx ends first.
 func (f *Forwarder) deliverFolded(ctx, sending context.Context, q *foldQueue, behindAt time.Time) bool {
-	run := folder{Forwarder: f, queue: q, behindAt: behindAt}
+	run := foldSender{Forwarder: f, queue: q, behindAt: behindAt}
 	for ctx.Err() == nil {
 		run.collect(ctx)
 		run.skipOld()
@@ -63,7 +63,7 @@ func (f *Forwarder) deliverFolded(ctx, sending context.Context, q *foldQueue, be
 }
 
 // collect queues the waiting alerts. Unless the destination is behind, one untried alert is enough.
-func (f *folder) collect(ctx context.Context) {
+func (f *foldSender) collect(ctx context.Context) {
 	isBehind := !time.Now().Before(f.behindAt)
 	isUntried := func(m *message) bool { return !m.isRefused }
 	for began := time.Now(); ctx.Err() == nil && time.Since(began) < collectTime; {
@@ -79,7 +79,7 @@ func (f *folder) collect(ctx context.Context) {
 }
 
 // skipOld gives up the messages whose alerts are all older than Options.MaxAge.
-func (f *folder) skipOld() {
+func (f *foldSender) skipOld() {
 	old := f.queue.filter(func(m *message) bool { return time.Since(m.Last) > f.o.MaxAge })
 	for _, m := range old {
 		f.giveUp(&f.status.Skipped, m, skippedMessage, skippedCause)
@@ -89,7 +89,7 @@ func (f *folder) skipOld() {
 	}
 }
 
-func (f *folder) giveUp(counter *uint64, m *message, text, cause string) {
+func (f *foldSender) giveUp(counter *uint64, m *message, text, cause string) {
 	if m.Count == 1 && m.alert().isEcho() {
 		f.lostEchoes++
 	}
@@ -98,7 +98,7 @@ func (f *folder) giveUp(counter *uint64, m *message, text, cause string) {
 }
 
 // choose returns the message to try now, or nil.
-func (f *folder) choose() *message {
+func (f *foldSender) choose() *message {
 	mayRetry := !time.Now().Before(f.retryAt)
 	ready := f.queue.filter(func(m *message) bool { return mayRetry || !m.isRefused })
 	if len(ready) > 0 && f.overtakes >= maxOvertakes {
@@ -109,11 +109,11 @@ func (f *folder) choose() *message {
 	}
 	// All messages were refused. The outage may be over although the most urgent one still fails.
 	f.mustProbe = false
-	return f.queue.messages[rand.IntN(len(f.queue.messages))] //nolint:gosec // any will do
+	return f.queue.messages[rand.IntN(len(f.queue.messages))] //nolint:gosec // the choice needn't be unpredictable
 }
 
 // attempt sends m once.
-func (f *folder) attempt(ctx, sending context.Context, m *message) {
+func (f *foldSender) attempt(ctx, sending context.Context, m *message) {
 	alerts := []*Alert{m.alert()}
 	err := f.d.Send(sending, alerts)
 	if err == nil {
@@ -132,12 +132,12 @@ func (f *folder) attempt(ctx, sending context.Context, m *message) {
 	f.refused(m, err)
 }
 
-func (f *folder) backOff() time.Duration {
+func (f *foldSender) backOff() time.Duration {
 	f.pause = min(max(2*f.pause, firstPause), maxPause)
 	return f.pause
 }
 
-func (f *folder) accepted(m *message) {
+func (f *foldSender) accepted(m *message) {
 	delivered := m.Count
 	if m.sample != nil && m.sample.Withheld {
 		f.loseAlerts(&f.status.Failed, []*Alert{m.sample}, refusedMessage, f.status.LastError)
@@ -163,7 +163,7 @@ func (f *folder) accepted(m *message) {
 // refused keeps m for later, so that an outage loses nothing. It blames m only if the destination
 // has accepted another message between two refusals of m, and then refuses all retries. A single
 // alert is then given up, and several get a notice that has their count.
-func (f *folder) refused(m *message, err error) {
+func (f *foldSender) refused(m *message, err error) {
 	if m.strikes > 0 || m.isRefused && f.hasAccepted {
 		m.strikes++
 	}

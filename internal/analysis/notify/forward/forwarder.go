@@ -59,10 +59,10 @@ type Forwarder struct {
 	aheadBytes int
 	evidence   evidence
 
-	scout     scout
-	batchSize int       // the most alerts in the next batch
-	unacked   int       // see Acks.Pending
-	polledAt  time.Time // of the latest call of PollAcks
+	urgentSearch urgentSearch
+	batchSize    int       // the most alerts in the next batch
+	unacked      int       // see Acks.Pending
+	polledAt     time.Time // of the latest call of PollAcks
 
 	period *period // set only by Resend, which saves no position
 
@@ -247,8 +247,8 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 		if record == nil {
 			return nil
 		}
-		if f.scout.sent[f.in.began] {
-			delete(f.scout.sent, f.in.began)
+		if f.urgentSearch.sent[f.in.began] {
+			delete(f.urgentSearch.sent, f.in.began)
 			continue
 		}
 		h, ok := f.d.Source.readHead(record)
@@ -269,9 +269,9 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 	return nil
 }
 
-// newSearch returns a Forwarder that only reads ahead for f. It is silent, because f reports damaged
+// newLookahead returns a Forwarder that only reads ahead for f. It is silent, because f reports damaged
 // and old records in their turn. The caller must close its reader.
-func (f *Forwarder) newSearch() *Forwarder {
+func (f *Forwarder) newLookahead() *Forwarder {
 	search := newForwarder(Options{Home: f.o.Home, MaxAge: f.o.MaxAge, Log: slog.New(slog.DiscardHandler)}, f.d)
 	search.in.delivered = f.in.delivered
 	return search
@@ -295,7 +295,7 @@ func (f *Forwarder) gather(ctx, sending context.Context, first *Alert) []*Alert 
 	}
 	alerts := f.waitForQuota(ctx, sending, []*Alert{first})
 	alerts = f.extend(ctx, alerts)
-	if time.Since(first.Time) > f.d.Delay+scoutAfter {
+	if time.Since(first.Time) > f.d.Delay+urgentSearchDelay {
 		f.sendUrgent(ctx, sending, alerts)
 	}
 	if f.atEnd {

@@ -78,7 +78,7 @@ func Resend(ctx context.Context, o Options, d Destination, since, until time.Tim
 // earliestUnsent returns the earliest time among the alerts that Resend has left. The files aren't
 // in the order of time, so it reads them. If it can't, it returns the start of the period.
 func (f *Forwarder) earliestUnsent(ctx context.Context) time.Time {
-	rest := f.newSearch()
+	rest := f.newLookahead()
 	defer rest.in.close()
 	p := &period{since: f.period.since, until: f.oldest}
 	if p.findFiles(&rest.in) != nil {

@@ -14,8 +14,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// delivered says how much of each file from its position on a destination has got already. A restore
-// records that, because it joins two histories, and each may have a backlog. It never changes.
+// delivered holds the bytes that a destination has already received of each file after its position.
+// A restore records them, because it joins two histories that may each have a backlog. It is immutable.
 type delivered struct {
 	Offsets map[string]int64 `json:"offsets"`
 }

@@ -19,8 +19,8 @@ const (
 	// urgentPerHour is the number of deliveries beyond Destination.PerHour for critical alerts.
 	urgentPerHour = 6
 
-	scoutAfter   = 5 * time.Second // how late a delivery must be before urgent alerts overtake it
-	maxSentAhead = 10_000          // no further alerts overtake while scout.sent has this many
+	urgentSearchDelay = 5 * time.Second // how late a delivery must be before urgent alerts overtake it
+	maxSentAhead      = 10_000          // no further alerts overtake while urgentSearch.sent has this many
 )
 
 // startHour resets the counts if a new clock hour has begun, and returns the end of the hour.
@@ -30,7 +30,7 @@ func (f *Forwarder) startHour() (end time.Time) {
 		f.state.Hour = hour.Unix()
 		f.state.Sent = 0
 		f.state.Level = 0
-		f.scout.at = position{} // alerts that it has passed may be urgent now
+		f.urgentSearch.at = position{} // alerts that it has passed may be urgent now
 	}
 	return hour.Add(time.Hour)
 }
@@ -84,9 +84,9 @@ func (f *Forwarder) waitForQuota(ctx, sending context.Context, alerts []*Alert) 
 	return alerts
 }
 
-// scout records how far a backlog was searched for urgent alerts. It isn't saved, so a restart
+// urgentSearch records how far a backlog was searched for urgent alerts. It isn't saved, so a restart
 // repeats the alerts that were sent ahead.
-type scout struct {
+type urgentSearch struct {
 	at      position
 	sent    map[position]bool // the starts of the alerts to skip in their turn
 	retryAt time.Time
@@ -95,7 +95,7 @@ type scout struct {
 // sendUrgent makes one delivery of the urgent alerts that wait behind the alerts inTurn, if there
 // are any. Refused alerts keep their turn.
 func (f *Forwarder) sendUrgent(ctx, sending context.Context, inTurn []*Alert) {
-	if !f.d.UrgentFirst || f.atEnd || len(f.scout.sent) >= maxSentAhead || time.Now().Before(f.scout.retryAt) {
+	if !f.d.UrgentFirst || f.atEnd || len(f.urgentSearch.sent) >= maxSentAhead || time.Now().Before(f.urgentSearch.retryAt) {
 		return
 	}
 	f.startHour()
@@ -104,40 +104,40 @@ func (f *Forwarder) sendUrgent(ctx, sending context.Context, inTurn []*Alert) {
 	}
 	alerts, end := f.findUrgent(ctx)
 	if len(alerts) == 0 {
-		f.scout.at = end
+		f.urgentSearch.at = end
 		return
 	}
 
 	err := f.d.Send(sending, alerts)
 	f.reportAttempt(alerts, err)
 	if _, isDown := errors.AsType[*unavailableError](err); isDown {
-		f.scout.retryAt = time.Now().Add(maxPause)
+		f.urgentSearch.retryAt = time.Now().Add(maxPause)
 		return
 	}
-	f.scout.at = end
+	f.urgentSearch.at = end
 	if err != nil {
 		return
 	}
 	f.reportCuts(alerts)
 	f.countDelivery(alerts)
-	if f.scout.sent == nil {
-		f.scout.sent = map[position]bool{}
+	if f.urgentSearch.sent == nil {
+		f.urgentSearch.sent = map[position]bool{}
 	}
 	for _, a := range alerts {
-		f.scout.sent[a.start] = true
+		f.urgentSearch.sent[a.start] = true
 	}
 }
 
 // findUrgent continues the search with a reader of its own. It returns the urgent alerts for one
 // delivery, and where the search has ended.
 func (f *Forwarder) findUrgent(ctx context.Context) (alerts []*Alert, end position) {
-	search := f.newSearch()
+	search := f.newLookahead()
 	defer search.in.close()
-	search.d.Wants = func(a *Alert) bool { return f.isUrgent(a) && f.d.Wants(a) && !f.scout.sent[search.in.began] }
+	search.d.Wants = func(a *Alert) bool { return f.isUrgent(a) && f.d.Wants(a) && !f.urgentSearch.sent[search.in.began] }
 	search.held = f.held
 	search.in.at = f.in.at
-	if f.in.at.isBefore(f.scout.at) {
-		search.in.at = f.scout.at
+	if f.in.at.isBefore(f.urgentSearch.at) {
+		search.in.at = f.urgentSearch.at
 	}
 	for len(alerts) == 0 && !search.atEnd && ctx.Err() == nil {
 		if first := search.next(ctx); first != nil {

@@ -31,9 +31,9 @@ func (w *Worker) Undo(e *event.Event) {
 	}
 }
 
-// HasOwnDecoder reports whether one of the user's decoders has taken the event that w decoded last.
+// HasUserDecoder reports whether one of the user's decoders has taken the event that w decoded last.
 // A copy of the general decoder "json" doesn't count.
-func (w *Worker) HasOwnDecoder(e *event.Event) bool {
+func (w *Worker) HasUserDecoder(e *event.Event) bool {
 	n := w.current.decoder
 	return e.Decoder != nil && n != nil && n.name != "json" && !isShipped(n.file)
 }

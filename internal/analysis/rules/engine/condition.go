@@ -39,9 +39,9 @@ func (w *Worker) holds(r *rule.Rule, c *rule.Condition) bool {
 		return c.Days.Has(e.Received.Weekday())
 	case rule.Diff:
 		e.BuildText()
-		return !w.postpones() && w.isNews(r, c)
+		return !w.postpones() && w.isChangedOrFirstSeen(r, c)
 	case rule.FirstSeen:
-		return !w.postpones() && w.isNews(r, c)
+		return !w.postpones() && w.isChangedOrFirstSeen(r, c)
 	}
 	text, ok := w.text(c.Subject)
 	if !ok {

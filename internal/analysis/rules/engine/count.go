@@ -78,7 +78,7 @@ func (w *Worker) count(c *rule.Counts) bool {
 	k := &w.counter
 	w.progress.hasCounted = true
 	newest := w.lookBack(c)
-	complete := k.seen > c.Earlier+1 && !w.isOutdone(c.Rule)
+	complete := k.seen > c.Earlier+1 && !w.isReportedByOtherRule(c.Rule)
 	if c.Rule.Login == rule.Guessing {
 		w.login.productCount = max(w.login.productCount, k.seen)
 	}

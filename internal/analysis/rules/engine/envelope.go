@@ -19,14 +19,14 @@ func (w *Worker) decodeLine(e *event.Event) {
 		w.takeOffEnvelope(e)
 	}
 	if e.IsFromSender() {
-		w.finishSent(e)
+		w.finishHTTPEvent(e)
 	}
 }
 
-// finishSent keeps a decoded event of the HTTP input from passing for an agent's or a module's, and
+// finishHTTPEvent keeps a decoded event of the HTTP input from passing for an agent's or a module's, and
 // adds its shipper's fields. A module's field is only renamed, because ordinary logs can have it too.
 // Windows and cloud events count as ordinary logs, so any sender may deliver them.
-func (w *Worker) finishSent(e *event.Event) {
+func (w *Worker) finishHTTPEvent(e *event.Event) {
 	defer e.AddTrailer()
 	if e.Decoder == nil || e.Decoder.Name == "windows_eventchannel" {
 		return
@@ -54,7 +54,7 @@ func (w *Worker) takeOffEnvelope(e *event.Event) {
 	if !isOutput && times == 0 || e.ForwardedRule != 0 || e.IsOwn() {
 		return
 	}
-	hasOwnDecoder := isOutput && w.decoders.HasOwnDecoder(e)
+	hasUserDecoder := isOutput && w.decoders.HasUserDecoder(e)
 	claims := w.probe(e).claims
 	other := *e
 	other.Dynamic = slices.Clone(e.Dynamic)
@@ -68,7 +68,7 @@ func (w *Worker) takeOffEnvelope(e *event.Event) {
 	e.GaveUp = slices.Compact(gaveUp)
 
 	full := other.Full
-	needsEnvelope := hasOwnDecoder || claims != nil && len(w.probe(e).unmatched(claims)) > 0
+	needsEnvelope := hasUserDecoder || claims != nil && len(w.probe(e).unmatched(claims)) > 0
 	if needsEnvelope {
 		*e, other = other, *e
 		w.decoders.DecodeAgain(e, w.rules.scanners[rule.Log], &w.found)

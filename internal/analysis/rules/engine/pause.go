@@ -142,8 +142,8 @@ func (w *Worker) searchAhead(fired *rule.Rule) {
 	w.progress.known = len(w.progress.answers)
 }
 
-// isNews tests check_diff or if_fts. Both store the event, so a repeated walk gets the first answer.
-func (w *Worker) isNews(r *rule.Rule, c *rule.Condition) bool {
+// isChangedOrFirstSeen tests check_diff or if_fts. Both store the event, so a repeated walk gets the first answer.
+func (w *Worker) isChangedOrFirstSeen(r *rule.Rule, c *rule.Condition) bool {
 	a := result{question: question{condition: c}}
 	switch earlier := w.progress.recall(a.question); {
 	case earlier != nil:

@@ -21,13 +21,13 @@ type probe struct {
 	claims  []*rule.Rule // the same, without the rules that only group their children
 }
 
-func isOwn(r *rule.Rule) bool {
+func isUserRule(r *rule.Rule) bool {
 	return !strings.HasPrefix(r.File, "ruleset/") && !strings.Contains(r.File, "/"+layout.ShippedRulesDir+"/")
 }
 
 // probe tries the rules on the event that w has decoded last.
 func (w *Worker) probe(e *event.Event) probe {
-	if !w.rules.hasOwn {
+	if !w.rules.hasUserRules {
 		return probe{}
 	}
 	trace, recorder := w.Trace, w.recorder
@@ -48,7 +48,7 @@ func (w *Worker) probe(e *event.Event) probe {
 func (p *probe) note(n *node, held int) {
 	r := n.rule
 	hasFailed := held < len(r.Conditions) && r.Conditions[held].Test != rule.Diff && r.Conditions[held].Test != rule.FirstSeen
-	if hasFailed || !isOwn(r) {
+	if hasFailed || !isUserRule(r) {
 		return
 	}
 	p.matched = append(p.matched, r)

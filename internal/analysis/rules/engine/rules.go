@@ -14,17 +14,17 @@ import (
 // rules is a ruleset in the form that the engine's workers use. It is immutable, except
 // for the per-rule counters in the field "tallies".
 type rules struct {
-	decoders   *decoder.Set
-	tree       *rule.Tree
-	roots      []*node
-	byCategory map[string][]*node // the roots
-	byID       map[int]*rule.Rule
-	scanners   []*match.Scanner // by rule.Subject; they search for the fixed strings in patterns
-	tallies    []*tally         // indexed by rule.Rule.Index
-	removed    []removed
-	sigma      sigmaRules
-	hasOwn     bool          // some XML rule is the user's
-	locator    event.Locator // nil without GeoIP databases
+	decoders     *decoder.Set
+	tree         *rule.Tree
+	roots        []*node
+	byCategory   map[string][]*node // the roots
+	byID         map[int]*rule.Rule
+	scanners     []*match.Scanner // by rule.Subject; they search for the fixed strings in patterns
+	tallies      []*tally         // indexed by rule.Rule.Index
+	removed      []removed
+	sigma        sigmaRules
+	hasUserRules bool          // some XML rule is the user's
+	locator      event.Locator // nil without GeoIP databases
 
 	scenarios   scenarios
 	frequencies frequencies
@@ -67,14 +67,14 @@ func (e *Engine) Use(r *ruleset.Ruleset) {
 
 func compile(from *ruleset.Ruleset) *rules {
 	r := &rules{
-		decoders: from.Decoders,
-		tree:     from.Rules,
-		roots:    newNodes(from.Rules.Roots, make([]*node, len(from.Rules.All))),
-		byID:     make(map[int]*rule.Rule, len(from.Rules.All)),
-		scanners: from.Scanners,
-		tallies:  make([]*tally, len(from.Rules.All)),
-		sigma:    newSigmaRules(from.Sigma),
-		hasOwn:   slices.ContainsFunc(from.Rules.Rules, isOwn),
+		decoders:     from.Decoders,
+		tree:         from.Rules,
+		roots:        newNodes(from.Rules.Roots, make([]*node, len(from.Rules.All))),
+		byID:         make(map[int]*rule.Rule, len(from.Rules.All)),
+		scanners:     from.Scanners,
+		tallies:      make([]*tally, len(from.Rules.All)),
+		sigma:        newSigmaRules(from.Sigma),
+		hasUserRules: slices.ContainsFunc(from.Rules.Rules, isUserRule),
 	}
 	r.byCategory = map[string][]*node{}
 	for _, root := range r.roots {

@@ -135,10 +135,10 @@ func (w *Worker) beginLogin(fired *rule.Rule) bool {
 // server's error log does after its access log.
 const secondLogTime = 10
 
-// isOutdone reports whether a product's counting rule stays silent although its count is complete,
+// isReportedByOtherRule reports whether a product's counting rule stays silent although its count is complete,
 // because another rule reports the same attack. Users' rules, and rules that start an active response,
 // always fire.
-func (w *Worker) isOutdone(r *rule.Rule) bool {
+func (w *Worker) isReportedByOtherRule(r *rule.Rule) bool {
 	if r.Login != rule.Guessing || !r.IsShipped() || r.NoAlert || w.responds(r) {
 		return false
 	}
@@ -228,8 +228,8 @@ func ofOtherAccounts(failures []*scenario.Note, account uint64, limit int) []*sc
 // report records that a scenario is complete. raised is the scenario, or a rule below it.
 func (w *Worker) report(r, raised *rule.Rule) {
 	l := &w.login
-	isUsers := func(by rule.Counter) bool { return !by.Counts.Rule.IsShipped() && !by.Counts.Regex }
-	l.staysCounted = !w.forCluster && slices.ContainsFunc(l.rule.CountedBy, isUsers)
+	isByUserRule := func(by rule.Counter) bool { return !by.Counts.Rule.IsShipped() && !by.Counts.Regex }
+	l.staysCounted = !w.forCluster && slices.ContainsFunc(l.rule.CountedBy, isByUserRule)
 	if r.Scenario == rule.BreakIn {
 		l.Kind = scenario.BreakIn
 		return

@@ -110,7 +110,7 @@ func parseSighting(record []byte) (sighting, error) {
 			s.Sigma = append(s.Sigma, sigmaMatch{r.hash(), r.fields()})
 		}
 	}
-	if len(r.rest) > 0 { // and so is this
+	if len(r.rest) > 0 { // a record of an earlier release ends before these fields
 		e.Repeats = min(max(r.number(), 0), rule.MaxFrequency)
 		e.Refinement = r.text()
 		s.Delay = r.delay()

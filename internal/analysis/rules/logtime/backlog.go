@@ -38,7 +38,7 @@ type lateLog struct {
 	rush               int       // lines since the last pause
 	isTrickling        bool      // the last line came after a pause that no backlog explains
 
-	delay   int64 // with which later delays are compared
+	delay   int64 // the baseline for later delays, in seconds
 	newest  int64 // the latest own time
 	gained  time.Time
 	run     int // late lines since the stamps last jumped back

@@ -28,7 +28,7 @@ const scenarioRank = -2
 // Login classifies the events of a rule for the scenarios.
 type Login uint8
 
-// The meanings.
+// The classes of logins.
 const (
 	NoLogin Login = iota
 	FailedLogin

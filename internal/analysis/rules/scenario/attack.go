@@ -37,7 +37,7 @@ func (a *attack) leadsTo(login *Note, timeframe int64) bool {
 	at, r := login.Moment().Decided(), &a.report
 	if r.IsSlow {
 		if r.Account != 0 && r.Account != login.Account {
-			return false // rather an outdated password, and a colleague at the same address
+			return false // probably an outdated password, and another user at the same address
 		}
 		timeframe = max(timeframe, reminder)
 	}

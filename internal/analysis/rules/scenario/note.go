@@ -26,7 +26,7 @@ const (
 // IsReport reports whether a note of this kind begins an attack.
 func (k Kind) IsReport() bool { return k == Report || k == Excuse || k == Hearsay }
 
-// Note is one thing that a client has done.
+// Note records one login of a client, or an alert about its logins.
 type Note struct {
 	frequency.Event // only a failure has more than its times
 
@@ -46,7 +46,7 @@ type Note struct {
 	IsSlow     bool     // faster guessing is another attack
 	IsEcho     bool     // the rule has counted lines that usually only repeat others
 	Pause      int64    // seconds without a failure that end the attack
-	OtherHosts []uint64 // whose failures the rule has counted too; at most MaxHosts
+	OtherHosts []uint64 // further hosts whose failures the rule has counted too; at most MaxHosts
 }
 
 // MaxHosts bounds Note.OtherHosts.
