@@ -68,7 +68,8 @@ func WriteFrom(root confine.Dir, name string, r io.Reader, o Options) (int64, er
 	n, err := replace(at, r, old, o, policyFor(root, old, o))
 	if fixed, ok := errors.AsType[*fixedError](err); ok {
 		if err = o.confirm(); err == nil {
-			n, err = int64(len(fixed.content)), overwrite(root, name, at, fixed.content)
+			n = int64(len(fixed.content))
+			err = overwrite(root, name, at, fixed.content)
 		}
 	}
 	if err != nil {

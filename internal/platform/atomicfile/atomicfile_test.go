@@ -99,7 +99,9 @@ func TestWrite_Owner(t *testing.T) {
 	root, err := confine.Open(t.TempDir())
 	check.Must(t, err)
 	defer root.Close()
-	user, other, superuser := owned.Owner{UID: 1234, GID: 2345}, owned.Owner{UID: 7, GID: 8}, owned.Owner{}
+	user := owned.Owner{UID: 1234, GID: 2345}
+	other := owned.Owner{UID: 7, GID: 8}
+	superuser := owned.Owner{}
 	check.Must(t, root.Chown(".", user.UID, user.GID))
 	for _, step := range []struct {
 		what   string

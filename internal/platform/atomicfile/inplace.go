@@ -54,7 +54,9 @@ func overwrite(root confine.Dir, name string, at confine.Place, data []byte) err
 	// Give the journal the same owner as the file, so that the node can read it even if
 	// root wrote it.
 	o := Options{Mode: info.Mode()&0o040 | 0o600, Sync: true}
-	if _, err := replace(confine.Place{Dir: root, Name: journal}, content, info, o, owned.By(owned.Of(info))); err != nil {
+	place := confine.Place{Dir: root, Name: journal}
+	owner := owned.By(owned.Of(info))
+	if _, err := replace(place, content, info, o, owner); err != nil {
 		return fmt.Errorf("save a copy in %s first: %w", path.Dir(journal), err)
 	}
 	if err = setContent(file, data); err != nil && setContent(file, old) != nil {

@@ -92,7 +92,9 @@ func TestDir_RefusesServedLinksToCredentials(t *testing.T) {
 	check.Must(t, os.MkdirAll(dir+"/etc/shared/web", 0o700), os.Mkdir(dir+"/etc/rules", 0o700), os.WriteFile(dir+"/etc/ossec.conf", nil, 0o600),
 		os.WriteFile(away+"/keys", nil, 0o600), os.WriteFile(away+"/tls.pem", []byte(key), 0o600), os.WriteFile(away+"/plain", nil, 0o600))
 	settings := "bucket:\n  credentials_file: etc/s3 # ours\nbackup: {credentials_file: '" + away + "/s3', alerts: true}\n"
-	check.Must(t, os.WriteFile(dir+"/etc/testudo.yaml", []byte(settings), 0o600), os.WriteFile(dir+"/etc/s3", nil, 0o600), os.WriteFile(away+"/s3", nil, 0o600))
+	check.Must(t, os.WriteFile(dir+"/etc/testudo.yaml", []byte(settings), 0o600))
+	check.Must(t, os.WriteFile(dir+"/etc/s3", nil, 0o600))
+	check.Must(t, os.WriteFile(away+"/s3", nil, 0o600))
 	d, err := Open(dir)
 	check.Must(t, err, os.Symlink(away+"/keys", dir+"/etc/client.keys"))
 	defer d.Close()

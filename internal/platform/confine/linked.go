@@ -113,7 +113,13 @@ func Sub(d Dir, name string) (Dir, error) {
 		return nil, err
 	}
 	if above, ok := d.(*linked); ok {
-		return &linked{root: root, path: filepath.Join(above.path, name), home: above.home, errEscape: above.errEscape, policy: above.policy}, nil
+		return &linked{
+			root:      root,
+			path:      filepath.Join(above.path, name),
+			home:      above.home,
+			errEscape: above.errEscape,
+			policy:    above.policy,
+		}, nil
 	}
 	return root, nil
 }

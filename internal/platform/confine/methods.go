@@ -27,11 +27,15 @@ func (d *linked) RemoveAll(name string) error            { return d.do(name, (*o
 
 func (d *linked) OpenFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
 	writes := flag&(os.O_WRONLY|os.O_RDWR|os.O_CREATE) != 0
-	return follow(d, name, writes, func(r *os.Root, name string) (*os.File, error) { return d.policy.OpenFile(r, name, flag, perm) })
+	return follow(d, name, writes, func(r *os.Root, name string) (*os.File, error) {
+		return d.policy.OpenFile(r, name, flag, perm)
+	})
 }
 
 func (d *linked) WriteFile(name string, data []byte, perm fs.FileMode) error {
-	_, err := follow(d, name, true, func(r *os.Root, name string) (any, error) { return nil, d.policy.WriteFile(r, name, data, perm) })
+	_, err := follow(d, name, true, func(r *os.Root, name string) (any, error) {
+		return nil, d.policy.WriteFile(r, name, data, perm)
+	})
 	return err
 }
 

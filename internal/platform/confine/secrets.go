@@ -42,8 +42,10 @@ func (d *linked) refuseSecret(name string) error {
 		info, err := os.Stat(secret)
 		return err == nil && os.SameFile(info, target)
 	}
-	if slices.ContainsFunc(slices.Concat(secretFiles, storeKeyFiles(d.home)), isTarget) || hasPrivateKey(link) {
-		return fmt.Errorf("%w: the link %s leads to credentials, which agents and the API's readers must not get; remove it", fs.ErrPermission, link)
+	secrets := slices.Concat(secretFiles, storeKeyFiles(d.home))
+	if slices.ContainsFunc(secrets, isTarget) || hasPrivateKey(link) {
+		return fmt.Errorf("%w: the link %s leads to credentials, which agents and the API's readers must not get; remove it",
+			fs.ErrPermission, link)
 	}
 	return nil
 }

@@ -198,8 +198,8 @@ func (b *Budget) updateLocked() {
 		b.health.Clear(Condition)
 		return
 	}
-	b.health.Raise(Condition,
-		fmt.Sprintf("The node may open only %d files, and has refused connections: %s.", b.limit, strings.Join(full, ", ")), remedy)
+	detail := fmt.Sprintf("The node may open only %d files, and has refused connections: %s.", b.limit, strings.Join(full, ", "))
+	b.health.Raise(Condition, detail, remedy)
 }
 
 // Run updates the health board every minute until ctx ends. The warning about refused

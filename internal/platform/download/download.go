@@ -82,6 +82,7 @@ func (c Client) Get(ctx context.Context, address string, known Version, w io.Wri
 	if err == nil { // after a cancellation, a truncated response can end without an error
 		err = ctx.Err()
 	}
+
 	switch {
 	case err == nil:
 		return result, nil
@@ -108,25 +109,29 @@ func (c Client) get(ctx context.Context, address string, known Version, w io.Wri
 	if known.LastModified != "" {
 		request.Header.Set("If-Modified-Since", known.LastModified)
 	}
+
 	client := http.Client{Transport: c.Transport, CheckRedirect: checkRedirect}
 	answer, err := client.Do(request)
 	if err != nil {
 		return Result{}, withoutURL(err)
 	}
 	defer answer.Body.Close()
+
 	switch code := answer.StatusCode; {
 	case code == http.StatusNotModified && known != Version{}:
 		return Result{Version: known, IsUnchanged: true}, nil
 	case code != http.StatusOK:
 		return Result{}, &StatusError{code, parseRetryAfter(answer.Header.Get("Retry-After"))}
 	}
+
 	size, err := io.Copy(w, io.LimitReader(answer.Body, c.MaxBytes+1))
 	if size > c.MaxBytes {
 		return Result{}, fmt.Errorf("the file has more than %d bytes", c.MaxBytes)
 	}
+	hasFraming := answer.ProtoMajor != 1 || answer.ContentLength >= 0 || answer.TransferEncoding != nil
 	return Result{
-		Version:    Version{answer.Header.Get("ETag"), answer.Header.Get("Last-Modified")},
-		IsUnframed: answer.ProtoMajor == 1 && answer.ContentLength < 0 && answer.TransferEncoding == nil && !answer.Uncompressed,
+		Version:    Version{ETag: answer.Header.Get("ETag"), LastModified: answer.Header.Get("Last-Modified")},
+		IsUnframed: !hasFraming && !answer.Uncompressed,
 	}, err
 }
 

@@ -41,7 +41,8 @@ func TestGet_Failures(t *testing.T) {
 		if want == "longer than" {
 			c.Timeout = 50 * time.Millisecond
 		}
-		_, err := c.Get(t.Context(), strings.Replace(server.URL, "//", "//s3cret:s3cret@", 1)+"/s3cret?s3cret", Version{}, io.Discard)
+		address := strings.Replace(server.URL, "//", "//s3cret:s3cret@", 1) + "/s3cret?s3cret"
+		_, err := c.Get(t.Context(), address, Version{}, io.Discard)
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret") {
 			t.Errorf("got %v, want %s", err, want)
 		}

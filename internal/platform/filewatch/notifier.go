@@ -43,7 +43,12 @@ func Open() (*Notifier, error) {
 	if err != nil {
 		return nil, os.NewSyscallError("inotify_init1", err)
 	}
-	n := &Notifier{file: os.NewFile(uintptr(fd), "inotify"), limit: markLimit(), fd: fd, marks: map[int32]map[*Watch][]string{}}
+	n := &Notifier{
+		file:  os.NewFile(uintptr(fd), "inotify"),
+		limit: markLimit(),
+		fd:    fd,
+		marks: map[int32]map[*Watch][]string{},
+	}
 	n.reader.Go(n.read)
 	return n, nil
 }
@@ -89,8 +94,11 @@ func (n *Notifier) drainLocked() {
 		}
 		// An event has a descriptor, a mask, a cookie and the length of the name that follows.
 		for rest := n.buffer[:size]; len(rest) > 0; {
-			end := unix.SizeofInotifyEvent + binary.NativeEndian.Uint32(rest[12:])
-			n.handleLocked(int32(binary.NativeEndian.Uint32(rest)), unix.ByteSliceToString(rest[unix.SizeofInotifyEvent:end]))
+			mark := int32(binary.NativeEndian.Uint32(rest))
+			nameBytes := binary.NativeEndian.Uint32(rest[12:])
+			end := unix.SizeofInotifyEvent + nameBytes
+			entry := unix.ByteSliceToString(rest[unix.SizeofInotifyEvent:end])
+			n.handleLocked(mark, entry)
 			rest = rest[end:]
 		}
 	}
@@ -135,6 +143,7 @@ func (n *Notifier) mark(w *Watch, path, entry string) error {
 	if err != nil {
 		return err
 	}
+
 	mark := int32(descriptor)
 	if n.marks[mark] == nil {
 		n.marks[mark] = map[*Watch][]string{}

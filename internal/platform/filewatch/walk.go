@@ -36,6 +36,7 @@ func (k walker) markPath(path string) error {
 	if dir == "" || err != nil {
 		return err
 	}
+
 	name := filepath.Base(path)
 	if name == "**" {
 		return k.markTree(dir)
@@ -52,6 +53,7 @@ func (k walker) markTree(dir string) error {
 	if err := k.mark(dir, "*"); err != nil {
 		return err
 	}
+
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
@@ -90,6 +92,7 @@ func (k walker) step(dir, name string) (string, error) {
 	if found, isKnown := k.steps[path]; isKnown {
 		return found, nil
 	}
+
 	k.steps[path] = ""
 	kind, err := k.markEntry(dir, name)
 	if err != nil {

@@ -70,6 +70,7 @@ func (w *Watch) IsDue() bool {
 	if time.Now().Before(renewAt) {
 		return !isArmed
 	}
+
 	w.arm()
 	return true
 }

@@ -97,8 +97,10 @@ func TestIsDue_AlwaysIfTheKernelCannotTell(t *testing.T) {
 	settle(t, orphan)
 	check.Must(t, closed.Close())
 	for name, w := range map[string]*Watch{
-		"no notifier": (*Notifier)(nil).Watch(crowded), "closed notifier": orphan,
-		"other file system": n.Watch("/proc/uptime"), "too many files": n.Watch(crowded + "/**"),
+		"no notifier":       (*Notifier)(nil).Watch(crowded),
+		"closed notifier":   orphan,
+		"other file system": n.Watch("/proc/uptime"),
+		"too many files":    n.Watch(crowded + "/**"),
 	} {
 		for range 3 {
 			if !w.IsDue() {
@@ -112,7 +114,8 @@ func TestIsDue_AlwaysIfTheKernelCannotTell(t *testing.T) {
 }
 
 func TestIsDue_WithoutAnEvent(t *testing.T) {
-	n, dir := open(t), t.TempDir()
+	n := open(t)
+	dir := t.TempDir()
 	w := n.Watch(dir)
 	for name, cause := range map[string]func(){
 		"retry":       w.KeepPolling,

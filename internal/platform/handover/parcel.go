@@ -38,6 +38,7 @@ func (s *Store) Export(deliver func(parcel *os.File) error) error {
 	if len(s.kept) == 0 {
 		return nil
 	}
+
 	// Unlike a stream, a datagram socket reports no hang-up, at which systemd would discard it.
 	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -46,12 +47,14 @@ func (s *Store) Export(deliver func(parcel *os.File) error) error {
 	defer unix.Close(ends[0])
 	parcel := os.NewFile(uintptr(ends[1]), "parcel")
 	defer parcel.Close()
+
 	if err := pack(ends[0], s.kept); err != nil {
 		return fmt.Errorf("pack %d sockets: %w", len(s.kept), err)
 	}
 	if err := deliver(parcel); err != nil {
 		return err
 	}
+
 	for _, k := range s.kept {
 		_ = unix.Close(k.fd)
 	}
@@ -69,11 +72,13 @@ func pack(to int, sockets []socket) error {
 	if err := json.NewEncoder(list).Encode(packingList{parcelVersion, sockets}); err != nil {
 		return err
 	}
+
 	fds := make([]int, 0, 1+len(sockets))
 	fds = append(fds, fd)
 	for _, k := range sockets {
 		fds = append(fds, k.fd)
 	}
+
 	_ = unix.SetsockoptInt(to, unix.SOL_SOCKET, unix.SO_SNDBUF, parcelBuffer) // the kernel may grant less
 	for some := range slices.Chunk(fds, perMessage) {
 		if err := unix.Sendmsg(to, []byte{0}, unix.UnixRights(some...), nil, unix.MSG_DONTWAIT); err != nil {
@@ -91,6 +96,7 @@ func (s *Store) Import(parcel *os.File) error {
 	if len(fds) == 0 {
 		return nil
 	}
+
 	list := os.NewFile(uintptr(fds[0]), "packing list")
 	defer list.Close()
 	fds = fds[1:]
@@ -101,6 +107,7 @@ func (s *Store) Import(parcel *os.File) error {
 		}
 		return err
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, k := range sockets {

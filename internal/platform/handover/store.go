@@ -73,7 +73,8 @@ const freeTime = time.Second
 // ListenTCP returns the kept socket of a port, or else opens the port with config. Connections to a
 // kept socket ignore config's keep-alive settings.
 func (s *Store) ListenTCP(ctx context.Context, config net.ListenConfig, network, address string) (*net.TCPListener, error) {
-	l, _, err := listen(s, PortOf(network, address), net.FileListener, func() (net.Listener, error) { return config.Listen(ctx, network, address) })
+	bind := func() (net.Listener, error) { return config.Listen(ctx, network, address) }
+	l, _, err := listen(s, PortOf(network, address), net.FileListener, bind)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +92,8 @@ func (c *UDPConn) Drops() uint64 { return max(rawsock.Drops(c.UDPConn), c.report
 
 // ListenUDP is like ListenTCP.
 func (s *Store) ListenUDP(network, address string) (*UDPConn, error) {
-	c, drops, err := listen(s, PortOf(network, address), net.FilePacketConn, func() (net.PacketConn, error) { return net.ListenPacket(network, address) })
+	bind := func() (net.PacketConn, error) { return net.ListenPacket(network, address) }
+	c, drops, err := listen(s, PortOf(network, address), net.FilePacketConn, bind)
 	if err != nil {
 		return nil, err
 	}
@@ -103,12 +105,15 @@ func listen[T any](s *Store, port Port, fromFile func(*os.File) (T, error), bind
 	s = cmp.Or(s, new(Store))
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if i := slices.IndexFunc(s.kept, func(k socket) bool { return k.Port == port && !k.isConnection() }); i >= 0 {
+
+	isListener := func(k socket) bool { return k.Port == port && !k.isConnection() }
+	if i := slices.IndexFunc(s.kept, isListener); i >= 0 {
 		drops = s.kept[i].Drops
 		opened, err = reopen(s.kept[i], fromFile)
 	} else {
 		opened, err = bind()
 	}
+
 	for errors.Is(err, syscall.EADDRINUSE) && time.Since(s.freed) < freeTime {
 		time.Sleep(freeTime / 100)
 		opened, err = bind()
@@ -116,6 +121,7 @@ func listen[T any](s *Store, port Port, fromFile func(*os.File) (T, error), bind
 	if err != nil {
 		return opened, 0, err
 	}
+
 	if s.open == nil {
 		s.open = map[Port]syscall.Conn{}
 	}
@@ -139,7 +145,9 @@ func (s *Store) keepLocked(c syscall.Conn, k socket) error {
 	if err != nil {
 		return err
 	}
-	closed := raw.Control(func(fd uintptr) { k.fd, err = unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0) })
+	closed := raw.Control(func(fd uintptr) {
+		k.fd, err = unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0)
+	})
 	if err := cmp.Or(closed, err); err != nil {
 		return err
 	}

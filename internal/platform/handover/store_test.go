@@ -57,7 +57,8 @@ func TestStore_ClosesPorts(t *testing.T) {
 }
 
 func TestStore_CountsDropsOnce(t *testing.T) {
-	s, address := new(Store), fmt.Sprint("127.0.0.1:", freeport.New(t))
+	s := new(Store)
+	address := fmt.Sprint("127.0.0.1:", freeport.New(t))
 	defer s.Close()
 	first, err := s.ListenUDP("udp4", address)
 	check.Must(t, err)
@@ -82,7 +83,9 @@ func TestStore_CountsDropsOnce(t *testing.T) {
 
 func TestParcel_ThroughHolder(t *testing.T) {
 	const count = perMessage + 7
-	old, next, path := new(Store), new(Store), filepath.Join(shortdir.New(t), "holder")
+	old := new(Store)
+	next := new(Store)
+	path := filepath.Join(shortdir.New(t), "holder")
 	l := listenAt(t, nil, "127.0.0.1:0")
 	for i := range count {
 		client, err := net.Dial("tcp", l.Addr().String())

@@ -140,7 +140,8 @@ var unescaped = [256]byte{'"': '"', '\\': '\\', '/': '/', 'b': '\b', 'f': '\f', 
 func unescape[T Text](dst []byte, text T, stopAtControl bool) (out []byte, rest T) {
 	for {
 		read, written := unescapeSimple(dst[len(dst):cap(dst)], text)
-		dst, text = dst[:len(dst)+written], text[read:]
+		dst = dst[:len(dst)+written]
+		text = text[read:]
 		if len(text) == 0 || text[0] == '"' {
 			return dst, text
 		}

@@ -38,7 +38,13 @@ func openBucket(c Config, at storeconfig.Location) (Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &bucket{client: client, at: at, prefix: strings.TrimPrefix(at.Path+"/", "/"), partBytes: partBytes, pageEntries: pageEntries}, nil
+	return &bucket{
+		client:      client,
+		at:          at,
+		prefix:      strings.TrimPrefix(at.Path+"/", "/"),
+		partBytes:   partBytes,
+		pageEntries: pageEntries,
+	}, nil
 }
 
 func (b *bucket) Read(ctx context.Context, name string, r Range) (*Reader, error) {
@@ -57,13 +63,15 @@ func (b *bucket) get(ctx context.Context, name string, r Range) (*Reader, error)
 	if err != nil {
 		return nil, err
 	}
+
 	offset, size := extentOf(response)
 	wanted := r.within(size)
 	if size < 0 || offset != wanted.Offset {
 		response.Body.Close()
 		return nil, failure(Failed, "the store, or a proxy before it, didn't answer with the requested range and the object's size")
 	}
-	return &Reader{&rangeReader{response.Body, ctx, b.at.Join(name), wanted.Length}, size}, nil
+	body := &rangeReader{ReadCloser: response.Body, ctx: ctx, at: b.at.Join(name), left: wanted.Length}
+	return &Reader{ReadCloser: body, Size: size}, nil
 }
 
 // header returns the value of the header Range for a part of an object.
@@ -103,7 +111,9 @@ type page struct {
 }
 
 func (b *bucket) List(ctx context.Context, q Query) iter.Seq2[Entry, error] {
-	return listing(ctx, b.at, q, func(visit func(Entry) error) error { return b.walk(ctx, q, visit) })
+	return listing(ctx, b.at, q, func(visit func(Entry) error) error {
+		return b.walk(ctx, q, visit)
+	})
 }
 
 // walk lists each folder by itself if the prefix ends inside a name. Otherwise SeaweedFS would
@@ -113,6 +123,7 @@ func (b *bucket) walk(ctx context.Context, q Query, visit func(Entry) error) err
 	if q.Folders || partial == "" {
 		return b.page(ctx, q, visit)
 	}
+
 	top := Query{Prefix: q.Prefix, After: q.After, Folders: true}
 	if rest, isInside := strings.CutPrefix(q.After, parent); isInside {
 		first, _, _ := strings.Cut(rest, "/")
@@ -138,6 +149,7 @@ func (b *bucket) page(ctx context.Context, q Query, visit func(Entry) error) err
 	if start := shortlyBefore(q.After); start > q.Prefix {
 		query.Set("start-after", b.prefix+start)
 	}
+
 	for empty := 0; empty < maxEmptyPages; empty++ {
 		p, err := ask[page](ctx, b.client, request{method: http.MethodGet, query: query})
 		if err != nil {
@@ -198,12 +210,14 @@ func (b *bucket) Add(ctx context.Context, name string, body io.ReaderAt, size in
 	if err := checkName(name); err != nil {
 		return err
 	}
-	return during(ctx, "add", b.at.Join(name), b.put(ctx, b.prefix+name, section))
+	err := b.put(ctx, b.prefix+name, section)
+	return during(ctx, "add", b.at.Join(name), err)
 }
 
 func (b *bucket) AddStream(ctx context.Context, name string, body io.Reader) error {
 	if err := checkName(name); err != nil {
 		return err
 	}
-	return during(ctx, "add", b.at.Join(name), b.stream(ctx, b.prefix+name, body))
+	err := b.stream(ctx, b.prefix+name, body)
+	return during(ctx, "add", b.at.Join(name), err)
 }

@@ -69,6 +69,7 @@ func newClient(config Config, bucket string) (*client, error) {
 	}
 	config.Endpoint = cmp.Or(config.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
 	c := &client{config: config, bucket: bucket, keys: newKeyring(config), stallTime: stallTime}
+
 	region := config.Region
 	if config.Endpoint != "" {
 		endpoint, err := storeconfig.ParseEndpoint(config.Endpoint)
@@ -100,14 +101,18 @@ func (c *client) connections() (*http.Transport, error) {
 	if c.transport != nil {
 		return c.transport, nil
 	}
+
 	trust, err := trustOf(c.config)
 	if err != nil {
 		return nil, err
 	}
 	c.transport = &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: dial,
-		TLSClientConfig: trust, TLSHandshakeTimeout: connectTime,
-		MaxIdleConnsPerHost: idleConnections, IdleConnTimeout: 90 * time.Second,
+		Proxy:                  http.ProxyFromEnvironment,
+		DialContext:            dial,
+		TLSClientConfig:        trust,
+		TLSHandshakeTimeout:    connectTime,
+		MaxIdleConnsPerHost:    idleConnections,
+		IdleConnTimeout:        90 * time.Second,
 		MaxResponseHeaderBytes: 64 << 10,
 		DisableCompression:     true, // ranges refer to the stored bytes
 	}
@@ -184,7 +189,10 @@ func (c *client) retry(ctx context.Context, attempt func() error) (err error) {
 // hintAtEndpoint extends the remedy of an error that may come from a forgotten endpoint.
 func (c *client) hintAtEndpoint(err error) {
 	e, ok := errors.AsType[*Error](err)
-	if ok && c.config.Endpoint == "" && (e.Cause == Unreachable || e.Cause == WrongKeys || e.Cause == NoBucket) {
+	if !ok || c.config.Endpoint != "" {
+		return
+	}
+	if e.Cause == Unreachable || e.Cause == WrongKeys || e.Cause == NoBucket {
 		e.remedy = Remedy(e) + " No endpoint is set, so the request went to AWS."
 	}
 }
@@ -197,6 +205,7 @@ func (c *client) adapt(err error) bool {
 	case WrongKeys, ExpiredToken, Denied:
 		c.keys.forget()
 	}
+
 	r, ok := errors.AsType[*refusal](err)
 	switch {
 	case !ok:
@@ -221,6 +230,7 @@ func (c *client) attempt(ctx context.Context, r request) (*http.Response, error)
 	if err != nil {
 		return nil, err
 	}
+
 	watch := newWatchdog(ctx, c.stallTime)
 	if signed.ContentLength > 0 {
 		body := &requestBody{watch: watch, source: io.NewSectionReader(r.body, 0, r.body.Size())}
@@ -234,6 +244,7 @@ func (c *client) attempt(ctx context.Context, r request) (*http.Response, error)
 	}
 	watch.pause()
 	response.Body = &responseBody{watch, response.Body}
+
 	if response.StatusCode < http.StatusMultipleChoices {
 		return response, nil
 	}
@@ -251,14 +262,18 @@ func (c *client) sign(ctx context.Context, r request) (*http.Request, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	region := *c.region.Load()
-	plain := http.Request{Method: r.method, URL: c.address(r, region), Header: http.Header{
-		"User-Agent": {"testudo"}, "X-Amz-Content-Sha256": {"UNSIGNED-PAYLOAD"},
-	}}
+	plain := http.Request{
+		Method: r.method,
+		URL:    c.address(r, region),
+		Header: http.Header{"User-Agent": {"testudo"}, "X-Amz-Content-Sha256": {"UNSIGNED-PAYLOAD"}},
+	}
 	if r.body != nil {
 		plain.ContentLength = r.body.Size()
 		sum := md5.New() //nolint:gosec // see the import
-		if _, err := io.Copy(sum, &exactReader{io.NewSectionReader(r.body, 0, r.body.Size()), r.body.Size()}); err != nil {
+		body := &exactReader{body: io.NewSectionReader(r.body, 0, r.body.Size()), left: r.body.Size()}
+		if _, err := io.Copy(sum, body); err != nil {
 			return nil, err
 		}
 		plain.Header.Set("Content-MD5", base64.StdEncoding.EncodeToString(sum.Sum(nil)))
@@ -266,6 +281,7 @@ func (c *client) sign(ctx context.Context, r request) (*http.Request, error) {
 	if r.creates && !c.unconditional.Load() {
 		plain.Header.Set("If-None-Match", "*")
 	}
+
 	signed := signer.SignV4(plain, keys.id, keys.secret, keys.token, region)
 	// Proxies may drop this header, so it isn't signed.
 	if r.span != (Range{}) {
@@ -284,11 +300,13 @@ func (c *client) address(r request, region string) *url.URL {
 		u.Host += ".cn"
 	}
 	if s3utils.IsVirtualHostSupported(u, c.bucket) {
-		u.Host, u.Path = c.bucket+"."+u.Host, "/"+r.key
+		u.Host = c.bucket + "." + u.Host
+		u.Path = "/" + r.key
 	} else {
 		u.Path = "/" + c.bucket + "/" + r.key
 	}
-	u.RawPath, u.RawQuery = s3utils.EncodePath(u.Path), s3utils.QueryEncode(r.query)
+	u.RawPath = s3utils.EncodePath(u.Path)
+	u.RawQuery = s3utils.QueryEncode(r.query)
 	return &u
 }
 

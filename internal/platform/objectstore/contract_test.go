@@ -152,7 +152,9 @@ func listContract(t *testing.T, s objectstore.Store) {
 	wantNames(t, s, query{Prefix: "list/", Folders: true, After: "list/many"}, "list/many/", "list/z/")
 	for _, prefix := range []string{"list/", "list/a", "list/a/", "list/many/", "list/many/000"} {
 		for _, after := range append(strings.Fields("a list/a list/a/ list/a/x list/many list/many/0003x zz"), all[:9]...) {
-			want := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return name <= after || !strings.HasPrefix(name, prefix) })
+			want := slices.DeleteFunc(slices.Clone(all), func(name string) bool {
+				return name <= after || !strings.HasPrefix(name, prefix)
+			})
 			wantNames(t, s, query{Prefix: prefix, After: after}, want...)
 		}
 	}
@@ -236,7 +238,8 @@ func wantObject(t *testing.T, s objectstore.Store, name string, want []byte) {
 func wantCause(t *testing.T, err error, cause objectstore.Cause, text string) {
 	t.Helper()
 	message := fmt.Sprint(err)
-	if objectstore.CauseOf(err) != cause || !strings.Contains(message, text) || strings.Contains(message, secret) || objectstore.Remedy(err) == "" {
+	isWellWorded := strings.Contains(message, text) && !strings.Contains(message, secret)
+	if objectstore.CauseOf(err) != cause || !isWellWorded || objectstore.Remedy(err) == "" {
 		t.Errorf("got %s: %v; want %s with %q", objectstore.CauseOf(err), err, cause, text)
 	}
 }

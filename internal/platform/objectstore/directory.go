@@ -31,7 +31,8 @@ type directory struct {
 func openDirectory(c Config, at storeconfig.Location) *directory {
 	d := &directory{share: newShare(at.Path), at: at, mode: 0o640, create: owned.OpenFile}
 	if c.Private {
-		d.mode, d.create = 0o600, os.OpenFile // root's files don't go to the directory's owner
+		d.mode = 0o600
+		d.create = os.OpenFile // root's files don't go to the directory's owner
 	}
 	return d
 }
@@ -66,9 +67,11 @@ func (d *directory) open(ctx context.Context, name string, r Range) (*Reader, er
 		reader.Close()
 		return nil, err
 	}
+
 	wanted := r.within(info.Size())
 	reader.offset = wanted.Offset
-	return &Reader{&rangeReader{reader, ctx, d.at.Join(name), wanted.Length}, info.Size()}, nil
+	body := &rangeReader{ReadCloser: reader, ctx: ctx, at: d.at.Join(name), left: wanted.Length}
+	return &Reader{ReadCloser: body, Size: info.Size()}, nil
 }
 
 func isMissing(err error) bool {
@@ -113,7 +116,7 @@ func (d *directory) List(ctx context.Context, q Query) iter.Seq2[Entry, error] {
 		if err := checkName(folder + "name"); err != nil {
 			return err
 		}
-		w := walker{d.newSequence(), q, visit}
+		w := walker{calls: d.newSequence(), query: q, visit: visit}
 		if err := w.calls.run(ctx, d.checkMounted); err != nil {
 			return err
 		}
@@ -137,6 +140,7 @@ func (w *walker) walk(ctx context.Context, folder string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		if strings.HasSuffix(name, "/") && !w.query.Folders {
 			err = w.walk(ctx, name)
@@ -156,6 +160,7 @@ func (w *walker) names(folder string) (names []string, _ error) {
 	if err != nil && !isMissing(err) {
 		return nil, err
 	}
+
 	for _, e := range entries {
 		name := folder + e.Name()
 		if checkName(name) != nil || name == "lost+found" {
@@ -187,7 +192,8 @@ func (w *walker) report(ctx context.Context, name string) error {
 		if err != nil {
 			return err
 		}
-		entry.Size, entry.Modified = info.Size(), info.ModTime()
+		entry.Size = info.Size()
+		entry.Modified = info.ModTime()
 	}
 	return w.visit(entry)
 }

@@ -147,7 +147,8 @@ func TestBucket_DistrustsOddAnswers(t *testing.T) {
 		}))
 		t.Cleanup(server.Close)
 		keys := storetest.KeysFile(t, "access_key=a\nsecret_key=b\nsession_token="+secret)
-		wantCause(t, test.call(storetest.Open(t, objectstore.Config{URL: "s3://odd", Endpoint: server.URL, CredentialsFile: keys})), test.cause, test.text)
+		s := storetest.Open(t, objectstore.Config{URL: "s3://odd", Endpoint: server.URL, CredentialsFile: keys})
+		wantCause(t, test.call(s), test.cause, test.text)
 	}
 }
 
@@ -159,15 +160,18 @@ func TestBucket_RereadsItsFiles(t *testing.T) {
 	config.Endpoint = server.URL
 	wantCause(t, add(t, storetest.Open(t, config), "a", "x"), objectstore.Untrusted, "certificate isn't trusted")
 
-	config.CAFile, config.CredentialsFile = storetest.KeysFile(t, ""), storetest.KeysFile(t, secret)
+	config.CAFile = storetest.KeysFile(t, "")
+	config.CredentialsFile = storetest.KeysFile(t, secret)
 	s := storetest.Open(t, config)
 	wantCause(t, add(t, s, "a", "x"), objectstore.Untrusted, config.CAFile)
-	check.Must(t, os.WriteFile(config.CAFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600))
+	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	check.Must(t, os.WriteFile(config.CAFile, authority, 0o600))
 	wantCause(t, add(t, s, "a", "x"), objectstore.NoKeys, config.CredentialsFile+": line 1")
 	keys := mock.Grant(mocks3.Policy{Token: "new"}).File()
 	check.Must(t, os.WriteFile(config.CredentialsFile, []byte(keys+"AWS_SESSION_TOKEN=old"), 0o600))
 	wantCause(t, add(t, s, "a", "x"), objectstore.ExpiredToken, "expired")
-	check.Must(t, os.WriteFile(config.CredentialsFile, []byte(keys+"AWS_SESSION_TOKEN=new"), 0o600), add(t, s, "a", "x"))
+	check.Must(t, os.WriteFile(config.CredentialsFile, []byte(keys+"AWS_SESSION_TOKEN=new"), 0o600))
+	check.Must(t, add(t, s, "a", "x"))
 }
 
 func TestBucket_UsesARoleOnlyIfAsked(t *testing.T) {
@@ -177,7 +181,8 @@ func TestBucket_UsesARoleOnlyIfAsked(t *testing.T) {
 		}
 	}
 	server := storetest.Mock(t)
-	role, own := server.Grant(mocks3.Policy{Prefix: "role", Token: "token"}), server.Grant(mocks3.Policy{Prefix: "own"})
+	role := server.Grant(mocks3.Policy{Prefix: "role", Token: "token"})
+	own := server.Grant(mocks3.Policy{Prefix: "own"})
 	var fetches atomic.Int64
 	metadata := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !strings.HasSuffix(r.URL.Path, "/node") {

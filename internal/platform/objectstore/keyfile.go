@@ -20,10 +20,11 @@ func parseKeys(data []byte) (k keys, err error) {
 	}
 	trimmed := strings.TrimSpace(text)
 	firstLine, _, _ := strings.Cut(strings.ToLower(trimmed), "\n")
+	namesBothKeys := strings.Contains(firstLine, "access key id") && strings.Contains(firstLine, "secret access key")
 	switch {
 	case strings.HasPrefix(trimmed, "{"):
 		err = k.readJSON([]byte(trimmed))
-	case !isComment(firstLine) && strings.Contains(firstLine, "access key id") && strings.Contains(firstLine, "secret access key"):
+	case namesBothKeys && !isComment(firstLine):
 		err = k.readCSV(trimmed)
 	default:
 		k, err = readProfiles(text)
@@ -40,7 +41,9 @@ func (k *keys) check() error {
 		return errors.New("the access key is missing")
 	case k.secret == "":
 		return errors.New("the secret key is missing")
-	case strings.ContainsFunc(k.id+k.token, isBlankOrExotic), textfile.HasHiddenSpace(k.secret), strings.ContainsAny(k.secret, "“”‘’"):
+	case strings.ContainsFunc(k.id+k.token, isBlankOrExotic),
+		textfile.HasHiddenSpace(k.secret),
+		strings.ContainsAny(k.secret, "“”‘’"):
 		return errors.New("a key has a space, a curly quote or an invisible character; type it again")
 	}
 	return nil
@@ -53,7 +56,8 @@ func isComment(line string) bool { return line == "" || line[0] == '#' || line[0
 // field returns the place for a value, by any of the names that tools give it. It returns nil for
 // other names.
 func (k *keys) field(name string) *string {
-	name = strings.NewReplacer("_", "", "-", "", " ", "", `"`, "").Replace(strings.ToLower(strings.TrimSpace(name)))
+	name = strings.ToLower(strings.TrimSpace(name))
+	name = strings.NewReplacer("_", "", "-", "", " ", "", `"`, "").Replace(name)
 	switch {
 	case strings.HasSuffix(name, "secretaccesskey"), strings.HasSuffix(name, "secretkey"):
 		return &k.secret
@@ -116,6 +120,7 @@ func (k *keys) readCSV(text string) error {
 	if err != nil || len(rows) != 2 {
 		return errors.New("a table must have a header and one row of keys")
 	}
+
 	for i, name := range rows[0] {
 		if err := k.set(name, rows[1][i]); err != nil {
 			return err
@@ -126,7 +131,8 @@ func (k *keys) readCSV(text string) error {
 
 // readProfiles reads lines of NAME=VALUE or NAME: VALUE. Of several [profiles], it takes the default.
 func readProfiles(text string) (keys, error) {
-	profiles, profile := map[string]keys{}, "default"
+	profiles := map[string]keys{}
+	profile := "default"
 	var lines []string // without comments
 	for i, line := range strings.Split(text, "\n") {
 		line = strings.TrimSpace(line)
@@ -139,6 +145,7 @@ func readProfiles(text string) (keys, error) {
 			profile = strings.ToLower(strings.TrimSpace(heading))
 			continue
 		}
+
 		at := strings.IndexAny(line, "=:")
 		if at < 0 {
 			return keys{}, fmt.Errorf("line %d isn't NAME=VALUE", i+1)
@@ -151,6 +158,7 @@ func readProfiles(text string) (keys, error) {
 			profiles[profile] = k
 		}
 	}
+
 	for name, k := range profiles {
 		if name == "default" || len(profiles) == 1 {
 			return k, nil

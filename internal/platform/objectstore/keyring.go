@@ -52,6 +52,7 @@ func (r *keyring) get(ctx context.Context) (k keys, err error) {
 	if current := r.current.Load(); current != nil && time.Now().Before(current.stale) {
 		return *current, nil
 	}
+
 	if r.config.CloudRole {
 		k, err = roleKeys(ctx, r.config.Region)
 	} else {
@@ -101,6 +102,7 @@ func fileKeys(path string) (keys, error) {
 	if len(data) > maxKeysBytes {
 		return keys{}, fmt.Errorf("%s has more than %d KiB", path, maxKeysBytes>>10)
 	}
+
 	k, err := parseKeys(data)
 	if err != nil {
 		return keys{}, fmt.Errorf("%s: %w", path, err)
@@ -127,6 +129,7 @@ func environmentKeys(ownPrefix string) (keys, error) {
 func roleKeys(ctx context.Context, region string) (keys, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
+
 	role := credentials.IAM{Region: region}
 	transport := &http.Transport{DisableKeepAlives: true}
 	switch {
@@ -136,14 +139,21 @@ func roleKeys(ctx context.Context, region string) (keys, error) {
 	case os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI")+os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI") == "":
 		role.Endpoint = strings.TrimRight(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/")
 	}
-	value, err := role.RetrieveWithCredContext(&credentials.CredContext{Client: &http.Client{Transport: transport}, Context: ctx})
+
+	client := &http.Client{Transport: transport}
+	value, err := role.RetrieveWithCredContext(&credentials.CredContext{Client: client, Context: ctx})
 	k := keys{id: value.AccessKeyID, secret: value.SecretAccessKey, token: value.SessionToken}
 	if err == nil {
 		err = k.check()
 	}
 	if err != nil {
-		return keys{}, &Error{NoKeys, fmt.Errorf("get the keys of the cloud's role: %.300q", err.Error()), "Give this machine or pod a role, or use a credentials file."}
+		return keys{}, &Error{
+			Cause:  NoKeys,
+			err:    fmt.Errorf("get the keys of the cloud's role: %.300q", err.Error()),
+			remedy: "Give this machine or pod a role, or use a credentials file.",
+		}
 	}
-	k.stale = time.Now().Add(max(time.Until(value.Expiration)/2, rereadTime))
+	lifetime := time.Until(value.Expiration)
+	k.stale = time.Now().Add(max(lifetime/2, rereadTime))
 	return k, nil
 }

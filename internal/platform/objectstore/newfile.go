@@ -26,7 +26,8 @@ const (
 
 func (d *directory) Add(ctx context.Context, name string, body io.ReaderAt, size int64) error {
 	whole := &exactReader{io.NewSectionReader(body, 0, size), size}
-	return during(ctx, "add", d.at.Join(name), d.write(ctx, name, whole, min(size, chunkBytes)))
+	err := d.write(ctx, name, whole, min(size, chunkBytes))
+	return during(ctx, "add", d.at.Join(name), err)
 }
 
 // AddStream also removes what crashes have left in the folder, because streams are large and rare.
@@ -54,6 +55,7 @@ func (d *directory) write(ctx context.Context, name string, body io.Reader, buff
 	if err := calls.run(ctx, f.create); err != nil {
 		return err
 	}
+
 	buffer := make([]byte, bufferBytes)
 	for {
 		chunk, err := fill(buffer, body)
@@ -85,7 +87,8 @@ func (f *newFile) create() (err error) {
 	if err := f.makeFolder(folder); err != nil {
 		return err
 	}
-	f.file, err = f.dir.create(path.Join(folder, unfinishedPrefix+rand.Text()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.dir.mode)
+	hidden := path.Join(folder, unfinishedPrefix+rand.Text())
+	f.file, err = f.dir.create(hidden, os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.dir.mode)
 	return err
 }
 
@@ -122,6 +125,7 @@ func (f *newFile) publish() error {
 	if err := f.file.Close(); err != nil {
 		return err
 	}
+
 	// A link never replaces its target, also on NFS. Many SMB shares have no links.
 	err := f.dir.link(f.file.Name(), f.target)
 	if err != nil {

@@ -104,6 +104,7 @@ func ReadRange(ctx context.Context, s Store, name string, r Range) (data []byte,
 		return nil, 0, err
 	}
 	defer reader.Close()
+
 	data = make([]byte, r.within(reader.Size).Length)
 	if _, err := io.ReadFull(reader, data); err != nil {
 		return nil, 0, err
@@ -134,7 +135,8 @@ func checkName(name string) error {
 // listing turns a walk, which ends with its visitor's first error, into the result of Store.List.
 func listing(ctx context.Context, at storeconfig.Location, q Query, walk func(visit func(Entry) error) error) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
-		limit, count := cmp.Or(q.Limit, defaultLimit), 0
+		limit := cmp.Or(q.Limit, defaultLimit)
+		count := 0
 		err := walk(func(e Entry) error {
 			count++
 			if count > limit {

@@ -62,9 +62,17 @@ func FuzzConfig(f *testing.F) {
 
 func TestOpen_RefusesWithoutQuotingSecrets(t *testing.T) {
 	for _, c := range []Config{
-		{URL: "s3://id:hush@alerts"}, {URL: "s3://id:hush/x@alerts"}, {URL: "s3://alerts?secret=hush"}, {URL: "s3://alerts", Endpoint: "https://id:hush@host"},
-		{URL: "s3://host:9000/alerts"}, {URL: "s3://alerts/../x"}, {URL: "https://host/alerts"}, {URL: "file://mnt/share"}, {URL: "file:///"},
-		{URL: "s3://alerts", Endpoint: "https://host/alerts"}, {URL: "s3://alerts", Region: "a.b/"},
+		{URL: "s3://id:hush@alerts"},
+		{URL: "s3://id:hush/x@alerts"},
+		{URL: "s3://alerts?secret=hush"},
+		{URL: "s3://alerts", Endpoint: "https://id:hush@host"},
+		{URL: "s3://host:9000/alerts"},
+		{URL: "s3://alerts/../x"},
+		{URL: "https://host/alerts"},
+		{URL: "file://mnt/share"},
+		{URL: "file:///"},
+		{URL: "s3://alerts", Endpoint: "https://host/alerts"},
+		{URL: "s3://alerts", Region: "a.b/"},
 	} {
 		if _, err := Open(c); err == nil || strings.Contains(err.Error(), "hush") {
 			t.Errorf("%+v: got %v", c, err)

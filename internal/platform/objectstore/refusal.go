@@ -38,20 +38,25 @@ func parseRefusal(response *http.Response, body []byte) *refusal {
 	_ = xml.Unmarshal(body, &document) // a proxy's page has none of the fields
 	sent := response.Request.Header
 	r := &refusal{status: response.StatusCode, message: document.Message, wasConditional: sent.Get("If-None-Match") != ""}
+
 	// Google ignores If-None-Match, and demands the right to delete from a write that would replace.
 	isWrite := response.Request.Method == http.MethodPut || response.Request.Method == http.MethodPost
 	lacks := func(right string) bool { return strings.Contains(document.Message+document.Details, right) }
-	r.wouldReplace = isWrite && r.status == http.StatusForbidden && lacks("storage.objects.delete") && !lacks("storage.objects.create")
+	lacksOnlyDelete := lacks("storage.objects.delete") && !lacks("storage.objects.create")
+	r.wouldReplace = isWrite && r.status == http.StatusForbidden && lacksOnlyDelete
+
 	if isWord(document.Code) {
 		r.code = document.Code
 	}
 	if token := sent.Get("X-Amz-Security-Token"); token != "" {
 		r.message = strings.ReplaceAll(r.message, token, "***")
 	}
+
 	region := cmp.Or(response.Header.Get("X-Amz-Bucket-Region"), document.Region)
 	// Some servers name their region in every answer, and accept any.
 	isAboutRegion := r.status/100 == 3 || r.status == http.StatusBadRequest
-	if isAboutRegion && storeconfig.CheckRegion(region) == nil && !strings.Contains(sent.Get("Authorization"), "/"+region+"/s3/") {
+	wasSignedForIt := strings.Contains(sent.Get("Authorization"), "/"+region+"/s3/")
+	if isAboutRegion && storeconfig.CheckRegion(region) == nil && !wasSignedForIt {
 		r.region = region
 	}
 	if date, err := http.ParseTime(response.Header.Get("Date")); err == nil {
@@ -142,7 +147,9 @@ func statusOf(err error) int {
 // isTransient reports whether a quick retry may succeed. After a timeout, the caller has waited
 // long enough.
 func isTransient(err error) bool {
-	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() || errors.Is(err, errStalled) {
+	netErr, ok := errors.AsType[net.Error](err)
+	isTimeout := ok && netErr.Timeout()
+	if isTimeout || errors.Is(err, errStalled) {
 		return false
 	}
 	return CauseOf(err) == Unreachable || CauseOf(err) == Throttled

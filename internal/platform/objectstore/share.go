@@ -33,7 +33,13 @@ type share struct {
 }
 
 func newShare(root string) *share {
-	return &share{root: root, slots: make(chan struct{}, maxCalls), stallTime: stallTime, fstab: "/etc/fstab", link: os.Link}
+	return &share{
+		root:      root,
+		slots:     make(chan struct{}, maxCalls),
+		stallTime: stallTime,
+		fstab:     "/etc/fstab",
+		link:      os.Link,
+	}
 }
 
 // sequence runs the system calls of one operation, each on a goroutine of its own. Nothing can
@@ -56,6 +62,7 @@ func (q *sequence) run(ctx context.Context, call func() error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, q.share.stallTime)
 	defer cancel()
 	select {
@@ -63,6 +70,7 @@ func (q *sequence) run(ctx context.Context, call func() error) error {
 	case <-ctx.Done():
 		return q.abandon()
 	}
+
 	var err error
 	done := make(chan struct{})
 	q.last = done
@@ -80,7 +88,11 @@ func (q *sequence) run(ctx context.Context, call func() error) error {
 }
 
 func (q *sequence) abandon() error {
-	q.err = &Error{Unreachable, fmt.Errorf("the share hasn't answered for %s", q.share.stallTime), shareRemedy}
+	q.err = &Error{
+		Cause:  Unreachable,
+		err:    fmt.Errorf("the share hasn't answered for %s", q.share.stallTime),
+		remedy: shareRemedy,
+	}
 	return q.err
 }
 
@@ -89,7 +101,8 @@ func (q *sequence) finish(cleanup func()) {
 	if q.last == nil {
 		return
 	}
-	last, done := q.last, make(chan struct{})
+	last := q.last
+	done := make(chan struct{})
 	go func() {
 		<-last
 		cleanup()
@@ -110,15 +123,23 @@ func (s *share) explain(err error) error {
 	errno, ok := errors.AsType[syscall.Errno](err)
 	switch {
 	case !ok:
-		return &Error{Failed, err, "Check the URL, and the files in its directory."}
+		return &Error{Cause: Failed, err: err, remedy: "Check the URL, and the files in its directory."}
 	case errno == syscall.ENOSPC, errno == syscall.EDQUOT:
 		return &Error{Cause: Full, err: errno}
 	case errno == syscall.EROFS:
-		return &Error{Denied, errno, "Mount the share for writing. Under systemd, add ReadWritePaths=-" + s.root + " with 'systemctl edit testudo'."}
+		return &Error{
+			Cause:  Denied,
+			err:    errno,
+			remedy: "Mount the share for writing. Under systemd, add ReadWritePaths=-" + s.root + " with 'systemctl edit testudo'.",
+		}
 	case errors.Is(errno, fs.ErrPermission):
-		return &Error{Denied, errno, "Let the node's account read and write " + s.root + ". It needs the same user or group ID on all nodes."}
+		return &Error{
+			Cause:  Denied,
+			err:    errno,
+			remedy: "Let the node's account read and write " + s.root + ". It needs the same user or group ID on all nodes.",
+		}
 	}
-	return &Error{Unreachable, errno, shareRemedy}
+	return &Error{Cause: Unreachable, err: errno, remedy: shareRemedy}
 }
 
 // checkMounted fails if the directory is missing, or if it is only the local directory that a share
@@ -135,6 +156,7 @@ func (s *share) checkMounted() error {
 	if err != nil {
 		return err
 	}
+
 	table, _ := os.ReadFile(s.fstab) // containers have none
 	expected := networkMounts(string(table))
 	if last := s.mount.Load(); last != nil {
@@ -145,9 +167,13 @@ func (s *share) checkMounted() error {
 			return failure(Unmounted, "the share at %s isn't mounted", point)
 		}
 	}
+
 	if s.expectsFiles.Load() && isEmptyDir(dir) {
-		err := fmt.Errorf("the directory %s is empty, although this node has stored files there", s.root)
-		return &Error{Unmounted, err, "Mount the share. If you have emptied it on purpose, create the file " + path.Join(s.root, keepFile) + "."}
+		return &Error{
+			Cause:  Unmounted,
+			err:    fmt.Errorf("the directory %s is empty, although this node has stored files there", s.root),
+			remedy: "Mount the share. If you have emptied it on purpose, create the file " + path.Join(s.root, keepFile) + ".",
+		}
 	}
 	s.mount.Store(&mount)
 	return nil

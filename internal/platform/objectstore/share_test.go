@@ -28,7 +28,9 @@ func addText(ctx context.Context, d *directory, name string) error {
 func TestDirectory_NoticesAMissingShare(t *testing.T) {
 	missing, listed, seen := newDirectory(t), newDirectory(t), newDirectory(t)
 	listed.fstab = filepath.Join(t.TempDir(), "fstab")
-	check.Must(t, os.Remove(missing.root), os.WriteFile(listed.fstab, []byte("nas:/x "+strings.ReplaceAll(listed.root, " ", `\040`)+"/ nfs4 defaults 0 0\n"), 0o600))
+	mount := "nas:/x " + strings.ReplaceAll(listed.root, " ", `\040`) + "/ nfs4 defaults 0 0\n"
+	check.Must(t, os.WriteFile(listed.fstab, []byte(mount), 0o600))
+	check.Must(t, os.Remove(missing.root))
 	seen.mount.Store(&seen.root)
 	for i, d := range []*directory{missing, listed, seen} {
 		_, readErr := d.Read(t.Context(), "a/b", Range{})
@@ -50,8 +52,11 @@ func TestDirectory_NoticesAMissingShare(t *testing.T) {
 func TestDirectory_WorksWithoutLinks(t *testing.T) {
 	d := newDirectory(t)
 	d.link = func(string, string) error { return syscall.EOPNOTSUPP }
-	left, old := filepath.Join(d.root, unfinishedPrefix+"1"), time.Now().Add(-2*abandonedAge)
-	check.Must(t, os.WriteFile(left, nil, 0o600), os.Chtimes(left, old, old), d.AddStream(t.Context(), "a", strings.NewReader("first")))
+	left := filepath.Join(d.root, unfinishedPrefix+"1")
+	old := time.Now().Add(-2 * abandonedAge)
+	check.Must(t, os.WriteFile(left, nil, 0o600))
+	check.Must(t, os.Chtimes(left, old, old))
+	check.Must(t, d.AddStream(t.Context(), "a", strings.NewReader("first")))
 	if err := addText(t.Context(), d, "a"); !errors.Is(err, ErrExists) {
 		t.Errorf("adding again: %v", err)
 	}
@@ -65,7 +70,8 @@ func TestDirectory_WorksWithoutLinks(t *testing.T) {
 func TestDirectory_AbandonsAHangingShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDirectory(t)
-		returns, blocked := make(chan struct{}), make(chan struct{}, 2*maxCalls)
+		returns := make(chan struct{})
+		blocked := make(chan struct{}, 2*maxCalls)
 		d.create = func(name string, flag int, mode os.FileMode) (*os.File, error) {
 			blocked <- struct{}{}
 			<-returns

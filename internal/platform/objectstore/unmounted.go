@@ -51,7 +51,9 @@ func IsOnDiskOf(ctx context.Context, s Store, dir string) bool {
 		return false
 	}
 	var own, other syscall.Stat_t
-	err := d.newSequence().run(ctx, func() error { return errors.Join(syscall.Stat(d.root, &own), syscall.Stat(dir, &other)) })
+	err := d.newSequence().run(ctx, func() error {
+		return errors.Join(syscall.Stat(d.root, &own), syscall.Stat(dir, &other))
+	})
 	return err == nil && own.Dev == other.Dev
 }
 

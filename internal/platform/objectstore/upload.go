@@ -66,7 +66,9 @@ func (b *bucket) stream(ctx context.Context, key string, body io.Reader) error {
 	if int64(len(first)) < b.partBytes {
 		return b.put(ctx, key, sectionOf(first))
 	}
-	started, err := ask[uploadStarted](ctx, b.client, request{method: http.MethodPost, key: key, query: url.Values{"uploads": {""}}})
+
+	start := request{method: http.MethodPost, key: key, query: url.Values{"uploads": {""}}}
+	started, err := ask[uploadStarted](ctx, b.client, start)
 	if err != nil {
 		return err
 	}
@@ -94,9 +96,14 @@ func (b *bucket) sendParts(ctx context.Context, key, id string, part []byte, res
 			return err
 		}
 	}
+
 	document, _ := xml.Marshal(done) // numbers and texts always encode
 	_, err := ask[uploadCompleted](ctx, b.client, request{
-		method: http.MethodPost, key: key, query: url.Values{"uploadId": {id}}, body: sectionOf(document), creates: true,
+		method:  http.MethodPost,
+		key:     key,
+		query:   url.Values{"uploadId": {id}},
+		body:    sectionOf(document),
+		creates: true,
 	})
 	return err
 }
@@ -105,7 +112,8 @@ func (b *bucket) sendParts(ctx context.Context, key, id string, part []byte, res
 func (b *bucket) abort(ctx context.Context, key, id string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTime)
 	defer cancel()
-	if response, err := b.send(ctx, request{method: http.MethodDelete, key: key, query: url.Values{"uploadId": {id}}}); err == nil {
+	discard := request{method: http.MethodDelete, key: key, query: url.Values{"uploadId": {id}}}
+	if response, err := b.send(ctx, discard); err == nil {
 		response.Body.Close()
 	}
 }

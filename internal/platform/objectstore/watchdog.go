@@ -23,7 +23,8 @@ type watchdog struct {
 
 func newWatchdog(ctx context.Context, limit time.Duration) *watchdog {
 	ctx, cancel := context.WithCancelCause(ctx)
-	return &watchdog{ctx, cancel, time.AfterFunc(limit, func() { cancel(errStalled) }), limit}
+	timer := time.AfterFunc(limit, func() { cancel(errStalled) })
+	return &watchdog{ctx: ctx, cancel: cancel, timer: timer, limit: limit}
 }
 
 func (w *watchdog) restart() { w.timer.Reset(w.limit) }
@@ -43,7 +44,11 @@ func (w *watchdog) explain(err error) error {
 		return failure(Untrusted, "the store's certificate isn't trusted: %w", err)
 	}
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
-		return &Error{Unreachable, errors.New("the store doesn't speak TLS"), "Check the endpoint's port, or write http:// before it."}
+		return &Error{
+			Cause:  Unreachable,
+			err:    errors.New("the store doesn't speak TLS"),
+			remedy: "Check the endpoint's port, or write http:// before it.",
+		}
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return failure(Unreachable, "the store has closed the connection")

@@ -65,7 +65,9 @@ func MkdirTemp(dir, pattern string) (string, error) {
 
 // AdoptSocket sets the owner of a socket that this process has just bound.
 func AdoptSocket(path string) error {
-	return Inherit().adopt(anywhere{}, path, func(info fs.FileInfo) bool { return info.Mode().Type() == fs.ModeSocket })
+	return Inherit().adopt(anywhere{}, path, func(info fs.FileInfo) bool {
+		return info.Mode().Type() == fs.ModeSocket
+	})
 }
 
 // OpenFile opens a file in d. If that creates the file, it gets the owner that p chooses.

@@ -69,13 +69,15 @@ func (p Policy) Replacing(old fs.FileInfo) Policy {
 // applies reports whether a new file may need another owner or group.
 func (p Policy) applies() bool {
 	self := os.Geteuid()
-	return self == 0 || p.isFixed || !p.owner.IsRoot() && p.owner.UID != self
+	isForOtherUser := !p.owner.IsRoot() && p.owner.UID != self
+	return self == 0 || p.isFixed || isForOtherUser
 }
 
 // choose returns the owner of a new file in dir.
 func (p Policy) choose(dir fs.FileInfo) Owner {
 	holder := Of(dir)
-	isOpenToUser := holder.GID == p.owner.GID && dir.Mode()&0o020 != 0 || dir.Mode()&0o002 != 0
+	groupMayWrite := holder.GID == p.owner.GID && dir.Mode()&0o020 != 0
+	isOpenToUser := groupMayWrite || dir.Mode()&0o002 != 0
 	switch {
 	case p.isFixed:
 		return p.owner
@@ -117,6 +119,7 @@ func (p Policy) chown(d Dir, name string, isNew func(fs.FileInfo) bool) error {
 	if want == ByCreator().owner && dirInfo.Mode()&fs.ModeSetgid == 0 {
 		return nil
 	}
+
 	fd, err := unix.Openat(int(dir.Fd()), filepath.Base(name), unix.O_PATH|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return err
@@ -127,6 +130,7 @@ func (p Policy) chown(d Dir, name string, isNew func(fs.FileInfo) bool) error {
 	if err != nil {
 		return err
 	}
+
 	self := os.Geteuid()
 	if !isNew(info) || Of(info).UID != self {
 		return nil

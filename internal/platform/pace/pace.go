@@ -46,7 +46,8 @@ func (p *Pacer) Rest(ctx context.Context, since *time.Time) {
 	if now.Sub(*since) < turn || p == nil || p.Analysis == nil {
 		return
 	}
-	if pause := p.pay(now, min(now.Sub(*since), 10*turn)); pause > 0 { // a longer step has mostly waited
+	work := min(now.Sub(*since), 10*turn) // a longer step has mostly waited
+	if pause := p.pay(now, work); pause > 0 {
 		lifecycle.Sleep(ctx, pause)
 	}
 	runtime.Gosched()
@@ -81,11 +82,15 @@ func (p *Pacer) pay(now time.Time, work time.Duration) time.Duration {
 func (p *Pacer) shareLocked(now time.Time, processors float64) float64 {
 	switch age := now.Sub(p.watched); {
 	case age > 20*window: // nothing has asked for a while, so the last figures are stale
-		p.watched, p.worked, p.load = now, p.Analysis(), 0
+		p.watched = now
+		p.worked = p.Analysis()
+		p.load = 0
 	case age >= window, age >= window/20 && p.load == 0: // notice a busy analysis early
 		worked := p.Analysis()
-		p.load = max(p.load*0.8, float64(worked-p.worked)/float64(age)/processors) // it rises at once, and falls slowly
-		p.watched, p.worked = now, worked
+		current := float64(worked-p.worked) / float64(age) / processors
+		p.load = max(p.load*0.8, current) // it rises at once, and falls slowly
+		p.watched = now
+		p.worked = worked
 	}
 	if p.IsUpkeep {
 		return max(1-sparedByUpkeep*p.load, leastUpkeepShare)

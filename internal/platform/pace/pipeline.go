@@ -32,9 +32,11 @@ func Pipeline[T any](ctx context.Context, p *Pacer, next func(*T) error, stages 
 			lanes[i].turns = append(lanes[i].turns, make(chan struct{}, 1))
 		}
 	}
+
 	for _, first := range lanes[0].turns {
 		first <- struct{}{}
 	}
+
 	var running sync.WaitGroup
 	for i := range lanes {
 		running.Go(func() {
@@ -97,6 +99,7 @@ func (l *lane[T]) pass(ctx context.Context, stage int) error {
 			return ctx.Err()
 		}
 	}
+
 	start := time.Now()
 	err := l.stages[stage].Do(&l.item)
 	l.worked += time.Since(start)

@@ -16,7 +16,8 @@ func TestPipeline_KeepsTheOrderOnHalfOfTheProcessors(t *testing.T) {
 	for broken, wantErr := range map[int]error{-1: nil, 5: errBroken} {
 		synctest.Test(t, func(t *testing.T) {
 			want := []int{0, 1, 2, 3, 4, 5, 6, 7, 8}
-			count, start := 0, time.Now()
+			count := 0
+			start := time.Now()
 			next := func(item *int) error {
 				if count == len(want) {
 					return io.EOF
@@ -52,7 +53,8 @@ func TestPipeline_UpkeepKeepsAnEighthUnderFullLoad(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(16))
 	synctest.Test(t, func(t *testing.T) {
 		const step, length = 5 * time.Millisecond, 20 * time.Second
-		start, worked := time.Now(), time.Duration(0)
+		start := time.Now()
+		worked := time.Duration(0)
 		next := func(*int) error {
 			if time.Since(start) >= length {
 				return io.EOF

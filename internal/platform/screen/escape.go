@@ -20,7 +20,8 @@ func Escape(text string) string {
 		isLineEnd := r == '\r' && i+1 < len(text) && text[i+1] == '\n'
 		isInvalid := r == utf8.RuneError && size == 1
 		if isInvalid || !isLineEnd && unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) {
-			escaped = fmt.Appendf(append(escaped, text[copied:i]...), `\u%04x`, r)
+			escaped = append(escaped, text[copied:i]...)
+			escaped = fmt.Appendf(escaped, `\u%04x`, r)
 			copied = i + size
 		}
 	}

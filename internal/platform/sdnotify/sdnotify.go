@@ -44,11 +44,13 @@ func sendDatagram(address, text string, control []byte) error {
 		return err
 	}
 	defer unix.Close(fd)
-	if err := unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_SNDTIMEO, new(unix.NsecToTimeval(int64(timeout)))); err != nil {
+	limit := unix.NsecToTimeval(int64(timeout))
+	if err := unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_SNDTIMEO, &limit); err != nil {
 		return err
 	}
 	for {
-		if err := unix.Sendmsg(fd, []byte(text), control, &unix.SockaddrUnix{Name: address}, 0); !errors.Is(err, unix.EINTR) {
+		err := unix.Sendmsg(fd, []byte(text), control, &unix.SockaddrUnix{Name: address}, 0)
+		if !errors.Is(err, unix.EINTR) {
 			return err
 		}
 	}

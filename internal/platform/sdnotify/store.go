@@ -40,6 +40,7 @@ func TakeStored() (files []*os.File) {
 		unix.CloseOnExec(fd)
 		files = append(files, os.NewFile(uintptr(fd), storedName))
 	}
+
 	for _, name := range []string{"LISTEN_PID", "LISTEN_PIDFDID", "LISTEN_FDS", "LISTEN_FDNAMES"} {
 		_ = os.Unsetenv(name)
 	}

@@ -31,7 +31,8 @@ func openDir(t *testing.T) confine.Dir {
 }
 
 func TestSave(t *testing.T) {
-	dir, want := openDir(t), counter{2, 7}
+	dir := openDir(t)
+	want := counter{2, 7}
 	check.Must(t, counterFile.Save(dir, want))
 	if counterFile.Save(dir, counter{2, math.NaN()}) == nil {
 		t.Error("saved a value that JSON can't hold")

@@ -71,7 +71,11 @@ type conditionSet struct {
 
 // NewBoard returns an empty board.
 func NewBoard() *Board {
-	return &Board{&conditionSet{created: time.Now(), conditions: make(map[string]Condition), raisedBy: make(map[string]*Board)}}
+	return &Board{&conditionSet{
+		created:    time.Now(),
+		conditions: make(map[string]Condition),
+		raisedBy:   make(map[string]*Board),
+	}}
 }
 
 // Age returns how long the board has existed, and so how long its node has had to notice problems.

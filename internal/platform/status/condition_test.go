@@ -9,7 +9,14 @@ import (
 )
 
 func TestDeclaration_Variants(t *testing.T) {
-	d := Declaration{Name: "late:", Subject: "DESTINATION", Severity: Warning, Title: "Alerts are late", CoveredBy: []string{"failing:", "off"}, Planned: true}
+	d := Declaration{
+		Name:      "late:",
+		Subject:   "DESTINATION",
+		Severity:  Warning,
+		Title:     "Alerts are late",
+		CoveredBy: []string{"failing:", "off"},
+		Planned:   true,
+	}
 	want := Condition{
 		Name: "late:mail", Detail: "a", Remedy: "b", Severity: Critical,
 		Title: "Alerts are late", CoveredBy: []string{"failing:mail", "off", "full"}, Planned: true,

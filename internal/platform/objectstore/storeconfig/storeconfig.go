@@ -110,7 +110,8 @@ func ParseEndpoint(text string) (*url.URL, error) {
 		text = "https://" + text
 	}
 	u, err := url.Parse(strings.TrimRight(text, "/"))
-	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.Path != "" {
+	isWebURL := err == nil && (u.Scheme == "https" || u.Scheme == "http")
+	if !isWebURL || u.Hostname() == "" || u.Path != "" {
 		return nil, fmt.Errorf("%.64q is not a server such as https://s3.example.org, without a bucket or path", text)
 	}
 	// The host is signed, and proxies drop a default port from it.

@@ -45,6 +45,7 @@ func (c *Checks) note(r *http.Request, now time.Time) {
 		c.checkers = map[string]checker{}
 	}
 	maps.DeleteFunc(c.checkers, func(_ string, k checker) bool { return now.Sub(k.last) > maxCheckInterval })
+
 	k, known := c.checkers[name]
 	if !known && len(c.checkers) >= maxCheckers {
 		return

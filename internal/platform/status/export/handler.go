@@ -39,7 +39,9 @@ func (s *Server) handler() http.Handler {
 		s.writeJSON(w, r, r.Ready)
 	})
 	if s.Registry != nil {
-		mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) { s.writeJSON(w, s.Registry, true) })
+		mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) {
+			s.writeJSON(w, s.Registry, true)
+		})
 		mux.Handle("GET /metrics", Metrics(s.Registry))
 	}
 	mux.HandleFunc("/debug/pprof/", s.serveProfile)

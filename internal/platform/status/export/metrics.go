@@ -16,7 +16,11 @@ import (
 // process, in the formats of Prometheus.
 func Metrics(r *status.Registry) http.Handler {
 	gatherer := prometheus.NewRegistry()
-	gatherer.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), collector{r})
+	gatherer.MustRegister(
+		collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
+		collector{r},
+	)
 	return promhttp.HandlerFor(gatherer, promhttp.HandlerOpts{Registry: gatherer})
 }
 

@@ -50,19 +50,36 @@ var recordings = []struct {
 	want   []string
 	absent string
 }{
-	{"counter", func(r *status.Registry) { r.Add(bytesTotal, 10); r.Add(bytesTotal, -1); r.Inc(bytesTotal) }, []string{"x_bytes_total 11"}, "x_sessions"},
-	{"gauge", func(r *status.Registry) { r.Set(sessions, 5); r.Adjust(sessions, -2) }, []string{"# TYPE x_sessions gauge", "x_sessions 3"}, "x_jobs"},
-	{"histogram", func(r *status.Registry) { r.Observe(latency, 2*time.Second) }, []string{`x_latency_seconds_bucket{le="1"} 0`, "x_latency_seconds_sum 2"}, "x_jobs"},
+	{"counter", func(r *status.Registry) {
+		r.Add(bytesTotal, 10)
+		r.Add(bytesTotal, -1)
+		r.Inc(bytesTotal)
+	}, []string{"x_bytes_total 11"}, "x_sessions"},
+	{"gauge", func(r *status.Registry) {
+		r.Set(sessions, 5)
+		r.Adjust(sessions, -2)
+	}, []string{"# TYPE x_sessions gauge", "x_sessions 3"}, "x_jobs"},
+	{"histogram", func(r *status.Registry) {
+		r.Observe(latency, 2*time.Second)
+	}, []string{`x_latency_seconds_bucket{le="1"} 0`, "x_latency_seconds_sum 2"}, "x_jobs"},
 	{"bounds of buckets", func(r *status.Registry) {
 		r.Observe(latency, time.Second)
 		r.Observe(latency, time.Hour)
-	}, []string{`x_latency_seconds_bucket{le="0.5"} 0`, `x_latency_seconds_bucket{le="1"} 1`, `x_latency_seconds_bucket{le="120"} 1`, `x_latency_seconds_bucket{le="+Inf"} 2`}, "x_jobs"},
+	}, []string{
+		`x_latency_seconds_bucket{le="0.5"} 0`,
+		`x_latency_seconds_bucket{le="1"} 1`,
+		`x_latency_seconds_bucket{le="120"} 1`,
+		`x_latency_seconds_bucket{le="+Inf"} 2`,
+	}, "x_jobs"},
 	{"reset", func(r *status.Registry) {
 		r.Set(sessions, 5)
 		r.Observe(latency, time.Second)
 		r.ResetGauges(testMetrics)
 	}, []string{"x_sessions 0", "x_latency_seconds_sum 1"}, "x_jobs"},
-	{"invalid UTF-8", func(r *status.Registry) { r.Inc(refusals, "a\xff"); r.Inc(refusals, "a\xff") }, []string{"x_refusals_total{reason=\"a\uFFFD\"} 2"}, "\xff"},
+	{"invalid UTF-8", func(r *status.Registry) {
+		r.Inc(refusals, "a\xff")
+		r.Inc(refusals, "a\xff")
+	}, []string{"x_refusals_total{reason=\"a\uFFFD\"} 2"}, "\xff"},
 	{"too many values", func(r *status.Registry) {
 		for i, peer := range []string{"a", "b", "c", "d", "a"} {
 			r.Set(jobs, float64(i), peer, "ok")
@@ -155,7 +172,8 @@ func TestPublish_JSON(t *testing.T) {
 }
 
 func TestPublish_Metrics(t *testing.T) {
-	r, board := status.NewRegistry("x"), status.NewBoard()
+	r := status.NewRegistry("x")
+	board := status.NewBoard()
 	status.Publish(r, "pool", func() poolSnapshot { return poolSnapshot{3} })
 	status.Publish(r, "conditions", board.All)
 	status.Publish(r, "slow", func() int {
