@@ -131,7 +131,8 @@ func ValueInBackup(from io.Reader, table ledger.Table, key string) ([]byte, erro
 // readBackupTables verifies a backup up to its contents.
 func readBackupTables(archive *tar.Reader) (header backupHeader, t *tables, err error) {
 	if member, err := archive.Next(); err != nil || member.Name != backupHeaderName {
-		return header, nil, errors.New("it isn't a backup of the replicated state; an archive of 'testudo backup' needs 'testudo restore FILE --cluster'")
+		return header, nil, errors.New("it isn't a backup of the replicated state; " +
+			"an archive of 'testudo backup' needs 'testudo restore FILE --cluster'")
 	}
 	if err := json.NewDecoder(archive).Decode(&header); err != nil {
 		return header, nil, err
@@ -145,7 +146,8 @@ func readBackupTables(archive *tar.Reader) (header backupHeader, t *tables, err 
 	}
 	hasher := manifest.NewHasher()
 	t, err = readTables(io.TeeReader(archive, hasher))
-	if _, unread := io.Copy(hasher, io.LimitReader(archive, member.Size)); unread != nil || hasher.Digest().String() != header.Tables {
+	_, unread := io.Copy(hasher, io.LimitReader(archive, member.Size))
+	if unread != nil || hasher.Digest().String() != header.Tables {
 		return header, nil, errors.New("the tables are damaged")
 	}
 	return header, t, err

@@ -33,7 +33,8 @@ func (r *Replica) contacts(all bool) []string {
 	var addresses []string
 	if all {
 		r.mu.Lock()
-		addresses = slices.AppendSeq(slices.Concat(r.seeds, r.located, id.Former), maps.Values(r.moved))
+		addresses = slices.Concat(r.seeds, r.located, id.Former)
+		addresses = slices.AppendSeq(addresses, maps.Values(r.moved))
 		for _, peer := range r.answers.reports {
 			addresses = append(addresses, peer.Found[:min(len(peer.Found), maxMembers)]...)
 		}

@@ -131,7 +131,8 @@ func (l *leadership) admit(ctx context.Context, node report) (err error) {
 		if err := l.drop(ctx, other); err != nil {
 			return err
 		}
-		l.in.cfg.Log.Warn(fmt.Sprintf("Node %s now has the address of %s, which is no member until it returns at another", name, other.name()), "address", node.Address)
+		message := fmt.Sprintf("Node %s now has the address of %s, which is no member until it returns at another", name, other.name())
+		l.in.cfg.Log.Warn(message, "address", node.Address)
 	}
 	if known {
 		if err := l.drop(ctx, old); err != nil {

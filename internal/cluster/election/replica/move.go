@@ -20,7 +20,8 @@ import (
 const interimMark = "~"
 
 func plainAddress(address raft.ServerAddress) string {
-	return string(address[strings.LastIndex(string(address), interimMark)+1:])
+	start := strings.LastIndex(string(address), interimMark) + 1
+	return string(address[start:])
 }
 
 // routes holds the members' real addresses.
@@ -53,7 +54,8 @@ func (r *Replica) Locate(ctx context.Context, addresses ...string) error {
 func (a answers) newAddresses(id identity) (addresses []string) {
 	for address, peer := range a.reports {
 		s, isMember := findServer(id.Members, withName(nameOf(peer.ID)))
-		if isMember && address == peer.Address && address != s.Address && peer.Lineage.Origin == id.Lineage.Origin {
+		hasMoved := isMember && address == peer.Address && address != s.Address
+		if hasMoved && peer.Lineage.Origin == id.Lineage.Origin {
 			addresses = append(addresses, address)
 		}
 	}
@@ -70,11 +72,14 @@ func findSwap(members []server, self report, a answers) routes {
 			peer = self
 		}
 		seat := cmp.Or(peer.Seat, peer.ID)
-		if peer.Address != s.Address || peer.Lineage != self.Lineage || !slices.ContainsFunc(members, withID(seat)) {
+		isMember := peer.Lineage == self.Lineage && slices.ContainsFunc(members, withID(seat))
+		if !isMember || peer.Address != s.Address {
 			return nil
 		}
-		found[seat], listed[s.ID] = s.Address, s.Address
+		found[seat] = s.Address
+		listed[s.ID] = s.Address
 	}
+
 	isIncluded := found[cmp.Or(self.Seat, self.ID)] == self.Address
 	if len(found) < len(members) || !isIncluded || maps.Equal(found, listed) {
 		return nil
@@ -92,9 +97,12 @@ func (r *Replica) resumeAfterSwap(ctx context.Context, polled identity, a answer
 	return r.do(ctx, func(identity) error { // supervise starts raft after each job
 		resumed := false
 		r.updateStanding(polled, func(s *standing) {
-			r.swapped, resumed = found, s.onlyMoved
+			r.swapped = found
+			resumed = s.onlyMoved
 			if resumed {
-				s.suspension, s.nextSerial, s.onlyMoved = "", "", false
+				s.suspension = ""
+				s.nextSerial = ""
+				s.onlyMoved = false
 			}
 		})
 		if resumed {
@@ -121,6 +129,7 @@ func (l *leadership) recordSwap() error {
 		return err
 	}
 	defer l.turn.release()
+
 	for _, s := range l.in.servers() {
 		if address := l.in.r.route(s.ID, s.Address); address != s.Address {
 			if err := l.setAddress(s.ID, string(s.ID)+interimMark+address); err != nil {
@@ -128,6 +137,7 @@ func (l *leadership) recordSwap() error {
 			}
 		}
 	}
+
 	listed := l.in.raft.GetConfiguration().Configuration().Servers
 	for _, s := range listed {
 		address := plainAddress(s.Address)
@@ -154,12 +164,14 @@ func (r *Replica) checkReached(id identity, a answers) string {
 	pollsBack := func(peer report) bool {
 		return peer.Lineage == id.Lineage && (peer.Leader == "" || peer.Leader == peer.Address)
 	}
-	if len(id.Members) == 0 || !slices.ContainsFunc(slices.Collect(maps.Values(a.reports)), pollsBack) {
+	peers := slices.Collect(maps.Values(a.reports))
+	if len(id.Members) == 0 || !slices.ContainsFunc(peers, pollsBack) {
 		r.unaskedRounds.Store(0)
 		return ""
 	}
 	if r.unaskedRounds.Add(1) <= int32(patience/pollInterval) {
 		return ""
 	}
-	return "the other members don't reach it at " + r.cfg.Address + "; check DNS and firewalls, or give its new address to 'testudo readdress --address ADDRESS'"
+	return "the other members don't reach it at " + r.cfg.Address +
+		"; check DNS and firewalls, or give its new address to 'testudo readdress --address ADDRESS'"
 }

@@ -129,7 +129,8 @@ func (r *Replica) raiseConditions(now *shown) {
 	// master.
 	if orphaned && (s.Problem == "" || !s.IsLeftOut()) {
 		const detail = "No master is elected: agents connect and events become alerts, but nobody can enrol or change anything"
-		const remedy = "Start the other master-eligible nodes; if a majority is lost for good or has new addresses, see 'testudo ctl masters promote --help'"
+		const remedy = "Start the other master-eligible nodes; " +
+			"if a majority is lost for good or has new addresses, see 'testudo ctl masters promote --help'"
 		board.Raise(ConditionNoMaster, detail+".", remedy+".")
 		if !now.warned {
 			r.cfg.Log.Warn(detail + ". " + remedy)

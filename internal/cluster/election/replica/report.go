@@ -43,9 +43,15 @@ func (r *Replica) report() report {
 	standing, end, polled := r.standing, r.logEnd, r.answers
 	r.mu.Unlock()
 	self := report{
-		ID: id.serverID(), Address: r.cfg.Address, Lineage: id.Lineage, State: stateOf(id, in), Now: time.Now(),
+		ID:       id.serverID(),
+		Address:  r.cfg.Address,
+		Lineage:  id.Lineage,
+		State:    stateOf(id, in),
+		Now:      time.Now(),
 		MayFound: r.cfg.MayFound && !id.Witness && !id.Removed && len(id.Former) == 0,
-		Process:  r.process, Term: end.term, Found: polled.newAddresses(id),
+		Process:  r.process,
+		Term:     end.term,
+		Found:    polled.newAddresses(id),
 	}
 	if standing.onlyMoved {
 		self.Seat = self.ID
@@ -144,7 +150,8 @@ func (r *Replica) status(a answers) Status {
 		Problem: self.Problem, Removed: id.Removed, Suspended: self.Suspended, Members: describeMembers(id, in, self, a),
 	}
 	leader, led := in.leader()
-	s.Majority, s.Timeout = led, r.timeout.get().Seconds()
+	s.Majority = led
+	s.Timeout = r.timeout.get().Seconds()
 	s.OthersLed = !led && leaderAddress(id, a) != ""
 	if led && !isWitness(leader.ID) && (leader.ID != self.ID || s.State == StateMaster) {
 		s.Master, s.MasterAddress = leader.name(), leader.Address
@@ -205,8 +212,14 @@ func describeMembers(id identity, in *instance, self report, a answers) []Member
 		}
 		m := Member{Name: s.name(), Address: s.Address, Voter: s.Voter, Witness: isWitness(s.ID)}
 		if answered {
-			m.Reachable, m.State, m.Problem, m.LastContact = true, peer.State, peer.Problem, peer.LastContact
-			m.Lineage, m.Term, m.LastTerm, m.LastIndex = peer.Lineage.Number, peer.Term, peer.LastTerm, peer.LastIndex
+			m.Reachable = true
+			m.State = peer.State
+			m.Problem = peer.Problem
+			m.LastContact = peer.LastContact
+			m.Lineage = peer.Lineage.Number
+			m.Term = peer.Term
+			m.LastTerm = peer.LastTerm
+			m.LastIndex = peer.LastIndex
 			m.NotReady = whyNotReady(s, peer, master)
 			if peer.Address != s.Address {
 				m.MovedTo = peer.Address

@@ -118,7 +118,8 @@ func (r *Replica) checkReport(peer report, asked string) {
 	// Both twins may be masters, because the only member of a cluster goes on after a move.
 	isTwin := peer.ID == id.serverID() && peer.Address != r.cfg.Address
 	member, known := findServer(members, withName(nameOf(peer.ID)))
-	if known && (peer.Suspended || peer.Address != member.Address) || isTwin {
+	isElsewhere := known && (peer.Suspended || peer.Address != member.Address)
+	if isElsewhere || isTwin {
 		r.mu.Lock()
 		r.moved[nameOf(peer.ID)] = peer.Address // so that a promotion asks for its log
 		r.mu.Unlock()

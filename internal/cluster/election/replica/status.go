@@ -74,7 +74,9 @@ const (
 
 // IsPlanned reports whether an operator has caused the change.
 func (c Change) IsPlanned() bool {
-	return strings.HasPrefix(c.Reason, byOperator) || strings.HasSuffix(c.Reason, wasStopped) || strings.HasSuffix(c.Reason, wasRemoved)
+	return strings.HasPrefix(c.Reason, byOperator) ||
+		strings.HasSuffix(c.Reason, wasStopped) ||
+		strings.HasSuffix(c.Reason, wasRemoved)
 }
 
 // Member describes one master-eligible node or witness.

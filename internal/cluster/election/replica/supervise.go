@@ -191,8 +191,14 @@ func (r *Replica) replace(next identity, t *tables, term uint64) error {
 		return err
 	}
 	r.mu.Lock()
-	r.id, r.answers, r.joinProblem, r.diskProblem = next, answers{}, "", ""
-	r.logEnd, r.standing, r.moved, r.swapped = position{}, standing{}, map[string]string{}, nil
+	r.id = next
+	r.answers = answers{}
+	r.joinProblem = ""
+	r.diskProblem = ""
+	r.logEnd = position{}
+	r.standing = standing{}
+	r.moved = map[string]string{}
+	r.swapped = nil
 	r.mu.Unlock()
 	r.refresh()
 	wakeup.Notify(r.pollNow)

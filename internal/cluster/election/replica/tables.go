@@ -268,12 +268,14 @@ func readTables(r io.Reader) (*tables, error) {
 	scanner := bufio.NewScanner(r)
 	scanner.Buffer(make([]byte, 64<<10), ledger.MaxCommit)
 	scanner.Split(func(data []byte, atEOF bool) (int, []byte, error) {
-		d.rest, d.failed = data, false
+		d.rest = data
+		d.failed = false
 		switch {
 		case begun:
 			c = d.change()
 		case string(d.take(uint64(len(tablesMagic)))) == tablesMagic:
-			t.lineage, t.index = d.number(), d.number()
+			t.lineage = d.number()
+			t.index = d.number()
 		default:
 			d.fail()
 		}

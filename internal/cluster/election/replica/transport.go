@@ -134,7 +134,8 @@ func (t *transport) call(ctx context.Context, timeout time.Duration, address raf
 	request.Lineage, request.Timeout = t.in.id.Lineage, t.in.r.timeout.requested(request.Append != nil)
 	request.Fitness = *t.in.r.fitness.Load()
 	var response raftResponse
-	err := t.client.call(ctx, t.in.r.route(request.To, plainAddress(address)), &request, &response, body)
+	target := t.in.r.route(request.To, plainAddress(address))
+	err := t.client.call(ctx, target, &request, &response, body)
 	if err == nil && response.Error != "" {
 		err = errors.New(response.Error)
 	}
@@ -220,7 +221,8 @@ func (t *transport) awaitContact(id raft.ServerID, address raft.ServerAddress, t
 			return false
 		}
 		<-t.in.started
-		if s, _ := findServer(t.in.servers(), withID(id)); s.Address != plainAddress(address) || t.in.leadingTerm() != term {
+		s, _ := findServer(t.in.servers(), withID(id))
+		if s.Address != plainAddress(address) || t.in.leadingTerm() != term {
 			return false
 		}
 	}

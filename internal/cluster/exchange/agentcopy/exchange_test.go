@@ -40,7 +40,8 @@ func (n *node) start() {
 	check.Must(n.t, err)
 	ended := make(chan error, 1)
 	go func() { ended <- store.Run(context.Background()) }()
-	n.Store, n.stop = store, sync.OnceFunc(func() { check.Must(n.t, store.Close(), <-ended) })
+	n.Store = store
+	n.stop = sync.OnceFunc(func() { check.Must(n.t, store.Close(), <-ended) })
 	n.t.Cleanup(n.stop)
 	check.Must(n.t, n.ResetConnectionsAt(n.t.Context(), n.name, "synced"))
 }
@@ -60,10 +61,21 @@ func (n *node) enrol(first, last agent.ID) {
 
 // hear stores a keep-alive.
 func (n *node) hear(id agent.ID, label string) {
-	mark := map[bool]string{true: "synced", false: "syncreq"}[n.isMaster]
+	mark := "syncreq"
+	if n.isMaster {
+		mark = "synced"
+	}
 	check.Must(n.t, n.UpdateData(n.t.Context(), agentdb.Data{
-		ID: id, NodeName: &n.name, OSName: new("Debian"), OSArch: new("arm"), Version: new("Wazuh v4.14.7"), AgentIP: new("10.0.0.1"),
-		ConnectionStatus: new("active"), GroupConfigStatus: new("synced"), SyncStatus: &mark, Labels: new("site:" + label),
+		ID:                id,
+		NodeName:          &n.name,
+		OSName:            new("Debian"),
+		OSArch:            new("arm"),
+		Version:           new("Wazuh v4.14.7"),
+		AgentIP:           new("10.0.0.1"),
+		ConnectionStatus:  new("active"),
+		GroupConfigStatus: new("synced"),
+		SyncStatus:        &mark,
+		Labels:            new("site:" + label),
 	}))
 }
 
@@ -72,9 +84,11 @@ func (n *node) lead(w *node, plain bool) (cut func()) {
 	n.isMaster, w.isMaster = true, false
 	check.Must(n.t, n.Lead(n.t.Context(), nil))
 	w.Follow()
+	masterInfo := agentinfo.NewMaster(agentinfo.MasterConfig{}, n.Store)
+	workerInfo := agentinfo.NewWorker(agentinfo.WorkerConfig{Node: w.name, Interval: time.Second}, w.Store)
 	_, _, cut = pairtest.Connect(n.t, w.name, plain,
-		pairtest.Of(NewMaster(n.Store, noStandbys).Offer, agentinfo.NewMaster(agentinfo.MasterConfig{}, n.Store).Offer),
-		pairtest.Of(Worker{Store: w.Store, AlertAge: timeout}.Offer, agentinfo.NewWorker(agentinfo.WorkerConfig{Node: w.name, Interval: time.Second}, w.Store).Offer))
+		pairtest.Of(NewMaster(n.Store, noStandbys).Offer, masterInfo.Offer),
+		pairtest.Of(Worker{Store: w.Store, AlertAge: timeout}.Offer, workerInfo.Offer))
 	pairtest.Quiet(settle)
 	return cut
 }
@@ -129,7 +143,8 @@ func withPair(t *testing.T, test func(t *testing.T, a, b *node)) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := &node{name: "a", isMaster: true}, &node{name: "b"}
 		for _, n := range []*node{a, b} {
-			n.t, n.path = t, filepath.Join(t.TempDir(), "global.db")
+			n.t = t
+			n.path = filepath.Join(t.TempDir(), "global.db")
 			n.start()
 			n.enrol(1, 3)
 		}
@@ -225,7 +240,8 @@ func TestCopies_RestrictedWorkerTellsOnlyThePastOfOtherNodes(t *testing.T) {
 func TestCopies_UseTheWorkersClock(t *testing.T) {
 	withPair(t, func(t *testing.T, a, _ *node) {
 		a.hear(1, "")
-		want, got := time.Now().Add(time.Hour).Unix(), make(chan int64, 1)
+		want := time.Now().Add(time.Hour).Unix()
+		got := make(chan int64, 1)
 		ahead := func(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 			if copies, err := agentreport.ParseCopies(payload); err == nil {
 				got <- copies[0].Keepalive
@@ -324,7 +340,9 @@ func TestReports_RestoredWorkerDoesNotAgeAnAgent(t *testing.T) {
 
 func TestMessages_Bounds(t *testing.T) {
 	for _, r := range []reply{
-		{Differ: make([]agent.ID, maxSums+1)}, {NeedRow: make([]agent.ID, agentreport.MaxCopies+1)}, {Newer: make([]byte, maxJSONBytes)},
+		{Differ: make([]agent.ID, maxSums+1)},
+		{NeedRow: make([]agent.ID, agentreport.MaxCopies+1)},
+		{Newer: make([]byte, maxJSONBytes)},
 	} {
 		text, _ := json.Marshal(r)
 		if _, err := parseReply(text); err == nil {

@@ -60,10 +60,12 @@ func (l *link) round(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+
 	l.blocks = l.m.store.AppendBlocks(l.blocks[:0])
 	if time.Now().Before(l.dueAt) && slices.Equal(l.blocks, l.sent) {
 		return nil
 	}
+
 	l.dueAt = time.Time{}
 	for blocks := range slices.Chunk(l.blocks, maxSums) {
 		if err := l.update(ctx, blocks); err != nil {
@@ -98,6 +100,7 @@ func (l *link) update(ctx context.Context, blocks []agentreport.Block) error {
 	if err != nil {
 		return err
 	}
+
 	var copies []agentreport.Copy
 	for _, b := range blocks {
 		p := l.progress[b.First]
@@ -108,6 +111,7 @@ func (l *link) update(ctx context.Context, blocks []agentreport.Block) error {
 		}
 		p.version = b.Version
 	}
+
 	for batch := range slices.Chunk(copies, agentreport.MaxCopies) {
 		if err := l.send(ctx, batch); err != nil {
 			return err
@@ -136,6 +140,7 @@ func (l *link) compare(ctx context.Context, blocks []agentreport.Block) ([]agent
 	if len(due) == 0 {
 		return nil, nil
 	}
+
 	sums := make(map[int32]uint64, len(due))
 	for _, first := range due {
 		sums[int32(first)] = l.m.store.BlockSum(first, l.lead)
@@ -169,6 +174,7 @@ func (l *link) offer(ctx context.Context, copies []agentreport.Copy) (needRow []
 		return nil, err
 	}
 	l.retryLater(r.NotYet)
+
 	newer, err := agentreport.ParseCopies(r.Newer)
 	if err != nil {
 		return nil, err
@@ -199,7 +205,8 @@ func (l *link) retryLater(ids []agent.ID) {
 		if p.behindAt.IsZero() {
 			p.behindAt = now
 		}
-		p.compareAt = now.Add(min(now.Sub(p.behindAt)/2, maxRetryPause))
+		pause := min(now.Sub(p.behindAt)/2, maxRetryPause)
+		p.compareAt = now.Add(pause)
 	}
 }
 
@@ -214,6 +221,7 @@ func (l *link) ask(ctx context.Context, command string, payload []byte) (reply, 
 	if err != nil {
 		return reply{}, err
 	}
+
 	lead := time.Until(time.UnixMilli(r.Clock))
 	drift := lead - time.Duration(l.lead)*time.Second
 	if drift >= minLead || drift+time.Since(sent) <= -minLead { // a slow reply makes the clock look behind
@@ -230,5 +238,6 @@ func (l *link) pace(ctx context.Context, bytes int) {
 	}
 	sharing := l.m.pausing.Add(1)
 	defer l.m.pausing.Add(-1)
-	lifecycle.Sleep(ctx, time.Duration(sharing*int64(bytes))*(time.Second/sharedRate))
+	perByte := time.Duration(sharing) * (time.Second / sharedRate)
+	lifecycle.Sleep(ctx, time.Duration(bytes)*perByte)
 }

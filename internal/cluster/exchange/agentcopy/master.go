@@ -64,7 +64,9 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		m.mu.Lock()
 		m.links[l] = true
 		m.mu.Unlock()
+
 		l.run(ctx)
+
 		m.mu.Lock()
 		delete(m.links, l)
 		m.mu.Unlock()
@@ -79,6 +81,7 @@ func (m *Master) Flush(ctx context.Context) {
 	m.mu.Lock()
 	links := slices.Collect(maps.Keys(m.links))
 	m.mu.Unlock()
+
 	var rounds sync.WaitGroup
 	for _, l := range links {
 		rounds.Go(func() { _ = l.round(ctx) }) // the next master gets the rest when this node returns

@@ -94,7 +94,11 @@ func (w Worker) store(ctx context.Context, payload []byte) (reply, error) {
 		return reply{}, err
 	}
 	newer, rest, err := w.Store.WholeCopies(ctx, o.Newer, rowBytes)
-	return reply{NeedRow: o.NeedRow, NotYet: slices.Concat(o.NotYet, rest), Newer: agentreport.AppendCopies(nil, newer...)}, err
+	return reply{
+		NeedRow: o.NeedRow,
+		NotYet:  slices.Concat(o.NotYet, rest),
+		Newer:   agentreport.AppendCopies(nil, newer...),
+	}, err
 }
 
 const (
@@ -111,7 +115,8 @@ func (w Worker) assumeAlerts(ctx context.Context, log *slog.Logger) {
 		if err := w.Store.AssumeAlerted(ctx, w.AlertAge, false); err == nil {
 			failing.Recovered(log, "Silent agents are recorded again.")
 		} else if ctx.Err() == nil {
-			failing.Fail(log, slog.LevelWarn, "Can't record silent agents; as a master, this node may repeat their alerts. Retrying.", slog.Any("error", err))
+			failing.Fail(log, slog.LevelWarn, "Can't record silent agents; as a master, this node may repeat their alerts. Retrying.",
+				slog.Any("error", err))
 		}
 	}
 	parting, cancel := context.WithTimeout(context.WithoutCancel(ctx), partingTime)

@@ -26,13 +26,19 @@ type Master struct {
 // NewMaster returns the end of the master with this name. isAbsent reports whether an expected
 // node isn't connected.
 func NewMaster(name string, answer Answer, isAbsent func() bool) *Master {
-	return &Master{name: name, answer: answer, isAbsent: isAbsent, workers: map[string]*session.Session{}, disturbed: time.Now()}
+	return &Master{
+		name:      name,
+		answer:    answer,
+		isAbsent:  isAbsent,
+		workers:   map[string]*session.Session{},
+		disturbed: time.Now(),
+	}
 }
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(feature)
-	mux.HandleLate(command, session.InBackground(maxRelayed, maxRequest, func(ctx context.Context, payload []byte) ([]byte, error) {
+	relay := func(ctx context.Context, payload []byte) ([]byte, error) {
 		var q Question
 		if err := json.Unmarshal(payload, &q); err != nil {
 			return nil, fmt.Errorf("read the question: %w", err)
@@ -42,12 +48,17 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 			return nil, err
 		}
 		return json.Marshal(roll)
-	}))
+	}
+	mux.HandleLate(command, session.InBackground(maxRelayed, maxRequest, relay))
+
 	return func(ctx context.Context) {
 		m.mu.Lock()
-		m.workers[s.Name()], m.disturbed = s, time.Now()
+		m.workers[s.Name()] = s
+		m.disturbed = time.Now()
 		m.mu.Unlock()
+
 		<-ctx.Done()
+
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.disturbed = time.Now()
@@ -77,13 +88,16 @@ func (m *Master) Ask(ctx context.Context, q Question) (Roll, error) { return m.a
 func (m *Master) nodes() (nodes map[string]Answer, calm time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	nodes, calm = map[string]Answer{m.name: m.answer}, max(0, time.Since(m.disturbed))
+	nodes = map[string]Answer{m.name: m.answer}
+	calm = max(0, time.Since(m.disturbed))
 	for name, s := range m.workers {
 		if !s.PeerHas(feature) {
 			calm = 0
 			continue
 		}
-		nodes[name] = func(ctx context.Context, request []byte) ([]byte, error) { return s.Request(ctx, command, request) }
+		nodes[name] = func(ctx context.Context, request []byte) ([]byte, error) {
+			return s.Request(ctx, command, request)
+		}
 	}
 	return nodes, calm
 }
@@ -96,6 +110,7 @@ func (m *Master) ask(ctx context.Context, asker string, q Question) (Roll, error
 		reply, err := q.put(ctx, nodes[q.Node])
 		return Roll{Replies: map[string]json.RawMessage{q.Node: reply}}, err
 	}
+
 	roll := Roll{Replies: map[string]json.RawMessage{}}
 	var mu sync.Mutex
 	var asking sync.WaitGroup
@@ -109,6 +124,7 @@ func (m *Master) ask(ctx context.Context, asker string, q Question) (Roll, error
 		})
 	}
 	asking.Wait()
+
 	roll.Absent = len(roll.Replies) < len(nodes) || m.isAbsent()
 	if !roll.Absent {
 		roll.Calm = calm

@@ -36,6 +36,7 @@ func (w *Worker) Ask(ctx context.Context, q Question) (roll Roll, err error) {
 	if !s.PeerHas(feature) {
 		return roll, nil
 	}
+
 	payload, err := json.Marshal(q)
 	if err != nil {
 		return roll, err

@@ -204,7 +204,8 @@ func TestWorker_OnlyAStandbyForwardsCommands(t *testing.T) {
 		_, err := Command.Call(t.Context(), n.connected(m).Handle, invite)
 		wantError(t, err, "run it on the master, a")
 	}
-	if report, err := Command.Call(t.Context(), m.joined("b", identity.Eligible).connected(m).Handle, invite); err != nil || report.Token == "" {
+	eligible := m.joined("b", identity.Eligible).connected(m)
+	if report, err := Command.Call(t.Context(), eligible.Handle, invite); err != nil || report.Token == "" {
 		t.Errorf("on a standby: %+v, %v", report, err)
 	}
 }

@@ -9,7 +9,11 @@ import (
 
 // Command manages invitations and identities. A client waits longer than the master, whose timeout
 // gives the better error.
-var Command = operator.Command[Request, Report]{Name: "t_identity", Timeout: commandTime + time.Minute, OnWorker: operator.Relayed}
+var Command = operator.Command[Request, Report]{
+	Name:     "t_identity",
+	Timeout:  commandTime + time.Minute,
+	OnWorker: operator.Relayed,
+}
 
 // commandTime is the timeout for a command. The slowest is a migration.
 const commandTime = 2 * time.Minute

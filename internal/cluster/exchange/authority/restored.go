@@ -8,8 +8,11 @@ import (
 // Withdrawn returns a record of the register as a restore takes it from a backup. An invitation is
 // revoked, because it may have been used or revoked since. Other records stay as they are.
 func Withdrawn(key string, value []byte) []byte {
+	if !strings.HasPrefix(key, invitationPrefix) {
+		return value
+	}
 	var i invitation
-	if !strings.HasPrefix(key, invitationPrefix) || json.Unmarshal(value, &i) != nil || len(i.UsedBy) >= i.Uses {
+	if json.Unmarshal(value, &i) != nil || len(i.UsedBy) >= i.Uses {
 		return value
 	}
 	i.Revoked = true

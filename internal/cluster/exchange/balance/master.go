@@ -53,7 +53,8 @@ func NewMaster(cfg MasterConfig) *Master {
 // Offer implements member.Exchange. A restricted worker may drain and undrain only itself.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	return m.calls.Offer(protocol, s, mux, Command.Handler(func(ctx context.Context, r Request) (Report, error) {
-		if s.PeerIsRestricted() && (r.Rebalance || r.Stop || r.Node != "" && r.Node != s.Name()) {
+		isForOtherNode := r.Node != "" && r.Node != s.Name()
+		if s.PeerIsRestricted() && (r.Rebalance || r.Stop || isForOtherNode) {
 			return Report{}, fault.RunOnMaster(m.cfg.Name)
 		}
 		return m.Handle(ctx, r)

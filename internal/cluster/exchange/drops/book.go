@@ -100,6 +100,7 @@ func (b *Book) enter(ctx context.Context, node string, r Report) error {
 		return errors.New("the report has an invalid agent ID, or too many logs")
 	}
 	key := id.String()
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.store == nil {
@@ -115,9 +116,11 @@ func (b *Book) enter(ctx context.Context, node string, r Report) error {
 			return err
 		}
 	}
+
 	changes := b.makeRoom()
 	changes[key] = b.set(key, r.Counts)
-	b.warn(b.store.Commit(context.WithoutCancel(ctx), changes))
+	err = b.store.Commit(context.WithoutCancel(ctx), changes)
+	b.warn(err)
 	return nil
 }
 
@@ -168,6 +171,7 @@ func (b *Book) makeRoom() map[string][]byte {
 
 func (b *Book) warn(err error) {
 	if err != nil && !errors.Is(err, ledger.ErrDeposed) {
-		b.failures.Fail(b.Log, slog.LevelWarn, "Can't keep the list of announced drops; an alert about an agent's dropped log lines may come twice.", slog.Any("error", err))
+		const message = "Can't keep the list of announced drops; an alert about an agent's dropped log lines may come twice."
+		b.failures.Fail(b.Log, slog.LevelWarn, message, slog.Any("error", err))
 	}
 }

@@ -10,7 +10,8 @@ import (
 )
 
 // Remedy says how to keep agents from dropping log lines.
-const Remedy = "Run the commands of 'testudo agents setup --tune' on each such agent; they set retry_interval and logcollector.queue_size. " +
+const Remedy = "Run the commands of 'testudo agents setup --tune' on each such agent; " +
+	"they set retry_interval and logcollector.queue_size. " +
 	"Above 400 lines a second, also raise logcollector.queue_size and the values of <client_buffer>."
 
 // maxNamed is how many agents a warning names.
@@ -46,11 +47,13 @@ func (r Risk) describe() string {
 func (s Survey) Coverage() string {
 	var sentences []string
 	if all := s.total(); all.Connected > 0 {
-		sentences = append(sentences, fmt.Sprintf("Asked %d of %d connected agents for their settings, the busiest first; %d answered.", all.Asked, all.Connected, all.Answered))
+		const format = "Asked %d of %d connected agents for their settings, the busiest first; %d answered."
+		sentences = append(sentences, fmt.Sprintf(format, all.Asked, all.Connected, all.Answered))
 	}
 	for _, n := range s.Nodes {
 		if n.Unknown != "" {
-			sentences = append(sentences, fmt.Sprintf("The settings of the agents at %s are unknown: %s.", logging.Quote(n.Node), logging.Printable(n.Unknown)))
+			const format = "The settings of the agents at %s are unknown: %s."
+			sentences = append(sentences, fmt.Sprintf(format, logging.Quote(n.Node), logging.Printable(n.Unknown)))
 		}
 	}
 	return strings.Join(sentences, " ")

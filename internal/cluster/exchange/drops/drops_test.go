@@ -107,16 +107,28 @@ func TestSurvey_SaysWhatItLacks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		always := func(s Sample) Sampler { return func(context.Context) Sample { return s } }
 		m := &Master{Name: "m", Sample: always(Sample{Connected: 90, Asked: 32, Answered: 30, Risks: make([]Risk, 12)})}
-		w := &Worker{Name: "w", Sample: always(Sample{Connected: 1, Asked: 1, Answered: 1, Risks: []Risk{{ID: "007", Name: "web", Rate: 50, Limit: 17}}})}
+		risk := Risk{ID: "007", Name: "web", Rate: 50, Limit: 17}
+		w := &Worker{Name: "w", Sample: always(Sample{Connected: 1, Asked: 1, Answered: 1, Risks: []Risk{risk}})}
 		liar := &Worker{Sample: always(Sample{Answered: 1})}
-		for name, end := range map[string]func(*pairtest.End){"w": pairtest.Of(w.Offer), "liar": pairtest.Of(liar.Offer), "old": pairtest.Of()} {
+		for name, end := range map[string]func(*pairtest.End){
+			"w":    pairtest.Of(w.Offer),
+			"liar": pairtest.Of(liar.Offer),
+			"old":  pairtest.Of(),
+		} {
 			pairtest.Connect(t, name, false, pairtest.Of(m.Offer), end)
 		}
 		synctest.Wait()
 		survey, err := w.Handle(t.Context(), Request{})
 		check.Must(t, err)
 		text := survey.Warning() + survey.Coverage()
-		for _, want := range []string{": 007 web (above 17 lines", "and 3 more", "33 of 91", "31 answered", "liar are unknown", "old are unknown: it runs an older"} {
+		for _, want := range []string{
+			": 007 web (above 17 lines",
+			"and 3 more",
+			"33 of 91",
+			"31 answered",
+			"liar are unknown",
+			"old are unknown: it runs an older",
+		} {
 			if !strings.Contains(text, want) {
 				t.Errorf("%q lacks %q", text, want)
 			}

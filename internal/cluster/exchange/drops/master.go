@@ -41,6 +41,7 @@ func (m *Master) Handle(ctx context.Context, r Request) (Survey, error) {
 	workers := m.calls.Workers()
 	names := append([]string{m.Name}, slices.Sorted(maps.Keys(workers))...)
 	names = slices.DeleteFunc(names, func(name string) bool { return r.Node != "" && name != r.Node })
+
 	samples := make([]Sample, len(names))
 	var asking sync.WaitGroup
 	for i, name := range names {
@@ -60,7 +61,7 @@ func samplerAt(worker *session.Session) Sampler {
 		switch {
 		case unsupported+unknown != "":
 			return Sample{Unknown: unsupported + unknown}
-		case !slices.IsSorted([]int{len(s.Risks), s.Answered, s.Asked, min(s.Connected, SampleSize)}):
+		case len(s.Risks) > s.Answered, s.Answered > s.Asked, s.Asked > min(s.Connected, SampleSize):
 			return Sample{Unknown: "its counts are impossible"}
 		}
 		return s

@@ -164,6 +164,7 @@ func (c *committer) install(ctx context.Context, files *committedFiles, own *man
 	if hasBaseline {
 		defer u.postNotice(saved)
 	}
+
 	c.received.expect(d)
 	applied, err := stage.Apply(ctx, d)
 	if err == nil && len(applied.Problems) > 0 {

@@ -98,9 +98,11 @@ func (b *baseline) expect(d manifest.Difference) {
 			changes[file] = &manifest.Entry{Path: file}
 		}
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.warnIfUnsaved(b.incoming.save(manifest.Empty().With(changes)))
+	err := b.incoming.save(manifest.Empty().With(changes))
+	b.warnIfUnsaved(err)
 }
 
 // settle is like get, but first adds the applied part of an interrupted update. own lists the
@@ -112,6 +114,7 @@ func (b *baseline) settle(own *manifest.Manifest) *manifest.Manifest {
 	if err != nil {
 		return b.get()
 	}
+
 	applied := manifest.Edits{}
 	for _, wanted := range incoming.Entries() {
 		e, exists := own.Lookup(wanted.Path)
@@ -136,7 +139,8 @@ func (b *baseline) saveLocked() {
 
 func (b *baseline) warnIfUnsaved(err error) {
 	if err != nil {
-		b.unsaved.Fail(b.log, slog.LevelWarn, "Can't save the list of committed files; this node may report outdated files as edited.", slog.Any("error", err))
+		b.unsaved.Fail(b.log, slog.LevelWarn, "Can't save the list of committed files; this node may report outdated files as edited.",
+			slog.Any("error", err))
 	}
 }
 

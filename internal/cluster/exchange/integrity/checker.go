@@ -72,9 +72,11 @@ func (s *changeSet) add(ctx context.Context, c *Change) bool {
 		c.Content, c.original = content, content
 	}
 	s.changes = append(s.changes, c)
+
 	size := int64(len(c.Content))
+	isOfGroup := strings.HasPrefix(c.Path, layout.SharedDir+"/") || strings.HasPrefix(c.Path, layout.MultigroupsDir+"/")
 	switch {
-	case !strings.HasPrefix(c.Path, layout.SharedDir+"/") && !strings.HasPrefix(c.Path, layout.MultigroupsDir+"/"):
+	case !isOfGroup:
 		s.unchecked = append(s.unchecked, c)
 	case s.groupBytes+size <= maxGroupBytes:
 		s.groupBytes += size

@@ -106,7 +106,10 @@ type committer struct {
 
 func newCommitter(l *localTree) *committer {
 	return &committer{
-		local: l, lease: l.cfg.Ledger, work: make(chan struct{}, 1), asked: make(chan struct{}, 1),
+		local:    l,
+		lease:    l.cfg.Ledger,
+		work:     make(chan struct{}, 1),
+		asked:    make(chan struct{}, 1),
 		received: newBaseline(l.cfg.Home, l.log),
 	}
 }

@@ -201,5 +201,10 @@ func (c *copies) removeLocked(file string) {
 // it runs as a worker, because that data would be out of date if the node became the
 // master again.
 func ForgetReleased(home confine.Dir) error {
-	return errors.Join(home.RemoveAll(layout.ReleasedDir), home.RemoveAll(layout.AcceptedFiles), home.RemoveAll(layout.AcceptedFiles+changesSuffix), home.RemoveAll(layout.KeysLostMark))
+	return errors.Join(
+		home.RemoveAll(layout.ReleasedDir),
+		home.RemoveAll(layout.AcceptedFiles),
+		home.RemoveAll(layout.AcceptedFiles+changesSuffix),
+		home.RemoveAll(layout.KeysLostMark),
+	)
 }

@@ -30,6 +30,7 @@ func (c *workerSession) saveEdits(ctx context.Context, u undoer, diff manifest.D
 	if w.received.get() == nil {
 		return savedEdits{}, nil // no baseline to compare with; rescue archives the files instead
 	}
+
 	master, isStandby := w.standby()
 	changed := slices.Collect(maps.Keys(diff.Edits()))
 	savesKeys := isStandby && slices.Contains(changed, layout.Keys)
@@ -40,6 +41,7 @@ func (c *workerSession) saveEdits(ctx context.Context, u undoer, diff manifest.D
 	if len(changed) == 0 {
 		return savedEdits{}, nil
 	}
+
 	w.tree.Invalidate(changed...) // a file may have been edited since the last check
 	scan, err := w.tree.Scan(ctx)
 	if err != nil {
@@ -47,13 +49,15 @@ func (c *workerSession) saveEdits(ctx context.Context, u undoer, diff manifest.D
 	}
 	received := w.received.settle(scan.Manifest)
 	found := findEdits(received, scan.Manifest, diff)
-	if keys, there := scan.Manifest.Lookup(layout.Keys); there && savesKeys && w.ahead.isEdited(scan.Manifest) {
+	keys, there := scan.Manifest.Lookup(layout.Keys)
+	if there && savesKeys && w.ahead.isEdited(scan.Manifest) {
 		found.written = append(found.written, keys)
 	}
 	sum := scan.Manifest.Fingerprint()
 	if len(found.written)+len(found.deleted) == 0 || sum == w.undone {
 		return savedEdits{}, nil
 	}
+
 	saved := u.save(found)
 	if err := saved.checkComplete(); err != nil {
 		_ = u.home.RemoveAll(saved.dir) // the edits stay in place, and retries mustn't pile up copies

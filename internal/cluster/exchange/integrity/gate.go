@@ -96,16 +96,23 @@ func (g *gate) inspect(ctx context.Context, files *manifest.Manifest, paths []st
 			}
 			continue
 		}
+
 		c := &Change{Path: path, Previous: func() ([]byte, bool) { return g.copies.read(path) }, entry: e}
 		c.Err = g.cfg.Checker.CheckSize(path, e.Size)
 		in.oversized[path] = c.Err != nil || e.Size > maxChecked
+		isEmptied := hasCopy && e.Size == 0 && path != layout.Keys
 		switch {
-		case c.Err == nil && e.Size > maxChecked:
+		case c.Err == nil && e.Size > maxChecked: // it passes unchecked
 		case c.Err != nil && hasContent(g.guard.accepted, e): // the workers have it already
-		case hasCopy && e.Size == 0 && path != layout.Keys && !g.staysEmpty(ctx, path, refillBy), !set.add(ctx, c):
+		case isEmptied && !g.staysEmpty(ctx, path, refillBy):
 			in.unsettled = append(in.unsettled, path)
+		default:
+			if !set.add(ctx, c) {
+				in.unsettled = append(in.unsettled, path)
+			}
 		}
 	}
+
 	in.changes = set.check(ctx)
 	for _, c := range in.changes {
 		if c.Err != nil {
@@ -113,7 +120,8 @@ func (g *gate) inspect(ctx context.Context, files *manifest.Manifest, paths []st
 		}
 		v := released{c.entry, c.entry.Digest}
 		if c.isConverted() {
-			v.Digest, v.Size = manifest.DigestOf(c.Content), int64(len(c.Content))
+			v.Digest = manifest.DigestOf(c.Content)
+			v.Size = int64(len(c.Content))
 		}
 		in.versions[c.Path] = v
 	}
@@ -246,7 +254,8 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 	}
 	g.copies.prune(paths, func(path string) bool {
 		_, there := scan.Manifest.Lookup(path)
-		return held[path] != "" || there && in.selected(path) && !in.oversized[path]
+		needsCopy := there && in.selected(path) && !in.oversized[path]
+		return needsCopy || held[path] != ""
 	})
 	for _, c := range in.changes {
 		if held[c.Path] == "" && !in.oversized[c.Path] {

@@ -44,7 +44,12 @@ var condBrokenHeld = status.Declaration{
 	Title:    "The master holds back a broken file",
 }
 
-var brokenHeld = brokenCondition{condBrokenHeld, "a broken file is held back: ", remedyBroken, status.Critical}
+var brokenHeld = brokenCondition{
+	declared: condBrokenHeld,
+	detail:   "a broken file is held back: ",
+	remedy:   remedyBroken,
+	ofKeys:   status.Critical,
+}
 
 // holdReport tells the operator about changes that the master holds back from the
 // workers: deletions that look accidental, and files that fail validation. It also

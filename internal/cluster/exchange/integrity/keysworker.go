@@ -41,7 +41,8 @@ func (w *Worker) RescueKeys(ctx context.Context, s *session.Session, r keysync.R
 	keys.Digest = manifest.DigestOf(fmt.Append(nil, r.Checksum)) // only to recognise a retry
 	if master, ok := w.standby(); ok && r.Edited && (w.ahead.Is == nil || !w.ahead.Is()) {
 		u := undoer{home: w.cfg.Home, tree: w.tree, log: log}
-		u.report(u.save(localEdits{written: []manifest.Entry{keys}}), master)
+		saved := u.save(localEdits{written: []manifest.Entry{keys}})
+		u.report(saved, master)
 	}
 	c := w.session.Load()
 	if r.Lost == 0 || c == nil {

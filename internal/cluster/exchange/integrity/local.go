@@ -218,7 +218,8 @@ func (l *localTree) report(scan *filetree.Scan) {
 		text += fmt.Sprintf(" (and %d more)", more)
 	}
 	l.unreadable.Fail(l.log, slog.LevelError, text)
-	l.cfg.Health.Raise(condUnreadable, text, "make the file readable for the node's user, or take it out of the synchronised directories")
+	l.cfg.Health.Raise(condUnreadable, text,
+		"make the file readable for the node's user, or take it out of the synchronised directories")
 }
 
 // accept publishes next, unless it equals the current generation. It returns the generation

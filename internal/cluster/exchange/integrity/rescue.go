@@ -15,7 +15,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-const remedyLost = "If this is a mistake, see \"Get lost keys and files back\" in docs/backup.md. Delete the archive when you no longer need it."
+const remedyLost = "If this is a mistake, see \"Get lost keys and files back\" in docs/backup.md. " +
+	"Delete the archive when you no longer need it."
 
 // condLost means that the master made this worker delete most of its keys or files
 // (docs/reference/files.md#what-a-worker-saves).
@@ -137,7 +138,8 @@ func (w *Worker) assess(own *manifest.Manifest, stage *filetree.Stage, diff mani
 		case !had:
 		case e.Path == layout.Keys && (first || stage.Size(layout.Keys) < old.Size/2):
 			lost, all := w.lostKeys(stage)
-			d.keys, d.most = lost, lost > all/2
+			d.keys = lost
+			d.most = lost > all/2
 			if lost > 0 {
 				doomed[e.Path] = &old
 			}

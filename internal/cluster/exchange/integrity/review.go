@@ -21,7 +21,12 @@ var condBrokenReceived = status.Declaration{
 // brokenReceived is the health condition of a worker that has received a broken
 // file. It is only a warning: all workers get the same file, so a critical condition
 // would make a load balancer drop all of them at once.
-var brokenReceived = brokenCondition{condBrokenReceived, "the master has sent a broken file: ", "repair it on the master", status.Warning}
+var brokenReceived = brokenCondition{
+	declared: condBrokenReceived,
+	detail:   "the master has sent a broken file: ",
+	remedy:   "repair it on the master",
+	ofKeys:   status.Warning,
+}
 
 // review holds the results of validating a worker's files with its Checker. Workers
 // validate files themselves because a Wazuh 4.7.5 master sends broken files too.
@@ -47,7 +52,8 @@ func (w *Worker) reviewFiles(ctx context.Context, log *slog.Logger) {
 		if w.review.good[e.Path] != e.Digest {
 			c := &Change{Path: e.Path, Previous: func() ([]byte, bool) { return nil, false }, entry: e}
 			c.Err = w.cfg.Checker.CheckSize(e.Path, e.Size)
-			if c.Err == nil && e.Size > maxChecked || !set.add(ctx, c) {
+			passesUnchecked := c.Err == nil && e.Size > maxChecked
+			if passesUnchecked || !set.add(ctx, c) {
 				continue
 			}
 		}

@@ -42,10 +42,12 @@ type shrinkGuard struct {
 
 // load reads the last accepted manifest from disk. A missing file is no error.
 func (g *shrinkGuard) load() error {
-	g.accepted, g.file = manifest.Empty(), manifestFile{home: g.home, name: layout.AcceptedFiles}
+	g.accepted = manifest.Empty()
+	g.file = manifestFile{home: g.home, name: layout.AcceptedFiles}
 	m, err := g.file.load()
 	if m != nil {
-		g.accepted, g.keysLost = m, g.exists(layout.KeysLostMark)
+		g.accepted = m
+		g.keysLost = g.exists(layout.KeysLostMark)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

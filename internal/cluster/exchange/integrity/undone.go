@@ -49,7 +49,11 @@ var errTooLargeToSave = errors.New("it is too large")
 
 // save copies locally edited files to a new directory.
 func (u undoer) save(found localEdits) savedEdits {
-	saved := savedEdits{found, undonePrefix + time.Now().UTC().Format("20060102T150405.000Z"), map[string]error{}}
+	saved := savedEdits{
+		localEdits: found,
+		dir:        undonePrefix + time.Now().UTC().Format("20060102T150405.000Z"),
+		failed:     map[string]error{},
+	}
 	for _, e := range found.written {
 		saved.failed[e.Path] = errTooLargeToSave
 	}
@@ -93,9 +97,11 @@ func (u undoer) report(saved savedEdits, master string) {
 	report := func(file, outcome string) {
 		lines++
 		if lines <= maxUndoneLines {
-			u.log.Warn(fmt.Sprintf("Undoing a local change to %s; %s. Make the change on the master, %s.", logging.Quote(file), outcome, master))
+			u.log.Warn(fmt.Sprintf("Undoing a local change to %s; %s. Make the change on the master, %s.",
+				logging.Quote(file), outcome, master))
 		}
 	}
+
 	for _, e := range saved.written {
 		if err := saved.failed[e.Path]; err != nil {
 			report(e.Path, "the edited file can't be saved: "+logging.Quote(err.Error()))

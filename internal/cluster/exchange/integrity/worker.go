@@ -87,7 +87,11 @@ type Worker struct {
 // NewWorker returns a Worker for the tree.
 func NewWorker(cfg WorkerConfig, tree Tree) *Worker {
 	return &Worker{
-		cfg: cfg, tree: tree, wake: make(chan struct{}, 1), ahead: aheadTracker{Ahead: cfg.Ahead}, state: ownState{states: cfg.States},
+		cfg:      cfg,
+		tree:     tree,
+		wake:     make(chan struct{}, 1),
+		ahead:    aheadTracker{Ahead: cfg.Ahead},
+		state:    ownState{states: cfg.States},
 		received: newBaseline(cfg.Home, cfg.Log),
 	}
 }

@@ -29,7 +29,8 @@ func TestRelay(t *testing.T) {
 		if words, err := greet.Call(t.Context(), send, "w"); !slices.Equal(words, []string{"hello", "w"}) {
 			t.Errorf("got %q, %v", words, err)
 		}
-		if _, err := greet.Call(t.Context(), send, strings.Repeat("w", MaxRequest+1)); err == nil || !strings.Contains(err.Error(), "too long") {
+		_, err := greet.Call(t.Context(), send, strings.Repeat("w", MaxRequest+1))
+		if err == nil || !strings.Contains(err.Error(), "too long") {
 			t.Errorf("a long request: %v", err)
 		}
 		if _, err := worker.Handler("t_newer")(t.Context(), nil); err == nil || err.Error() != operator.Unknown("t_newer").Error() {

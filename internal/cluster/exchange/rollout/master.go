@@ -105,7 +105,8 @@ func (m *Master) states(ctx context.Context, workers map[string]*session.Session
 	for i, name := range slices.Sorted(maps.Keys(workers)) {
 		asking.Go(func() {
 			s := ask(ctx, workers[name], Request{})
-			s.Behind, s.Arriving = "", false
+			s.Behind = ""
+			s.Arriving = false
 			if s.Run != "" && !s.Own {
 				s.Behind, s.Arriving = m.cfg.Settings.Behind(name, s.Edition)
 			}

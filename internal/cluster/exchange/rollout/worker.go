@@ -28,7 +28,8 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		}
 		state := w.Node.State()
 		follows, edition := w.FollowState()
-		state.Own, state.Edition = !follows, edition
+		state.Own = !follows
+		state.Edition = edition
 		if follows {
 			state.Unread = nil // a follower reads or undoes each change by itself
 		}

@@ -25,7 +25,8 @@ func (s Set) pick(files []string) lastgood.Files {
 // checkEmptied returns an error if a local file of settings was emptied, and no operator has accepted
 // that. It ignores the intended files.
 func (h *home) checkEmptied(local Set, intended ...string) error {
-	emptied := local.pick(namedFiles(nil)).Emptied(h.options.Home)
+	settings := local.pick(namedFiles(nil))
+	emptied := settings.Emptied(h.options.Home)
 	emptied = slices.DeleteFunc(emptied, func(file string) bool { return slices.Contains(intended, file) })
 	if len(emptied) == 0 {
 		return nil

@@ -84,7 +84,14 @@ type state struct {
 
 // NewKeeper returns the Keeper of a node.
 func NewKeeper(c Config) *Keeper {
-	k := &Keeper{home: home{c.Home, c.Node.ReloadOptions()}, name: c.Node.Cluster.NodeName, reload: c.Reload, log: c.Log, nodeHealth: c.Health, disk: c.Node}
+	k := &Keeper{
+		home:       home{c.Home, c.Node.ReloadOptions()},
+		name:       c.Node.Cluster.NodeName,
+		reload:     c.Reload,
+		log:        c.Log,
+		nodeHealth: c.Health,
+		disk:       c.Node,
+	}
 	k.files = c.Notifier.Watch()
 	k.diskWatch = c.Notifier.Watch(k.fullPaths(diskFiles)...)
 	if err := k.readState(); err != nil {
@@ -208,10 +215,12 @@ type keyLock struct {
 
 func (l keyLock) Unlock() {
 	defer l.Mutex.Unlock()
-	k, local := l.k, Set{}
+	k := l.k
+	local := Set{}
 	if k.readInto(local, []string{config.ConfPath}) != nil {
 		return
 	}
+
 	err := lastgood.Update(k.options.Home, func(saved *lastgood.Saved) {
 		for _, files := range []lastgood.Files{saved.Accepted, saved.Proven} {
 			if files != nil {
@@ -225,7 +234,8 @@ func (l keyLock) Unlock() {
 		k.setInstalled(k.installed, good) // also if it isn't saved
 	}
 	if err != nil {
-		k.log.Error("Can't save the new key with the last good settings; a start with broken settings may restore the previous key.", "error", err)
+		k.log.Error("Can't save the new key with the last good settings; a start with broken settings may restore the previous key.",
+			"error", err)
 	}
 }
 
@@ -319,6 +329,7 @@ func (k *Keeper) install(e *edition, master string, mustWait func(config.Limit) 
 	if err := k.delayLimits(local, next, mustWait); err != nil {
 		return err
 	}
+
 	edited, names := k.findEdits(local, next)
 	savedIn, err := k.replaceLive(local, next, edited)
 	if err != nil {

@@ -179,7 +179,8 @@ func (m *Master) sync(ctx context.Context) (pause time.Duration) {
 		m.reviewOwn()
 		return m.ownWatch.pause(idlePoll)
 	}
-	isDue, overruled := m.watch.isDue(m.Keeper, masterScan), false
+	isDue := m.watch.isDue(m.Keeper, masterScan)
+	overruled := false
 	if isSoft(m.held) && !isDue && !m.watch.isSettling() {
 		overruled, _ = m.cfg.TakeDecision(ctx) // the synchronisation of files reports the error
 	}
@@ -304,7 +305,8 @@ func (m *Master) reportHeld(ctx context.Context, err error) {
 		m.cfg.Health.Clear(condHeld)
 	} else {
 		reason = logging.Quote(err.Error())
-		remedy, severity := "Correct this; 'testudo node -t' checks the files.", status.Critical
+		remedy := "Correct this; 'testudo node -t' checks the files."
+		severity := status.Critical
 		if _, isEmptied := errors.AsType[emptiedError](err); isEmptied {
 			remedy = "Undo this with 'testudo config rollback', or run 'testudo files --accept' if it is intended."
 		} else if isSoft(err) {

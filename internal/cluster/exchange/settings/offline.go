@@ -84,7 +84,8 @@ func Seed(dir string, files Set) error {
 // a node runs.
 func Recover(o config.LoadOptions) (notes []string, err error) {
 	var stat syscall.Stat_t
-	if syscall.Lstat(filepath.Join(o.Home, layout.SettingsJournal), &stat) != nil && syscall.Lstat(filepath.Join(o.Home, layout.SettingsState), &stat) != nil {
+	isAbsent := func(file string) bool { return syscall.Lstat(filepath.Join(o.Home, file), &stat) != nil }
+	if isAbsent(layout.SettingsJournal) && isAbsent(layout.SettingsState) {
 		return nil, nil // the node has never followed
 	}
 	lock, err := homes.Reserve(o.Home)
@@ -143,11 +144,14 @@ func (k *Keeper) repair() (notes []string, err error) {
 		savedIn, err = k.replace(local, next, changed)
 	}
 	if err != nil { // the disk may be full; package lastgood can start the node without a write
-		return append(notes, fmt.Sprintf("The settings are broken (%s), and restoring the last good files failed: %s.", broken, err)), nil
+		note := fmt.Sprintf("The settings are broken (%s), and restoring the last good files failed: %s.", broken, err)
+		return append(notes, note), nil
 	}
+
 	notice := undone.Notice{Dir: savedIn, Files: changed, Fault: broken.Error()}
 	if err := notice.Post(k.root); err != nil {
 		notes = append(notes, fmt.Sprintf("'testudo status' won't name the broken settings: %s.", err))
 	}
-	return append(notes, fmt.Sprintf("The settings are broken: %s. The node starts with its last good settings%s.", broken, savedNote(savedIn))), nil
+	note := fmt.Sprintf("The settings are broken: %s. The node starts with its last good settings%s.", broken, savedNote(savedIn))
+	return append(notes, note), nil
 }

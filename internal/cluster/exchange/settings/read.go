@@ -46,7 +46,10 @@ var credentialSettings = strings.Fields(`mail.password_file mail.ca_file mail.oa
 var storeKeySettings = []string{"bucket.credentials_file", "backup.credentials_file"}
 
 // ownCredentialSettings name files that stay on their node, even if another setting names them too.
-var ownCredentialSettings = append(strings.Fields("auth.ssl_manager_cert auth.ssl_manager_key remote.tls_certificate remote.tls_key"), storeKeySettings...)
+var ownCredentialSettings = slices.Concat(
+	[]string{"auth.ssl_manager_cert", "auth.ssl_manager_key", "remote.tls_certificate", "remote.tls_key"},
+	storeKeySettings,
+)
 
 // inHome returns a path relative to the home if it is inside the home, and otherwise only cleans
 // it.

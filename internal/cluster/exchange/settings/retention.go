@@ -22,7 +22,8 @@ func (h *home) newLimits(old, next Set) []config.Limit {
 	// Other problems of the files don't affect these settings.
 	before, _ := h.load(old.withoutOverrides())
 	after, _ := h.load(next.withoutOverrides())
-	return slices.DeleteFunc(after.RetentionLimits(), func(l config.Limit) bool { return slices.Contains(before.RetentionLimits(), l) })
+	isOld := func(l config.Limit) bool { return slices.Contains(before.RetentionLimits(), l) }
+	return slices.DeleteFunc(after.RetentionLimits(), isOld)
 }
 
 // delayLimits makes some new limits of next wait. Call it before next is written.

@@ -72,7 +72,9 @@ func (m *Master) reviewOwn() {
 	}
 	r.Held = err
 	if err == nil {
-		r.Accepted, r.local, m.ownWatch.credentials = m.shareAll(local), local, secretFiles(local)
+		r.Accepted = m.shareAll(local)
+		r.local = local
+		m.ownWatch.credentials = secretFiles(local)
 	}
 	if r.Accepted != nil {
 		m.setReview(r)
@@ -81,7 +83,8 @@ func (m *Master) reviewOwn() {
 
 // setReview fills in r.Edited and r.Unread, makes r the result of Review, and wakes the subscriber.
 func (m *Master) setReview(r Review) {
-	r.Edited, r.Unread = nil, ""
+	r.Edited = nil
+	r.Unread = ""
 	if r.Held != nil {
 		r.Edited = m.editsSince(&r)
 	}

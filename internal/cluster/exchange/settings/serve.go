@@ -87,7 +87,8 @@ func (m *Master) dropClientSecret(set, earlier Set) {
 	needed, _ := m.credentials(set)
 	for _, name := range earlier.values()["sso.client_secret_file"] {
 		file := m.inHome(name)
-		if slices.Contains(secretFiles(earlier), file) && file != layout.EnrolPassword && !slices.Contains(needed, file) {
+		isNeeded := file == layout.EnrolPassword || slices.Contains(needed, file)
+		if !isNeeded && slices.Contains(secretFiles(earlier), file) {
 			delete(set, file)
 		}
 	}
@@ -190,7 +191,8 @@ func (m *Master) setProblem(s *session.Session, problem string) {
 		return
 	}
 	text := strings.Join(all[:min(len(all), 3)], "; ")
-	m.cfg.Health.Raise(condNotFollowed, fmt.Sprintf("The settings aren't in force on %d of the nodes: %s.", len(all), text), remedy)
+	detail := fmt.Sprintf("The settings aren't in force on %d of the nodes: %s.", len(all), text)
+	m.cfg.Health.Raise(condNotFollowed, detail, remedy)
 }
 
 // Publishes reports whether the master offers settings to followers.

@@ -102,7 +102,8 @@ func (s Set) checkStoreKeys() error {
 	for _, setting := range storeKeySettings {
 		for _, name := range values[setting] {
 			if file := "etc/" + path.Base(name); s[file] != nil {
-				return fmt.Errorf("%.200q has the keys of %s, which are each node's own; mount it in another directory, and name that path", file, setting)
+				return fmt.Errorf("%.200q has the keys of %s, which are each node's own; mount it in another directory, and name that path",
+					file, setting)
 			}
 		}
 	}

@@ -99,7 +99,12 @@ func TestRescanWaitsForACopy(t *testing.T) {
 func TestCrashBetweenTwoFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newNode(t, "b", "true")
-		b.write(layout.SettingsJournal, string(Set{"ruleset/rules/0.xml": []byte("new"), "ruleset/rules/1.xml": []byte("new"), "ruleset/rules/2.xml": nil, layout.Keys: []byte("x")}.encode()))
+		b.write(layout.SettingsJournal, string(Set{
+			"ruleset/rules/0.xml": []byte("new"),
+			"ruleset/rules/1.xml": []byte("new"),
+			"ruleset/rules/2.xml": nil,
+			layout.Keys:           []byte("x"),
+		}.encode()))
 		b.write("ruleset/rules/1.xml", "edited since")
 		journal, err := os.Stat(b.path(layout.SettingsJournal))
 		check.Must(t, err, os.Chtimes(b.path("ruleset/rules/1.xml"), journal.ModTime(), journal.ModTime().Add(idlePoll)))

@@ -41,7 +41,17 @@ func TestDecode_Refuses(t *testing.T) {
 		many[fmt.Sprint("ruleset/", i)] = []byte{}
 	}
 	sets := []Set{many, {config.ConfPath: nil}}
-	for _, file := range []string{"bin/testudo", "etc/../bin/x", "/etc/passwd", layout.Identity, layout.Overrides, layout.Keys, "etc/shared/x", "ruleset/.git/x", "etc/a\nb"} {
+	for _, file := range []string{
+		"bin/testudo",
+		"etc/../bin/x",
+		"/etc/passwd",
+		layout.Identity,
+		layout.Overrides,
+		layout.Keys,
+		"etc/shared/x",
+		"ruleset/.git/x",
+		"etc/a\nb",
+	} {
 		sets = append(sets, Set{file: []byte("x")})
 	}
 	for _, s := range sets {

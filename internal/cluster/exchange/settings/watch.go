@@ -68,14 +68,20 @@ func (w *watch) look(k *Keeper, scanInterval time.Duration) string {
 	if w.isCurrent(k) {
 		return w.seen
 	}
-	k.files.Set(k.fullPaths(append(namedFiles(w.credentials), rulesetDir+"/**"))...)
+
+	watched := append(namedFiles(w.credentials), rulesetDir+"/**")
+	k.files.Set(k.fullPaths(watched)...)
 	outline := k.stamp(slices.Concat(namedFiles(w.credentials), w.dirs))
 	if outline == w.outline && !w.isSettling() && time.Since(w.scannedAt) < scanInterval {
 		return w.seen
 	}
+
 	files, err := k.list(w.credentials)
-	w.alarms, w.watched = k.alarms, w.credentials
-	w.dirs, w.outline, w.scannedAt = []string{rulesetDir}, outline, time.Now()
+	w.alarms = k.alarms
+	w.watched = w.credentials
+	w.dirs = []string{rulesetDir}
+	w.outline = outline
+	w.scannedAt = time.Now()
 	for _, file := range files {
 		if dir := path.Dir(file); strings.HasPrefix(dir, rulesetDir) && !slices.Contains(w.dirs, dir) {
 			w.dirs = append(w.dirs, dir)
@@ -111,7 +117,7 @@ func nextPoll(pause time.Duration) <-chan time.Time {
 // scheduleRetry makes isDue true again after retryTime if err isn't nil, and otherwise cancels the
 // retry.
 func (w *watch) scheduleRetry(err error) {
-	w.retryAt = (time.Time{})
+	w.retryAt = time.Time{}
 	if err != nil {
 		w.retryAt = time.Now().Add(retryTime)
 	}

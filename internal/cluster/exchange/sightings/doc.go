@@ -45,10 +45,12 @@ type topic struct {
 }
 
 var sightingTopic = topic{
-	feature: feature, command: command, condition: &notCounted,
-	missing:  "Cluster-wide frequency rules miss this node's events: ",
-	back:     "Cluster-wide frequency rules get this node's events again.",
-	whenFull: "Restore the connection to the master, or put fewer rules into the group cluster_frequency.",
+	feature:   feature,
+	command:   command,
+	condition: &notCounted,
+	missing:   "Cluster-wide frequency rules miss this node's events: ",
+	back:      "Cluster-wide frequency rules get this node's events again.",
+	whenFull:  "Restore the connection to the master, or put fewer rules into the group cluster_frequency.",
 }
 
 var errBatch = errors.New("malformed batch of sightings")

@@ -23,10 +23,12 @@ var loginsLost = status.Declaration{
 }
 
 var loginTopic = topic{
-	feature: "logins", command: "t_logins", condition: &loginsLost,
-	missing:  "The master's scenarios miss this node's logins: ",
-	back:     "The master's scenarios get this node's logins again.",
-	whenFull: "Restore the connection to the master. This node still counts its own logins.",
+	feature:   "logins",
+	command:   "t_logins",
+	condition: &loginsLost,
+	missing:   "The master's scenarios miss this node's logins: ",
+	back:      "The master's scenarios get this node's logins again.",
+	whenFull:  "Restore the connection to the master. This node still counts its own logins.",
 }
 
 // NewLoginMaster is like NewMaster for logins. count returns at most one answer for each record, and

@@ -35,7 +35,9 @@ type Master struct {
 
 // NewMaster returns a Master that passes the records it receives to the given Counter.
 func NewMaster(count Counter) *Master {
-	return newMaster(sightingTopic, func(records [][]byte, skew time.Duration) ([]byte, error) { return thanks, count(records, skew) })
+	return newMaster(sightingTopic, func(records [][]byte, skew time.Duration) ([]byte, error) {
+		return thanks, count(records, skew)
+	})
 }
 
 func newMaster(t topic, count replier) *Master {
@@ -57,7 +59,8 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 			return
 		}
 		skew := clock.skew(b.sent)
-		s.GoRespond(respond, func(context.Context) (session.Reply, error) { // count in the background, because it may raise alerts and block on writing them
+		// Count in the background, because that may raise alerts and block on writing them.
+		s.GoRespond(respond, func(context.Context) (session.Reply, error) {
 			reply, err := m.take(s.Worker().Name, &b, skew)
 			busy.Store(false)
 			return session.OK(reply), err

@@ -104,7 +104,8 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 	return func(ctx context.Context) {
 		w.isRefused.Store(!s.PeerHas(w.feature))
 		if w.IsRefused() {
-			w.fail("the master doesn't offer it", "Set correlation.cluster in etc/testudo.yaml of the master too. It has to be a Testudo node that analyses events itself.")
+			w.fail("the master doesn't offer it",
+				"Set correlation.cluster in etc/testudo.yaml of the master too. It has to be a Testudo node that analyses events itself.")
 			return
 		}
 		for more := true; more; more = w.fill(ctx) { // the first batch is sent even if empty, to report our clock

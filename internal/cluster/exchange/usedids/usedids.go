@@ -90,7 +90,8 @@ func (w *Worker) save(ctx context.Context, saved int) int {
 		return saved
 	}
 	if err := w.Save(ctx, highest); err != nil {
-		w.failing.Fail(w.Log, slog.LevelWarn, "Can't save the highest agent id; a restored master may give it again.", slog.Any("error", err))
+		w.failing.Fail(w.Log, slog.LevelWarn, "Can't save the highest agent id; a restored master may give it again.",
+			slog.Any("error", err))
 		return saved
 	}
 	w.failing.Recovered(w.Log, "Saving the highest agent id works again.")
@@ -105,6 +106,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		if !s.PeerHas(feature) || highest == 0 {
 			return
 		}
-		_, _ = s.Request(ctx, command, []byte(strconv.Itoa(highest))) // the master logs its failure, and the next connection repeats it
+		// The master logs its failure, and the next connection repeats the request.
+		_, _ = s.Request(ctx, command, []byte(strconv.Itoa(highest)))
 	}
 }

@@ -88,6 +88,7 @@ func Assess(reports []Report) Assessment {
 			found = append(found, p)
 		}
 	}
+
 	for _, p := range found {
 		if a.isExplained(p, found) {
 			a.Hidden = append(a.Hidden, p)
@@ -96,6 +97,7 @@ func Assess(reports []Report) Assessment {
 		}
 	}
 	slices.SortStableFunc(a.Problems, func(p, q Problem) int { return cmp.Compare(q.Severity, p.Severity) })
+
 	a.markTroubled(reports)
 	a.addGaps(reports)
 	if settling != nil {
@@ -137,7 +139,9 @@ func problemsIn(r Report, all []Report) (problems []Problem) {
 	}
 	if r.Silent {
 		problems = append(problems, problemOf(r, Declared(NodeDown, Finding{
-			Node: r.Node, Sudden: !r.Busy, Text: r.Node + " is connected, but doesn't answer the master in time.",
+			Node:   r.Node,
+			Sudden: !r.Busy,
+			Text:   r.Node + " is connected, but doesn't answer the master in time.",
 			Remedy: "Check its load and its network, and run 'testudo doctor' there.",
 		})))
 	}
@@ -156,6 +160,7 @@ func unlistedLoss(r Report, all []Report) []Problem {
 	if slices.ContainsFunc(Lost(all), func(f Finding) bool { return f.Node == r.Node }) {
 		return nil
 	}
+
 	var f Finding
 	if len(r.Findings) > 0 {
 		f = r.Findings[0]
@@ -175,7 +180,8 @@ func problemOf(r Report, f Finding) Problem {
 	p := Problem{Finding: named(r, f), namesNode: f.Node != "" || f.Kind != ""}
 	if !p.namesNode {
 		p.Node = cmp.Or(r.Node, r.ToldBy)
-		p.Text = strings.TrimPrefix(strings.TrimPrefix(f.Text, onThisNode), onNode(r.Node))
+		p.Text = strings.TrimPrefix(p.Text, onThisNode)
+		p.Text = strings.TrimPrefix(p.Text, onNode(r.Node))
 	}
 	if p.Node != "" {
 		p.Nodes = []string{p.Node}
@@ -235,7 +241,9 @@ func (a *Assessment) add(p Problem) {
 	known.Sudden = known.Sudden || p.Sudden
 	known.Planned = known.Planned || p.Planned
 	if p.Election { // the election also says what a further failure would do
-		known.Election, known.Text, known.Remedy = true, p.Text, p.Remedy
+		known.Election = true
+		known.Text = p.Text
+		known.Remedy = p.Remedy
 	}
 }
 
@@ -281,6 +289,7 @@ func (a *Assessment) addGaps(reports []Report) {
 			a.Abridged = appendOnce(a.Abridged, r.Node)
 		}
 	}
+
 	if a.Unchecked != nil {
 		a.Notes = append(a.Notes, UncheckedNote(a.Unchecked))
 	}

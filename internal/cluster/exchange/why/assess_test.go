@@ -82,7 +82,8 @@ func TestAssess_EachFaultOnce(t *testing.T) {
 		"keys left out":              {leftOutFor(SettleTime), "files-left-out [w] has problems"},
 		"files behind":               {behind(began), "files-behind [w1] has problems"},
 		"absent, because it is refused": {reportsOf(func(w *world) {
-			w.absent, w.refusals = []member.Departure{departure("w2")}, []member.Refusal{refused("w2", fault.WrongCluster)}
+			w.absent = []member.Departure{departure("w2")}
+			w.refusals = []member.Refusal{refused("w2", fault.WrongCluster)}
 		}), "node-refused [w2] down"},
 		"a worker's claim about others": {
 			[]Report{frozen, raising("v", status.Declaration{Name: NodeRefused.Name, Severity: Warning, Shared: true})},
@@ -110,9 +111,13 @@ func TestAssess_NamesEveryLostNode(t *testing.T) {
 func TestAssess_TellsAStopFromACrash(t *testing.T) {
 	type marks struct{ planned, sudden bool }
 	for parting, want := range map[member.Parting]marks{
-		member.NeverMet: {planned: true}, member.Announced: {planned: true}, member.Unannounced: {sudden: true}, member.Unexplained: {},
+		member.NeverMet:    {planned: true},
+		member.Announced:   {planned: true},
+		member.Unannounced: {sudden: true},
+		member.Unexplained: {},
 	} {
-		p := Assess(reportsOf(func(w *world) { w.absent = []member.Departure{{Name: "w2", Parting: parting}} })).Problems[0]
+		reports := reportsOf(func(w *world) { w.absent = []member.Departure{{Name: "w2", Parting: parting}} })
+		p := Assess(reports).Problems[0]
 		if got := (marks{p.Planned, p.Sudden}); got != want {
 			t.Errorf("parting %d: got %+v, want %+v", parting, got, want)
 		}
@@ -141,7 +146,8 @@ func TestRound_Duties(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		world := healthyWorld()
 		world.members = append([]member.Member{{Name: "wazuh"}}, world.members...)
-		m, w := world.master(), worker(link{connected: time.Now()}, true, nil)
+		m := world.master()
+		w := worker(link{connected: time.Now()}, true, nil)
 		_, _, stop := pairtest.Connect(t, "w1", false, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
 		synctest.Wait()
 		for _, want := range []Duty{{Rank: 1}, {Rank: 0}} { // the first round shows that the other worker can't report
@@ -161,7 +167,8 @@ func TestRound_Duties(t *testing.T) {
 
 func TestRound_WorkerReportsAMuteMaster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m, w := healthyWorld().master(), worker(link{connected: time.Now()}, true, nil)
+		m := healthyWorld().master()
+		w := worker(link{connected: time.Now()}, true, nil)
 		m.cfg.Health = status.NewBoard()
 		pairtest.Connect(t, "w1", false, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
 		synctest.Wait()
@@ -179,7 +186,8 @@ func TestRound_WorkerReportsAMuteMaster(t *testing.T) {
 
 func TestRound_KnowsUptimes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m, w := healthyWorld().master(), worker(link{connected: time.Now()}, true, nil)
+		m := healthyWorld().master()
+		w := worker(link{connected: time.Now()}, true, nil)
 		m.cfg.Health = status.NewBoard()
 		time.Sleep(time.Hour)
 		w.cfg.Health = status.NewBoard()

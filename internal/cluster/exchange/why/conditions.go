@@ -58,6 +58,7 @@ func (w *Worker) conditions(payload []byte) ([]byte, error) {
 	} else {
 		w.cfg.Recheck()
 	}
+
 	var all status.Conditions
 	own := w.Report()
 	for _, f := range own.Findings {
@@ -65,8 +66,15 @@ func (w *Worker) conditions(payload []byte) ([]byte, error) {
 			all = append(all, f.condition())
 		}
 	}
+
 	for n := min(len(all), maxConditions); ; n /= 2 {
-		text, err := json.Marshal(workerConditions{Worst: all[:n], Total: len(all), Checked: true, UptimeMS: w.cfg.Health.Age().Milliseconds(), DiskDays: own.DiskDays})
+		text, err := json.Marshal(workerConditions{
+			Worst:    all[:n],
+			Total:    len(all),
+			Checked:  true,
+			UptimeMS: w.cfg.Health.Age().Milliseconds(),
+			DiskDays: own.DiskDays,
+		})
 		if len(text) <= rollcall.MaxState {
 			return text, err
 		}
@@ -95,12 +103,18 @@ func (r *Report) askWorker(ctx context.Context, s *session.Session, request cond
 	asking, cancel := context.WithTimeout(ctx, conditionsTime)
 	defer cancel()
 	var c workerConditions
-	if unsupported, unknown := protocol.Ask(asking, s, request, &c); unsupported+unknown != "" {
+	unsupported, unknown := protocol.Ask(asking, s, request, &c)
+	if unsupported != "" || unknown != "" {
 		r.Silent = unknown != ""
 		r.Busy = r.Silent && member.Responds(ctx, s, echoTime)
-		r.add(Finding{Severity: Note, Text: fmt.Sprintf("It hasn't reported its own problems: %s.", unsupported+unknown), Remedy: remedy})
+		r.add(Finding{
+			Severity: Note,
+			Text:     fmt.Sprintf("It hasn't reported its own problems: %s.", unsupported+unknown),
+			Remedy:   remedy,
+		})
 		return
 	}
+
 	c.Worst = c.Worst[:min(len(c.Worst), maxConditions)]
 	r.Checked = c.Checked
 	r.DiskDays = c.DiskDays

@@ -82,15 +82,19 @@ func DescribeElection(s *replica.Status) *Election {
 	case needsPromotion(s):
 		e.Summary = "There is no master within reach, and " + strings.Join(describeMoves(s.Members), ", ") +
 			". Moved members may be clones, so they wait for a master or for 'testudo ctl masters promote'."
-		e.Remedy = "Start all members. If the others have a master, run 'testudo readdress --master ADDRESS' here. Otherwise make sure that no member runs at an old address, " +
-			"and run 'testudo ctl masters promote --force' on one node, with --members ADDRESS,... for those that it doesn't find. It loses nothing if all answer."
+		e.Remedy = "Start all members. If the others have a master, run 'testudo readdress --master ADDRESS' here. " +
+			"Otherwise make sure that no member runs at an old address, " +
+			"and run 'testudo ctl masters promote --force' on one node, " +
+			"with --members ADDRESS,... for those that it doesn't find. It loses nothing if all answer."
 	case s.Suspended:
 		e.Summary = s.Name + " takes no part in the election, because it may be a clone or have an outdated log."
-		e.Remedy = "If it is a clone, stop it. Otherwise it joins again by itself when there is a master; if none can be elected, see 'testudo ctl masters promote --help'."
+		e.Remedy = "If it is a clone, stop it. Otherwise it joins again by itself when there is a master; " +
+			"if none can be elected, see 'testudo ctl masters promote --help'."
 		return e
 	case s.State == replica.StateJoining:
 		e.Summary = s.Name + " hasn't joined the master-eligible nodes yet."
-		e.Remedy = "Check that a majority of the master-eligible nodes runs, each with its own name and address. Nodes under masters in etc/testudo.yaml also need the same etc/masters.key."
+		e.Remedy = "Check that a majority of the master-eligible nodes runs, each with its own name and address. " +
+			"Nodes under masters in etc/testudo.yaml also need the same etc/masters.key."
 		return e
 	case s.IsLeftOut():
 		e.Summary = s.Name + " takes no part in the election at present, although the others have a master."
@@ -107,7 +111,8 @@ func DescribeElection(s *replica.Status) *Election {
 		if own, _ := s.Member(s.Name); voters == 1 && !own.Voter {
 			e.Summary = fmt.Sprintf("There is no master, and %s doesn't take over by itself, because it has no vote.", s.Name)
 		}
-		e.Remedy = "Start the missing nodes or repair the network. If they are lost for good or have new addresses, see 'testudo ctl masters promote --help'."
+		e.Remedy = "Start the missing nodes or repair the network. " +
+			"If they are lost for good or have new addresses, see 'testudo ctl masters promote --help'."
 	}
 	e.Effects = []string{StillWorks, DoesNotWork}
 	return e
@@ -133,12 +138,15 @@ func countAnswering(members []replica.Member) int {
 
 // countVoting is like countAnswering, without the voters that wait to be admitted again.
 func countVoting(members []replica.Member) int {
-	return countAnswering(slices.DeleteFunc(slices.Clone(members), func(m replica.Member) bool { return m.State == replica.StateJoining }))
+	isJoining := func(m replica.Member) bool { return m.State == replica.StateJoining }
+	return countAnswering(slices.DeleteFunc(slices.Clone(members), isJoining))
 }
 
 // needsPromotion reports whether members have moved, and too few others answer for an election.
 func needsPromotion(s *replica.Status) bool {
-	return !s.Majority && !s.OthersLed && len(describeMoves(s.Members)) > 0 && countVoting(s.Members) <= countVoters(s.Members)/2
+	hasMoves := len(describeMoves(s.Members)) > 0
+	canElect := countVoting(s.Members) > countVoters(s.Members)/2
+	return hasMoves && !canElect && !s.Majority && !s.OthersLed
 }
 
 func describeMoves(members []replica.Member) (moves []string) {
@@ -165,9 +173,11 @@ func memberWarnings(s *replica.Status) (warnings []Finding) {
 		case m.Name == s.Name: // skip this node: it reports its own problems as health conditions
 		case !m.Reachable:
 			f := Declared(NodeDown, Finding{
-				Node: m.Name, Since: optionalTime(m.LastContact),
-				Text:   fmt.Sprintf("%s %s (%s) %s", memberKind(m), m.Name, m.Address, memberSilent),
-				Remedy: fmt.Sprintf("Start it or repair the network. If it has left for good, run 'testudo ctl forget %s'; with the shared key, first 'testudo ctl masters remove %[1]s'.", m.Name),
+				Node:  m.Name,
+				Since: optionalTime(m.LastContact),
+				Text:  fmt.Sprintf("%s %s (%s) %s", memberKind(m), m.Name, m.Address, memberSilent),
+				Remedy: fmt.Sprintf("Start it or repair the network. If it has left for good, run 'testudo ctl forget %s'; "+
+					"with the shared key, first 'testudo ctl masters remove %[1]s'.", m.Name),
 			})
 			if isLastMajority && m.Voter {
 				f.Text += " If one more voter fails, there is no master."
@@ -177,7 +187,9 @@ func memberWarnings(s *replica.Status) (warnings []Finding) {
 			warnings = append(warnings, MemberTrouble(m))
 		case !m.Voter && len(s.Members) > 2:
 			warnings = append(warnings, Declared(MemberUnwell, Finding{
-				Node: m.Name, Text: m.Name + " doesn't vote yet, because it is still catching up.", Remedy: "Wait; 'testudo ctl masters' shows its lag.",
+				Node:   m.Name,
+				Text:   m.Name + " doesn't vote yet, because it is still catching up.",
+				Remedy: "Wait; 'testudo ctl masters' shows its lag.",
 			}))
 		}
 	}
@@ -190,7 +202,11 @@ func MemberTrouble(m replica.Member) Finding {
 	if m.Problem == "" {
 		text = fmt.Sprintf("%s %s isn't ready: %s", memberKind(m), m.Name, m.NotReady)
 	}
-	return Declared(MemberUnwell, Finding{Node: m.Name, Text: sentence(text), Remedy: fmt.Sprintf("See the log of %s.", m.Name)})
+	return Declared(MemberUnwell, Finding{
+		Node:   m.Name,
+		Text:   sentence(text),
+		Remedy: fmt.Sprintf("See the log of %s.", m.Name),
+	})
 }
 
 func memberKind(m replica.Member) string {
@@ -240,7 +256,8 @@ func CheckMemberCount(members int) (f Finding, ok bool) {
 	case members == 1:
 		f.Text = "There is only one master-eligible node, so no other can take over."
 	case members == 2:
-		f.Text = "With two members, no node takes over by itself: if the master fails, an operator must promote a node, or repair the master."
+		f.Text = "With two members, no node takes over by itself: " +
+			"if the master fails, an operator must promote a node, or repair the master."
 	case members > 0 && members%2 == 0:
 		f.Text = fmt.Sprintf("%d members tolerate no more failures than %d, and have no master if the network splits them evenly.", members, members-1)
 		f.Remedy = "Add a member or remove one with 'testudo ctl masters'."

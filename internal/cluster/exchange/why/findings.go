@@ -64,17 +64,29 @@ func Declared(d status.Declaration, f Finding) Finding {
 // FindingOf returns the finding for a condition, which may come from a peer.
 func FindingOf(c status.Condition) Finding {
 	return Finding{
-		Severity: max(c.Severity, Warning), Since: optionalTime(c.Since),
-		Text: strings.TrimSuffix(logging.Printable(c.Detail), ".") + ".", Remedy: sentence(logging.Printable(c.Remedy)),
-		Name: logging.Printable(c.Name), Title: logging.Quote(c.Title), CoveredBy: c.CoveredBy, Shared: c.Shared, Planned: c.Planned,
+		Severity:  max(c.Severity, Warning),
+		Since:     optionalTime(c.Since),
+		Text:      strings.TrimSuffix(logging.Printable(c.Detail), ".") + ".",
+		Remedy:    sentence(logging.Printable(c.Remedy)),
+		Name:      logging.Printable(c.Name),
+		Title:     logging.Quote(c.Title),
+		CoveredBy: c.CoveredBy,
+		Shared:    c.Shared,
+		Planned:   c.Planned,
 	}
 }
 
 // condition is the inverse of FindingOf.
 func (f Finding) condition() status.Condition {
 	c := status.Condition{
-		Severity: f.Severity, Detail: strings.TrimPrefix(f.Text, onThisNode), Remedy: f.Remedy,
-		Name: f.Name, Title: f.Title, CoveredBy: f.CoveredBy, Shared: f.Shared, Planned: f.Planned,
+		Severity:  f.Severity,
+		Detail:    strings.TrimPrefix(f.Text, onThisNode),
+		Remedy:    f.Remedy,
+		Name:      f.Name,
+		Title:     f.Title,
+		CoveredBy: f.CoveredBy,
+		Shared:    f.Shared,
+		Planned:   f.Planned,
 	}
 	if f.Since != nil {
 		c.Since = *f.Since
@@ -94,55 +106,109 @@ func (f Finding) after(p member.Parting) Finding {
 var (
 	// NodeDown means that a known node isn't connected to the master, or doesn't answer it
 	// (docs/troubleshooting.md#find-a-lost-node).
-	NodeDown = status.Declaration{Name: "node-down", Severity: status.Warning, Title: "The node is down or doesn't answer", CoveredBy: []string{"node-refused"}}
+	NodeDown = status.Declaration{
+		Name:      "node-down",
+		Severity:  status.Warning,
+		Title:     "The node is down or doesn't answer",
+		CoveredBy: []string{"node-refused"},
+	}
 	// NodeRefused means that the master has refused a node in the last minute
 	// (docs/troubleshooting.md#find-a-lost-node).
-	NodeRefused = status.Declaration{Name: "node-refused", Severity: status.Warning, Title: "The master refuses the node"}
+	NodeRefused = status.Declaration{
+		Name:     "node-refused",
+		Severity: status.Warning,
+		Title:    "The master refuses the node",
+	}
 	// peerUnreadable means that a peer with another key or clock has tried to connect in the last
 	// minute (docs/troubleshooting.md#find-a-lost-node).
-	peerUnreadable = status.Declaration{Name: "peer-undecryptable", Severity: status.Warning, Title: "A peer can't join the cluster"}
+	peerUnreadable = status.Declaration{
+		Name:     "peer-undecryptable",
+		Severity: status.Warning,
+		Title:    "A peer can't join the cluster",
+	}
 	// NoMaster means that this node can't reach a master, or none is elected.
-	NoMaster = status.Declaration{Name: "no-master", Severity: status.Critical, Title: "The master is down or can't be reached", CoveredBy: []string{"node-revoked"}}
+	NoMaster = status.Declaration{
+		Name:      "no-master",
+		Severity:  status.Critical,
+		Title:     "The master is down or can't be reached",
+		CoveredBy: []string{"node-revoked"},
+	}
 	// MasterMute means that the master can't write alerts, so the alerts about the cluster wait. One
 	// worker raises it, and only as an alert: the other reports show the cause.
-	MasterMute = status.Declaration{Name: "master-raises-no-alerts", Severity: status.Critical, Title: "The master can't raise alerts"}
+	MasterMute = status.Declaration{
+		Name:     "master-raises-no-alerts",
+		Severity: status.Critical,
+		Title:    "The master can't raise alerts",
+	}
 	// leftOut means that this master-eligible node takes no part in the election (docs/failover.md).
 	leftOut = status.Declaration{
-		Name: "member-left-out", Severity: status.Warning, Title: "The node takes no part in the election", CoveredBy: []string{"masters-node-problem"},
+		Name:      "member-left-out",
+		Severity:  status.Warning,
+		Title:     "The node takes no part in the election",
+		CoveredBy: []string{"masters-node-problem"},
 	}
 	// MemberUnwell means that a standby or witness answers, but has a problem, isn't ready or doesn't
 	// vote yet (docs/reference/diagnosis.md#ctl-masters).
 	MemberUnwell = status.Declaration{
-		Name: "member-not-ready", Severity: status.Warning, Title: "A member of the election isn't ready",
+		Name:      "member-not-ready",
+		Severity:  status.Warning,
+		Title:     "A member of the election isn't ready",
 		CoveredBy: []string{"masters-node-problem", "member-left-out", "stores-failing", "not-ready"},
 	}
 	// FilesBehind means that a worker's files haven't matched the master's for 30 s (docs/files.md).
 	FilesBehind = status.Declaration{
-		Name: "files-behind", Severity: status.Warning, Title: "The node's files are behind the master's",
+		Name:      "files-behind",
+		Severity:  status.Warning,
+		Title:     "The node's files are behind the master's",
 		CoveredBy: []string{"files-left-out", "files-sync-failing", "files-not-applied", "keys-not-applied"},
 	}
 	// filesLeftOut means that some files are too large or unreadable, or the worker can't store
 	// them (docs/files.md).
 	filesLeftOut = status.Declaration{
-		Name: "files-left-out", Severity: status.Warning, Title: "Some files don't reach the node", CoveredBy: []string{"files-not-applied"},
+		Name:      "files-left-out",
+		Severity:  status.Warning,
+		Title:     "Some files don't reach the node",
+		CoveredBy: []string{"files-not-applied"},
 	}
 	// filesFailing means that the last synchronisation of a worker's files has failed.
 	filesFailing = status.Declaration{
-		Name: "files-sync-failing", Severity: status.Warning, Title: "The synchronisation of files fails", CoveredBy: []string{"files-not-applied"},
+		Name:      "files-sync-failing",
+		Severity:  status.Warning,
+		Title:     "The synchronisation of files fails",
+		CoveredBy: []string{"files-not-applied"},
 	}
 	// statesFailing means that the master can't store the states of a worker's agents.
-	statesFailing = status.Declaration{Name: "agent-states-failing", Severity: status.Warning, Title: "Agents' states don't reach the master"}
+	statesFailing = status.Declaration{
+		Name:     "agent-states-failing",
+		Severity: status.Warning,
+		Title:    "Agents' states don't reach the master",
+	}
 	// groupsFailing means that a worker can't store the groups of agents.
 	groupsFailing = status.Declaration{
-		Name: "agent-groups-failing", Severity: status.Warning, Title: "Agents' groups don't reach the node", CoveredBy: []string{"agent-database-unwritable"},
+		Name:      "agent-groups-failing",
+		Severity:  status.Warning,
+		Title:     "Agents' groups don't reach the node",
+		CoveredBy: []string{"agent-database-unwritable"},
 	}
 	// keepAliveLate means that a connected worker has been silent for most of the permitted time.
-	keepAliveLate = status.Declaration{Name: "keep-alive-overdue", Severity: status.Warning, Title: "The node's keep-alive is overdue"}
+	keepAliveLate = status.Declaration{
+		Name:     "keep-alive-overdue",
+		Severity: status.Warning,
+		Title:    "The node's keep-alive is overdue",
+	}
 	// noEnrolment means that a worker gets no keys for new agents from its master.
 	noEnrolment = status.Declaration{
-		Name: "enrolment-unavailable", Severity: status.Warning, Title: "Agents can't enrol", CoveredBy: []string{"no-master"}, Shared: true,
+		Name:      "enrolment-unavailable",
+		Severity:  status.Warning,
+		Title:     "Agents can't enrol",
+		CoveredBy: []string{"no-master"},
+		Shared:    true,
 	}
 	// versionMisfit means that the version which the node presents doesn't fit its installation or its
 	// cluster (docs/reference/wazuh.md#the-version-that-a-node-presents).
-	versionMisfit = status.Declaration{Name: "version-misfit", Severity: status.Warning, Title: "The node's version doesn't fit"}
+	versionMisfit = status.Declaration{
+		Name:     "version-misfit",
+		Severity: status.Warning,
+		Title:    "The node's version doesn't fit",
+	}
 )

@@ -53,11 +53,18 @@ func fromHealth(n *nodeinfo.NodeHealth, master string, now time.Time) Report {
 	}
 	r.add(Finding{Severity: Note, Text: fmt.Sprintf("It is connected from %s.", n.Address)})
 	if now.Sub(s.LastKeepAlive) > lateKeepAlive {
-		r.add(Declared(keepAliveLate, Finding{Since: optionalTime(s.LastKeepAlive), Text: "Its keep-alive is overdue.", Remedy: "Check the node's load and the network between it and the master."}))
+		r.add(Declared(keepAliveLate, Finding{
+			Since:  optionalTime(s.LastKeepAlive),
+			Text:   "Its keep-alive is overdue.",
+			Remedy: "Check the node's load and the network between it and the master.",
+		}))
 	}
 	switch {
 	case s.Check.Ended.IsZero():
-		r.add(Declared(FilesBehind, Finding{Text: "Its files have not been compared since it connected.", Waits: "its next check"}))
+		r.add(Declared(FilesBehind, Finding{
+			Text:  "Its files have not been compared since it connected.",
+			Waits: "its next check",
+		}))
 	case !s.IntegrityFree:
 		r.add(Finding{Severity: Note, Text: "A check of its files is under way."})
 	default:

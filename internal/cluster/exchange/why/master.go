@@ -157,7 +157,14 @@ func (m *Master) Report(name string) Report {
 // reportSelf reports on the master itself. Findings about absent or rejected nodes come
 // first.
 func (m *Master) reportSelf(registry Registry) Report {
-	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(m.cfg.Started), Auth: AuthOf(m.cfg.Identity.Has()), Checked: true}
+	r := Report{
+		Node:    m.cfg.Name,
+		ToldBy:  m.cfg.Name,
+		State:   Well,
+		Since:   optionalTime(m.cfg.Started),
+		Auth:    AuthOf(m.cfg.Identity.Has()),
+		Checked: true,
+	}
 	if e := FindElection(m.cfg.Components); e != nil {
 		r.Witnesses = e.witnesses
 	}
@@ -191,9 +198,11 @@ func (m *Master) reportDeparted(registry Registry, d member.Departure) Report {
 	r.Summary = fmt.Sprintf("%s is no longer connected.", d.Name)
 	code, advice := codeAndAdvice(d.Fault)
 	f := Declared(NodeDown.As(Critical), Finding{
-		Since: optionalTime(d.Ended), Code: code, Remedy: advice,
-		Text:  fmt.Sprintf("Its session from %s, started at %s, ended: %s.", d.Address, formatTime(d.Connected), d.Reason),
-		Waits: "the worker, which retries automatically while it is running",
+		Since:  optionalTime(d.Ended),
+		Code:   code,
+		Remedy: advice,
+		Text:   fmt.Sprintf("Its session from %s, started at %s, ended: %s.", d.Address, formatTime(d.Connected), d.Reason),
+		Waits:  "the worker, which retries automatically while it is running",
 	})
 	if d.Ended.IsZero() {
 		f.Text = "It belongs to the cluster, but hasn't connected to this master."
@@ -222,7 +231,9 @@ func (m *Master) addRefusals(r *Report, registry Registry, name string) {
 func refusalFinding(refusal member.Refusal) Finding {
 	code, advice := refusalAdvice(refusal)
 	return Declared(NodeRefused.As(Critical), Finding{
-		Since: optionalTime(refusal.Since), Code: code, Remedy: advice,
+		Since:  optionalTime(refusal.Since),
+		Code:   code,
+		Remedy: advice,
 		Text: fmt.Sprintf("A node of this name, at %s, was refused %s, last at %s: %s. It presents cluster %s and version %s.",
 			refusal.Address, formatTimes(refusal.Times), formatTime(refusal.Last), refusalText(refusal),
 			logging.Quote(refusal.Cluster), logging.Quote(refusal.Version)),
@@ -321,7 +332,8 @@ func (m *Master) addSilence(r *Report, w *nodeinfo.Snapshot) {
 	last := w.LastHeard()
 	if quiet := time.Since(last); quiet > m.cfg.Silence*3/4 {
 		r.add(Declared(keepAliveLate, Finding{
-			Since: optionalTime(last), Code: fault.RequestTimeout,
+			Since:  optionalTime(last),
+			Code:   fault.RequestTimeout,
 			Text:   "Its keep-alive is overdue.",
 			Waits:  fmt.Sprintf("its next message; after %s of silence the master disconnects it", m.cfg.Silence),
 			Remedy: "Check the node's load and the network between it and the master.",
@@ -334,19 +346,22 @@ func (m *Master) addFiles(r *Report, worker member.Member, t *integrity.Status) 
 	switch {
 	case !t.Ready:
 		r.add(Declared(FilesBehind, Finding{
-			Since: optionalTime(worker.Connected), Text: "Its files have not been compared: this master has not read its own yet.",
+			Since: optionalTime(worker.Connected),
+			Text:  "Its files have not been compared: this master has not read its own yet.",
 			Waits: "the master's first scan of its files",
 		}))
 		return
 	case t.InStepSince.IsZero() && t.BehindSince.IsZero() && !t.Problem.Exists():
 		r.add(Declared(FilesBehind, Finding{
-			Since: optionalTime(worker.Connected), Text: "Its files have not been compared since it connected.",
+			Since: optionalTime(worker.Connected),
+			Text:  "Its files have not been compared since it connected.",
 			Waits: "its next check, which the worker begins (sync_integrity)",
 		}))
 	case !t.BehindSince.IsZero():
 		f := Declared(FilesBehind, Finding{
 			Since: optionalTime(t.BehindSince),
-			Text:  fmt.Sprintf("Its files differ from the master's: %d to create, %d to update and %d to delete.", t.Missing, t.Shared, t.Extra),
+			Text: fmt.Sprintf("Its files differ from the master's: %d to create, %d to update and %d to delete.",
+				t.Missing, t.Shared, t.Extra),
 			Waits: "its next check, which will show whether it has caught up",
 		})
 		if !t.Compared {
@@ -361,8 +376,9 @@ func (m *Master) addFiles(r *Report, worker member.Member, t *integrity.Status) 
 	}
 	if left, total := m.cfg.LeftOut(worker.Name); total > 0 {
 		f := Declared(filesLeftOut, Finding{
-			Text:   fmt.Sprintf("%d of the files do not reach it: %s.", total, formatLeftOut(left)),
-			Remedy: fmt.Sprintf("See 'testudo files --node %s --state failed' on the master; make the files smaller or readable, or free disk space on the worker.", worker.Name),
+			Text: fmt.Sprintf("%d of the files do not reach it: %s.", total, formatLeftOut(left)),
+			Remedy: fmt.Sprintf("See 'testudo files --node %s --state failed' on the master; "+
+				"make the files smaller or readable, or free disk space on the worker.", worker.Name),
 		})
 		if total == 1 && len(left) == 1 && left[0].Path == layout.Keys { // keys travel separately, so they get SettleTime
 			f.Since = optionalTime(cmp.Or(t.BehindSince, worker.Connected))
@@ -372,8 +388,11 @@ func (m *Master) addFiles(r *Report, worker member.Member, t *integrity.Status) 
 	if p := t.Problem; p.Exists() {
 		code, advice := codeAndAdvice(asFault(p.Err))
 		r.add(Declared(filesFailing, Finding{
-			Since: optionalTime(p.Last), Code: code, Remedy: advice, Waits: "the next check, which tries again",
-			Text: fmt.Sprintf("Synchronising its files failed %s: %s.", formatTimes(p.Failures), logging.Quote(p.Text)),
+			Since:  optionalTime(p.Last),
+			Code:   code,
+			Remedy: advice,
+			Waits:  "the next check, which tries again",
+			Text:   fmt.Sprintf("Synchronising its files failed %s: %s.", formatTimes(p.Failures), logging.Quote(p.Text)),
 		}))
 	}
 }
@@ -399,7 +418,8 @@ func formatLeftOut(files []integrity.LeftOut) string {
 func (r *Report) addTransferProblem(d status.Declaration, p status.Problem, what string) {
 	if p.Exists() {
 		r.add(Declared(d, Finding{
-			Since: optionalTime(p.Since), Waits: "the next synchronisation, which sends them again",
+			Since:  optionalTime(p.Since),
+			Waits:  "the next synchronisation, which sends them again",
 			Text:   fmt.Sprintf("%s failed %s, last with %s.", what, formatTimes(p.Failures), logging.Quote(p.Text)),
 			Remedy: "Check the log of the node with that database, and run 'testudo doctor' there.",
 		}))

@@ -13,7 +13,9 @@ const RoundInterval = 2 * time.Second
 // loss of this master. Only one goroutine may call it.
 func (m *Master) Round(ctx context.Context) Assessment {
 	reports := m.All()
-	m.addWorkersConditions(ctx, reports, m.cfg.Name, m.assignDuties(reports))
+	requests := m.assignDuties(reports)
+	m.addWorkersConditions(ctx, reports, m.cfg.Name, requests)
+
 	m.unfit = nil
 	for _, r := range reports {
 		if !r.Checked && (r.State == Well || r.State == Behind) {
@@ -43,6 +45,7 @@ func (m *Master) assignDuties(reports []Report) map[string]conditionsRequest {
 		standbys = e.Eligible
 		next = 1
 	}
+
 	for _, r := range reports {
 		requests[r.Node] = conditionsRequest{Rank: new(next), Mute: mute}
 		isConnected := r.Node != m.cfg.Name && (r.State == Well || r.State == Behind)
@@ -77,8 +80,8 @@ func (m *Master) muteness() *muteness {
 }
 
 func (m *muteness) finding() Finding {
-	return FindingOf(MasterMute.With("The master "+m.Master+" reports: "+m.Cause+". All alerts about the cluster wait until that ends.",
-		"Run 'testudo doctor' on the master."))
+	detail := "The master " + m.Master + " reports: " + m.Cause + ". All alerts about the cluster wait until that ends."
+	return FindingOf(MasterMute.With(detail, "Run 'testudo doctor' on the master."))
 }
 
 // Duty says which of its problems a worker must turn into alerts, because no master does.
@@ -106,6 +109,7 @@ func (w *Worker) Round(ctx context.Context) (Assessment, Duty) {
 	if e := FindElection(w.cfg.Components); e.IsVacant() {
 		duty.Rank = max(slices.Index(e.answering, w.cfg.Name), 0)
 	}
+
 	switch s := w.calls.Master(); {
 	case s == nil:
 	case !s.PeerHas(roundsFeature):

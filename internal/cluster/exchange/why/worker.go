@@ -146,7 +146,8 @@ func (w *Worker) reportWithoutMaster(name string, err error) Report {
 		if errors.Is(err, session.ErrClosed) {
 			text = "Its connection to the master has just ended."
 		}
-		r.add(Declared(NoMaster, Finding{Code: code, Remedy: advice, Text: text}).after(w.cfg.Link().MasterParting()))
+		f := Declared(NoMaster, Finding{Code: code, Remedy: advice, Text: text})
+		r.add(f.after(w.cfg.Link().MasterParting()))
 		return r.sorted()
 	}
 	w.addLink(&r)
@@ -155,7 +156,13 @@ func (w *Worker) reportWithoutMaster(name string, err error) Report {
 
 // Report returns the worker's report on itself.
 func (w *Worker) Report() Report {
-	r := Report{Node: w.cfg.Name, ToldBy: w.cfg.Name, State: Well, Since: optionalTime(w.cfg.Link().Connected()), Checked: true}
+	r := Report{
+		Node:    w.cfg.Name,
+		ToldBy:  w.cfg.Name,
+		State:   Well,
+		Since:   optionalTime(w.cfg.Link().Connected()),
+		Checked: true,
+	}
 	if e := FindElection(w.cfg.Components); e.IsVacant() && r.Since == nil {
 		// Only set the state. The election's finding already gives the reason, and says
 		// that no agent can enrol.
@@ -163,7 +170,11 @@ func (w *Worker) Report() Report {
 	} else {
 		w.addLink(&r)
 		if r.State == Well && !w.cfg.InStep() {
-			r.add(Declared(FilesBehind, Finding{Since: optionalTime(w.cfg.Started), Text: "Its files have not matched the master's since it started.", Waits: "the check and synchronisation of files"}))
+			r.add(Declared(FilesBehind, Finding{
+				Since: optionalTime(w.cfg.Started),
+				Text:  "Its files have not matched the master's since it started.",
+				Waits: "the check and synchronisation of files",
+			}))
 		}
 		w.addEnrolment(&r)
 	}
@@ -202,12 +213,19 @@ func (w *Worker) addLink(r *Report) {
 		r.State, r.Since = Gone, optionalTime(t.Since)
 	}
 	if !t.Exists() {
-		r.add(Declared(NoMaster.As(Warning), Finding{Since: optionalTime(w.cfg.Started), Text: "It has not reached its master yet.", Waits: "the first connection attempt"}))
+		r.add(Declared(NoMaster.As(Warning), Finding{
+			Since: optionalTime(w.cfg.Started),
+			Text:  "It has not reached its master yet.",
+			Waits: "the first connection attempt",
+		}))
 		return
 	}
 	code, advice := codeAndAdvice(asFault(t.Err))
 	f := Declared(NoMaster, Finding{
-		Since: optionalTime(t.Since), Code: code, Remedy: t.Remedy, Waits: "the next connection attempt, in a few seconds",
+		Since:  optionalTime(t.Since),
+		Code:   code,
+		Remedy: t.Remedy,
+		Waits:  "the next connection attempt, in a few seconds",
 		Text: fmt.Sprintf("It cannot reach its master at %s, tried %s, last at %s: %s.",
 			link.MasterAddress(), formatTimes(t.Failures), formatTime(t.Last), logging.Quote(t.Text)),
 	})

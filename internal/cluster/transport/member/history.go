@@ -165,8 +165,13 @@ func (m *history) left(w *member, err error, silence time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	d := Departure{
-		Name: w.name, Version: w.presents(), Address: w.address, Connected: w.connected, Ended: time.Now(), Fault: numbered(err),
-		Parting: w.farewell.parting(),
+		Name:      w.name,
+		Version:   w.presents(),
+		Address:   w.address,
+		Connected: w.connected,
+		Ended:     time.Now(),
+		Fault:     numbered(err),
+		Parting:   w.farewell.parting(),
 	}
 	switch {
 	case d.Parting == Announced:

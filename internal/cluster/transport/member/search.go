@@ -70,7 +70,7 @@ func (w *Worker) askVersion(ctx context.Context, s *session.Session) release.Rel
 func (w *Worker) chooseNext(try *attempt) (hopeful bool) {
 	chooser, s, isNamed := w.cfg.Chooser, &w.search, try.master != release.Release{}
 	if !chooser.IsAuto() || isNamed && !try.master.IsSupported() {
-		*s = (search{})
+		*s = search{}
 		if isNamed && chooser != nil {
 			chooser.RefusedBy(try.master)
 		}

@@ -26,9 +26,13 @@ var bucketName = []byte("log")
 // the pages, and then the pointer to them. Skipping either could lose older entries.
 func boltOptions(noSync bool) *bbolt.Options {
 	return &bbolt.Options{
-		OpenFile: owned.OpenFile, PageSize: pageSize, FreelistType: bbolt.FreelistMapType, NoStatistics: true,
-		NoSync: noSync, NoGrowSync: noSync,
-		Timeout: time.Nanosecond, // fail at once if another process has the file open
+		OpenFile:     owned.OpenFile,
+		PageSize:     pageSize,
+		FreelistType: bbolt.FreelistMapType,
+		NoStatistics: true,
+		NoSync:       noSync,
+		NoGrowSync:   noSync,
+		Timeout:      time.Nanosecond, // fail at once if another process has the file open
 	}
 }
 
