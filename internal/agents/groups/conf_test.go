@@ -56,7 +56,8 @@ func TestBuilder_BrokenAgentConf(t *testing.T) {
 }
 
 func TestBuilder_OversizedAgentConfWaitsForTheOperator(t *testing.T) {
-	w, offered := newFixture(t), int64(0)
+	w := newFixture(t)
+	offered := int64(0)
 	w.cfg.Released = func(string) ([]byte, bool) { return nil, false }
 	w.cfg.OfferedSize = func(string) int64 { return offered }
 	w.cfg.CheckConf = func([]byte) error { return nil }

@@ -37,6 +37,7 @@ func parseDownloads(text []byte) (map[string]bool, error) {
 	if all.Kind != yaml.MappingNode {
 		return nil, all.Decode(&groups) // an error, unless it is empty
 	}
+
 	downloaded := map[string]bool{}
 	for pair := range slices.Chunk(all.Content, 2) { // Decode takes quadratic time in a mapping's keys
 		clear(groups)

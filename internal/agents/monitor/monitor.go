@@ -99,8 +99,10 @@ func New(c Config) *Monitor {
 		c.Term = func() (ledger.Lease, bool) { return nil, true }
 	}
 	m := &Monitor{
-		c: c, log: c.Log.With(logging.Task("Silent agents")),
-		waiting: make(map[agent.ID]listener.Peer), informedAt: time.Now().Add(c.Grace),
+		c:          c,
+		log:        c.Log.With(logging.Task("Silent agents")),
+		waiting:    make(map[agent.ID]listener.Peer),
+		informedAt: time.Now().Add(c.Grace),
 	}
 	m.noteRole(time.Now())
 	return m

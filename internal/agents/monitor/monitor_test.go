@@ -159,7 +159,8 @@ func TestMonitor_ElectedMastersAlertOnce(t *testing.T) {
 		deposed, current := l.Elect(), l.Elect()
 		var nodes []*fixture
 		for i, lease := range []ledger.Lease{deposed, current, current} {
-			w := start(t, Config{Report: true, Grace: time.Duration(i) * time.Minute, Term: func() (ledger.Lease, bool) { return lease, true }})
+			term := func() (ledger.Lease, bool) { return lease, true }
+			w := start(t, Config{Report: true, Grace: time.Duration(i) * time.Minute, Term: term})
 			w.silence(1)
 			nodes = append(nodes, w)
 		}

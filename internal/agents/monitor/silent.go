@@ -19,11 +19,16 @@ const alertBatch = 256
 func (m *Monitor) report(ctx context.Context, now time.Time) error {
 	lease, isMaster := m.c.Term()
 	if !isMaster || lease != m.lease {
-		m.lease, m.informedAt = lease, now.Add(m.c.Grace)
+		m.lease = lease
+		m.informedAt = now.Add(m.c.Grace)
 	}
-	if err := m.reportRemoved(ctx, isMaster); err != nil || !isMaster || now.Before(m.informedAt) {
+	if err := m.reportRemoved(ctx, isMaster); err != nil {
 		return err
 	}
+	if !isMaster || now.Before(m.informedAt) {
+		return nil
+	}
+
 	for ctx.Err() == nil {
 		if err := m.recordSent(ctx); err != nil {
 			return err
@@ -50,7 +55,8 @@ func (m *Monitor) send(ctx context.Context, due []agentdb.Silence) error {
 	for _, silence := range due {
 		p, status, err := m.lookUp(ctx, silence.ID)
 		if err == nil && m.c.Report && status == agent.Disconnected && !m.isInLedger(silence) {
-			err = m.c.Events.Submit(ctx, []byte("1:"+p.Origin()+"->"+location+"Agent disconnected: '"+p.Name+"-"+p.ShownAddress()+"'."))
+			text := "Agent disconnected: '" + p.Name + "-" + p.ShownAddress() + "'."
+			err = m.c.Events.Submit(ctx, []byte("1:"+p.Origin()+"->"+location+text))
 		}
 		if err != nil {
 			return err
@@ -70,9 +76,11 @@ func (m *Monitor) recordSent(ctx context.Context) error {
 	if err := m.c.Store.MarkAlerted(ctx, m.sent); err != nil {
 		return err
 	}
+
 	changes := make([]ledger.Change, len(m.sent))
 	for i, silence := range m.sent {
-		changes[i] = ledger.Put(ledger.Silences, slotOf(silence.ID), fmt.Appendf(nil, slotFormat, int(silence.ID), time.Now().Unix()))
+		record := fmt.Appendf(nil, slotFormat, int(silence.ID), time.Now().Unix())
+		changes[i] = ledger.Put(ledger.Silences, slotOf(silence.ID), record)
 	}
 	m.sent = nil
 	if m.lease == nil {
@@ -98,7 +106,10 @@ func (m *Monitor) isInLedger(silence agentdb.Silence) bool {
 	record, _ := m.lease.Get(ledger.Silences, slotOf(silence.ID))
 	var id, sentAt int64
 	_, err := fmt.Sscanf(string(record.Value), slotFormat, &id, &sentAt)
-	return err == nil && id == int64(silence.ID) && silence.Keepalive < sentAt && sentAt <= time.Now().Unix()
+	if err != nil || id != int64(silence.ID) {
+		return false
+	}
+	return silence.Keepalive < sentAt && sentAt <= time.Now().Unix()
 }
 
 // maxWaiting limits the agents whose names are kept until their events are due.
@@ -112,7 +123,8 @@ func (m *Monitor) Disconnected(ids []agent.ID) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.timedOut = append(m.timedOut, ids[:min(len(ids), maxWaiting-len(m.timedOut))]...)
+	room := maxWaiting - len(m.timedOut)
+	m.timedOut = append(m.timedOut, ids[:min(len(ids), room)]...)
 }
 
 // reportRemoved sends an event about each agent that was removed while its alert was owed.
@@ -125,6 +137,7 @@ func (m *Monitor) reportRemoved(ctx context.Context, isMaster bool) error {
 		clear(m.waiting)
 		return nil
 	}
+
 	for _, id := range timedOut {
 		p, _, err := m.lookUp(ctx, id)
 		if err != nil {
@@ -134,6 +147,7 @@ func (m *Monitor) reportRemoved(ctx context.Context, isMaster bool) error {
 			m.waiting[id] = p
 		}
 	}
+
 	for id, was := range m.waiting {
 		if m.c.Store.IsAlertOwed(id) {
 			continue

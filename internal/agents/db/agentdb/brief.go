@@ -228,7 +228,8 @@ func (t *tx) setBrief(r *briefRow) (taken bool, err error) {
 	switch {
 	case !known || ours.fingerprint != r.fingerprint:
 		return false, nil
-	case !isNode(ours.node) && t.isBefore(r.keepalive, ours.keepalive), t.isOutdated(&ours, r.connection()):
+	case !isNode(ours.node) && t.isBefore(r.keepalive, ours.keepalive),
+		t.isOutdated(&ours, r.connection()):
 		return true, nil
 	}
 	return true, t.setVolatile(&ours, r)

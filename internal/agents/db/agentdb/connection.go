@@ -51,7 +51,9 @@ func (s *Store) DisconnectAgents(ctx context.Context, after agent.ID, before int
 // don't affect it. Their alerts are then owed; see DueAlerts.
 func (s *Store) DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (Page, error) {
 	now := monotime.Seconds()
-	return s.disconnectIf(ctx, after, sync, agentreport.AlertOwed, func(r *record) bool { return r.unheardFor(now) > silence })
+	return s.disconnectIf(ctx, after, sync, agentreport.AlertOwed, func(r *record) bool {
+		return r.unheardFor(now) > silence
+	})
 }
 
 func (s *Store) disconnectIf(ctx context.Context, after agent.ID, sync string, alert agentreport.Alert, isSilent func(*record) bool) (Page, error) {
@@ -103,7 +105,9 @@ func (t *tx) disconnect(id agent.ID, sync string, code int64, alert agentreport.
 		return err
 	}
 	if r := t.edit(id); r != nil {
-		r.disconnectedAt, r.code, r.alert = t.time, int32(code), alert
+		r.disconnectedAt = t.time
+		r.code = int32(code)
+		r.alert = alert
 		r.setStatus(string(agent.Disconnected), sync)
 	}
 	return nil
@@ -119,7 +123,9 @@ func (s *Store) ResetConnections(ctx context.Context, sync string) error {
 	if _, valid := parseMark(sync); !valid {
 		return s.rejectSyncStatus(ctx, sync)
 	}
-	return s.updateMatching(ctx, traitConnected, (*record).isConnected, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset, agentreport.AlertOwed) })
+	return s.updateMatching(ctx, traitConnected, (*record).isConnected, func(t *tx, id agent.ID) error {
+		return t.disconnect(id, sync, codeReset, agentreport.AlertOwed)
+	})
 }
 
 // ResetConnectionsAt is like ResetConnections, but only for agents that belong to the
@@ -129,7 +135,9 @@ func (s *Store) ResetConnectionsAt(ctx context.Context, node, sync string) error
 	here := func(r *record) bool {
 		return r.isConnected() && (r.node == node || !isNode(r.node))
 	}
-	return s.updateMatching(ctx, traitConnected, here, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset, agentreport.AlertOwed) })
+	return s.updateMatching(ctx, traitConnected, here, func(t *tx, id agent.ID) error {
+		return t.disconnect(id, sync, codeReset, agentreport.AlertOwed)
+	})
 }
 
 // DisconnectedBefore returns at most limit agents that have been disconnected since before the

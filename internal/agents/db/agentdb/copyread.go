@@ -17,7 +17,13 @@ import (
 
 // asCopy returns the agent's state without its row.
 func (r *record) asCopy() agentreport.Copy {
-	return agentreport.Copy{ID: r.id, Connection: r.connection(), Key: uint64(r.key), Description: r.description(), Fingerprint: r.fingerprint}
+	return agentreport.Copy{
+		ID:          r.id,
+		Connection:  r.connection(),
+		Key:         uint64(r.key),
+		Description: r.description(),
+		Fingerprint: r.fingerprint,
+	}
 }
 
 // description hashes the cached columns that a Connection lacks. Unlike the fingerprint, it is known
@@ -25,7 +31,8 @@ func (r *record) asCopy() agentreport.Copy {
 func (r *record) description() uint64 {
 	text := make([]byte, 0, 256)
 	for _, part := range [...]string{r.node, r.ip, r.version, r.system.Name, r.system.Platform, r.system.Version} {
-		text = append(append(text, part...), 0)
+		text = append(text, part...)
+		text = append(text, 0)
 	}
 	return sums.Hash(strconv.AppendBool(text, r.configSynced))
 }
@@ -59,7 +66,8 @@ func (s *Store) BlockSum(first agent.ID, lead int64) (sum uint64) {
 			return
 		}
 		c := r.asCopy()
-		c.Connection, c.Fingerprint = c.Shifted(lead), 0
+		c.Connection = c.Shifted(lead)
+		c.Fingerprint = 0
 		text = agentreport.AppendCopies(text[:0], c)
 		sum += sums.Hash(text)
 	})
@@ -96,6 +104,7 @@ func (s *Store) WholeCopies(ctx context.Context, ids []agent.ID, maxBytes int) (
 	if len(copies) == 0 {
 		return nil, nil, nil
 	}
+
 	err = s.read(ctx, func(c *sqlitedb.Conn) error {
 		rows, err := newReportWriter(c)
 		for i := 0; err == nil && i < len(copies); i++ {
@@ -114,7 +123,8 @@ func (s *Store) WholeCopies(ctx context.Context, ids []agent.ID, maxBytes int) (
 // EachState calls f for the agents of ids that exist, for a caller that sends them commands. A worker
 // can't reach the agents of which it has only copies, so they count as disconnected.
 func (s *Store) EachState(_ context.Context, ids []agent.ID, f func(id agent.ID, status agent.Status, version string)) error {
-	for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
+	sorted := slices.Sorted(slices.Values(ids))
+	for _, id := range slices.Compact(sorted) {
 		r, exists := s.roster.get(id)
 		if r.isConnected() && s.isElsewhere(&r) {
 			r.status = agent.Disconnected

@@ -11,7 +11,9 @@ import (
 
 // FollowCopies stores the master's states on a worker, unless the worker knows better.
 func (s *Store) FollowCopies(ctx context.Context, copies []agentreport.Copy) (o agentreport.Outcome, err error) {
-	err = s.eachCopy(ctx, copies, func(t *tx, c *agentreport.Copy) error { return t.followCopy(c, &o) })
+	err = s.eachCopy(ctx, copies, func(t *tx, c *agentreport.Copy) error {
+		return t.followCopy(c, &o)
+	})
 	return o, err
 }
 
@@ -25,6 +27,7 @@ func (s *Store) AdoptCopies(ctx context.Context, copies []agentreport.Copy, only
 		if !known || uint64(ours.key) != c.Key || !t.overrules(c.Connection, ours.connection()) {
 			return nil
 		}
+
 		row, err := parseCopiedRow(c, &ours)
 		if err != nil {
 			return err
@@ -33,6 +36,7 @@ func (s *Store) AdoptCopies(ctx context.Context, copies []agentreport.Copy, only
 		if isHearsay && max(c.Keepalive, c.DisconnectedAt) >= s.openedAt {
 			return nil
 		}
+
 		if err := t.writeCopiedRow(&ours, row, 0); err != nil {
 			return err
 		}
@@ -59,7 +63,8 @@ func (s *Store) eachCopy(ctx context.Context, copies []agentreport.Copy, store f
 
 // overrules reports whether a worker's state replaces the master's. A state from the future doesn't.
 func (t *tx) overrules(workers, masters agentreport.Connection) bool {
-	isPlausible := workers.Status != agent.NeverConnected && max(workers.Keepalive, workers.DisconnectedAt) <= t.time+clockSlack
+	latest := max(workers.Keepalive, workers.DisconnectedAt)
+	isPlausible := workers.Status != agent.NeverConnected && latest <= t.time+clockSlack
 	return isPlausible && workers.Supersedes(masters)
 }
 
@@ -67,15 +72,19 @@ func (t *tx) overrules(workers, masters agentreport.Connection) bool {
 func (t *tx) followCopy(c *agentreport.Copy, o *agentreport.Outcome) error {
 	ours, known := t.get(c.ID)
 	isSameAgent := known && uint64(ours.key) == c.Key
-	isHere, isDescribed := ours.node == t.s.o.Node, ours.description() == c.Description
+	isHere := ours.node == t.s.o.Node
+	isDescribed := ours.description() == c.Description
+	hasUnsentNews := ours.syncreq && (isDescribed || !c.Supersedes(ours.connection()))
+	hasRow := isDescribed && (isHere || c.Fingerprint == 0 || c.Fingerprint == ours.fingerprint)
+
 	switch {
 	case isSameAgent && isHere && ours.knowsFirstHand(c):
 	case isSameAgent && t.overrules(ours.connection(), c.Connection):
 		o.Newer = append(o.Newer, c.ID)
 	case c.Status == agent.NeverConnected:
-	case !isSameAgent, ours.syncreq && (isDescribed || !c.Supersedes(ours.connection())):
+	case !isSameAgent, hasUnsentNews:
 		o.NotYet = append(o.NotYet, c.ID)
-	case isDescribed && (isHere || c.Fingerprint == 0 || c.Fingerprint == ours.fingerprint):
+	case hasRow:
 		return t.setConnection(c.ID, c.Connection)
 	case len(c.Row) == 0:
 		o.NeedRow = append(o.NeedRow, c.ID)
@@ -104,7 +113,8 @@ func (r *record) knowsFirstHand(masters *agentreport.Copy) bool {
 
 // parseCopiedRow parses c.Row. The row can't rename the agent, or give labels to another.
 func parseCopiedRow(c *agentreport.Copy, ours *record) (*infoRow, error) {
-	row, scan := new(infoRow), newScanner(string(c.Row))
+	row := new(infoRow)
+	scan := newScanner(string(c.Row))
 	if jsontext.Validate(scan.Rest(), maxDepth) != nil || !scan.infoRow(row) {
 		return nil, ErrSyntax
 	}
@@ -131,7 +141,8 @@ func (t *tx) setConnection(id agent.ID, c agentreport.Connection) error {
 	if ours.connection() == c {
 		return nil
 	}
-	err := t.setVolatile(&ours, &briefRow{id: id, status: c.Status, keepalive: c.Keepalive, disconnectedAt: c.DisconnectedAt, code: c.Code})
+	row := briefRow{id: id, status: c.Status, keepalive: c.Keepalive, disconnectedAt: c.DisconnectedAt, code: c.Code}
+	err := t.setVolatile(&ours, &row)
 	if err == nil {
 		t.edit(id).alert = c.Alert
 	}

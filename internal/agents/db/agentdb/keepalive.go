@@ -47,7 +47,8 @@ func (s *Store) UpdateSeen(ctx context.Context, agents []Seen, sync string) erro
 		err := s.write(ctx, false, func(t *tx) error {
 			for _, seen := range batch {
 				r, ok := t.get(seen.ID)
-				if !ok || r.status != agent.Active || seen.ID == agent.Manager || t.isBefore(seen.At.Unix(), r.keepalive) {
+				isActiveAgent := ok && r.status == agent.Active && seen.ID != agent.Manager
+				if !isActiveAgent || t.isBefore(seen.At.Unix(), r.keepalive) {
 					continue
 				}
 				mark, _ := parseMark(t.syncToStore(seen.ID, sync))

@@ -40,6 +40,7 @@ func (t *tx) setKey(key agent.Key) error {
 	if r == nil {
 		return nil
 	}
+
 	before := *r
 	r.key = HashKey(key.Secret.Reveal())
 	isReplaced := before.key != r.key && before.key != HashKey("")

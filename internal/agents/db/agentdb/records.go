@@ -133,9 +133,16 @@ func (r *records) put(c *record) {
 	e.partial, e.heardAt, e.seq, e.groupsSeq = c.partial, c.heardAt, c.seq, c.groupsSeq
 	b.seq = c.seq
 	fits := r.putValues(b, e, c)
-	b.setTraits(e, traitSyncreq.when(c.syncreq)|traitGroupsPending.when(c.groupsPending)|traitSyncDirty.when(c.syncDirty)|
-		traitAlertOwed.when(c.alert == agentreport.AlertOwed)|traitAlertSent.when(c.alert == agentreport.AlertSent)|
-		traitConnected.when(isConnected(c.status))|traitUnknownTime.when(c.hasUnknownTime())|traitHasIP.when(c.hasIP)|traitOversized.when(!fits))
+	traits := traitSyncreq.when(c.syncreq) |
+		traitGroupsPending.when(c.groupsPending) |
+		traitSyncDirty.when(c.syncDirty) |
+		traitAlertOwed.when(c.alert == agentreport.AlertOwed) |
+		traitAlertSent.when(c.alert == agentreport.AlertSent) |
+		traitConnected.when(isConnected(c.status)) |
+		traitUnknownTime.when(c.hasUnknownTime()) |
+		traitHasIP.when(c.hasIP) |
+		traitOversized.when(!fits)
+	b.setTraits(e, traits)
 	if !exists && len(b.entries) == blockSize {
 		b.compactText() // the block won't grow further, so free the spare room
 	}

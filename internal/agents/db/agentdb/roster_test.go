@@ -47,7 +47,8 @@ func checkRoster(t testing.TB, s *Store) {
 			return err
 		}
 		alerts := map[[2]int64]agentreport.Alert{} // by id and disconnection time
-		err = sqlitedb.Select(c, "SELECT id, since, sent FROM t_silence JOIN agent USING (id) WHERE connection_status = 'disconnected'", func(st *sqlitedb.Stmt) error {
+		const query = "SELECT id, since, sent FROM t_silence JOIN agent USING (id) WHERE connection_status = 'disconnected'"
+		err = sqlitedb.Select(c, query, func(st *sqlitedb.Stmt) error {
 			alerts[[2]int64{st.ColumnInt64(0), st.ColumnInt64(1)}] = agentreport.AlertOwed + agentreport.Alert(st.ColumnInt(2))
 			return nil
 		})

@@ -282,15 +282,20 @@ func (t *tx) updateRecord(id agent.ID, r *infoRow) error {
 	c.system = System{r.columns[colOSName].text, r.columns[colOSPlatform].text, r.columns[colOSVersion].text}
 	c.configSynced = r.columns[colGroupConfigStatus].text == synced
 	now := r.connection()
-	c.status, c.keepalive, c.disconnectedAt, c.code = now.Status, now.Keepalive, now.DisconnectedAt, now.Code
+	c.status = now.Status
+	c.keepalive = now.Keepalive
+	c.disconnectedAt = now.DisconnectedAt
+	c.code = now.Code
 	c.noteReport(before)
 	return nil
 }
 
 func (r *infoRow) connection() agentreport.Connection {
 	c := agentreport.Connection{
-		Status: agent.Status(r.columns[colConnectionStatus].text), Code: nullCode,
-		Keepalive: r.columns[colLastKeepalive].time(), DisconnectedAt: r.columns[colDisconnectionTime].time(),
+		Status:         agent.Status(r.columns[colConnectionStatus].text),
+		Code:           nullCode,
+		Keepalive:      r.columns[colLastKeepalive].time(),
+		DisconnectedAt: r.columns[colDisconnectionTime].time(),
 	}
 	if code := &r.columns[colStatusCode]; code.kind == number {
 		c.Code = code.number

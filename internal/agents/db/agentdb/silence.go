@@ -18,7 +18,13 @@ const silenceTable = "CREATE TABLE IF NOT EXISTS t_silence (id INTEGER PRIMARY K
 const clockSlack = 3
 
 func (r *record) connection() agentreport.Connection {
-	return agentreport.Connection{Status: r.status, Keepalive: r.keepalive, DisconnectedAt: r.disconnectedAt, Code: r.code, Alert: r.alert}
+	return agentreport.Connection{
+		Status:         r.status,
+		Keepalive:      r.keepalive,
+		DisconnectedAt: r.disconnectedAt,
+		Code:           r.code,
+		Alert:          r.alert,
+	}
 }
 
 // unheardFor returns how long this process has known the agent's last keep-alive. now is a value
@@ -36,7 +42,8 @@ func (s *Store) isElsewhere(r *record) bool {
 func (r *records) loadAlerts(c *sqlitedb.Conn) error {
 	return sqlitedb.Select(c, "SELECT id, since, sent FROM t_silence", func(st *sqlitedb.Stmt) error {
 		b, e := r.find(agent.ID(st.ColumnInt64(0)))
-		if e != nil && r.states.rows[e.state].Value.Status == agent.Disconnected && e.disconnectedAt == packTime(st.ColumnInt64(1)) {
+		isDisconnected := e != nil && r.states.rows[e.state].Value.Status == agent.Disconnected
+		if isDisconnected && e.disconnectedAt == packTime(st.ColumnInt64(1)) {
 			sent := st.ColumnInt64(2) != 0
 			b.setTraits(e, e.traits|traitAlertSent.when(sent)|traitAlertOwed.when(!sent))
 		}
@@ -67,7 +74,8 @@ func (t *tx) writeAlerts() (err error) {
 			r.alert = agentreport.NoAlert
 		}
 		if r.alert != agentreport.NoAlert {
-			err = t.exec("REPLACE INTO t_silence (id, since, sent) VALUES (?1, ?2, ?3)", int64(id), r.disconnectedAt, r.alert == agentreport.AlertSent)
+			isSent := r.alert == agentreport.AlertSent
+			err = t.exec("REPLACE INTO t_silence (id, since, sent) VALUES (?1, ?2, ?3)", int64(id), r.disconnectedAt, isSent)
 		} else if t.s.roster.alertOf(id) != agentreport.NoAlert {
 			err = t.exec("DELETE FROM t_silence WHERE id = ?1", int64(id))
 		}
@@ -86,7 +94,8 @@ func (t *tx) isOutdated(ours *record, theirs agentreport.Connection) bool {
 		return t.isPlausible(ours.disconnectedAt)
 	}
 	hasLeft := (theirs.IsSilent() || theirs.HasStopped()) && theirs.DisconnectedAt > 0
-	return hasLeft && t.isPlausible(ours.keepalive) && max(theirs.Keepalive, theirs.DisconnectedAt)+clockSlack < ours.keepalive
+	isEarlier := max(theirs.Keepalive, theirs.DisconnectedAt)+clockSlack < ours.keepalive
+	return hasLeft && isEarlier && t.isPlausible(ours.keepalive)
 }
 
 // noteReport updates r.alert after a worker's report has replaced the state before.
@@ -113,7 +122,8 @@ func (s *Store) IsAlertOwed(id agent.ID) bool { return s.roster.alertOf(id) == a
 // lasted for timeout and then for delay. The timeout begins again when the store is opened, so
 // that agents can return; the delay doesn't.
 func (s *Store) DueAlerts(timeout, delay time.Duration, limit int) (due []Silence) {
-	now, latest := monotime.Seconds(), time.Now().Add(-delay).Unix()
+	now := monotime.Seconds()
+	latest := time.Now().Add(-delay).Unix()
 	for r := range s.roster.having(traitAlertOwed, agent.Manager) {
 		timedOutAt := max(r.disconnectedAt, r.keepalive+int64(timeout/time.Second))
 		unheard := r.unheardFor(now)
@@ -143,14 +153,18 @@ func (s *Store) MarkAlerted(ctx context.Context, silences []Silence) error {
 // whose master doesn't tell it. Agents that still count as connected to this node are left to
 // DisconnectSilent, unless all is set.
 func (s *Store) AssumeAlerted(ctx context.Context, age time.Duration, all bool) error {
-	now, latest := monotime.Seconds(), time.Now().Add(-age).Unix()
-	isOverdue := func(r *record) bool { return r.isConnected() && r.unheardFor(now) > age && (all || s.isElsewhere(r)) }
+	now := monotime.Seconds()
+	latest := time.Now().Add(-age).Unix()
+	isOverdue := func(r *record) bool {
+		return r.isConnected() && r.unheardFor(now) > age && (all || s.isElsewhere(r))
+	}
 	err := s.updateMatching(ctx, traitConnected, isOverdue, func(t *tx, id agent.ID) error {
 		return t.disconnect(id, synced, codeSilent, agentreport.AlertSent)
 	})
 	if err != nil {
 		return err
 	}
+
 	isOld := func(r *record) bool { return r.keepalive < latest }
 	return s.updateMatching(ctx, traitAlertOwed, isOld, func(t *tx, id agent.ID) error {
 		t.edit(id).alert = agentreport.AlertSent

@@ -148,8 +148,15 @@ func (b *fileBackend) list(ctx context.Context, f Filter, each func(Agent) error
 		}
 		return sqlitedb.Select(c, b.view+f.page(f.After, limit), func(s *sqlitedb.Stmt) error {
 			r := agentRow{
-				ID: s.ColumnInt64(0), Name: s.ColumnText(1), IP: s.ColumnText(2), Status: s.ColumnText(3), Node: s.ColumnText(4),
-				Version: s.ColumnText(5), Groups: s.ColumnText(6), LastKeepalive: s.ColumnInt64(7), System: s.ColumnText(8),
+				ID:            s.ColumnInt64(0),
+				Name:          s.ColumnText(1),
+				IP:            s.ColumnText(2),
+				Status:        s.ColumnText(3),
+				Node:          s.ColumnText(4),
+				Version:       s.ColumnText(5),
+				Groups:        s.ColumnText(6),
+				LastKeepalive: s.ColumnInt64(7),
+				System:        s.ColumnText(8),
 			}
 			if !s.ColumnIsNull(7) {
 				r.LastKeepalive = max(r.LastKeepalive, later[agent.ID(r.ID)])

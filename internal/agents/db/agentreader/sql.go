@@ -30,8 +30,15 @@ type agentRow struct {
 
 func (r agentRow) agent() Agent {
 	a := Agent{
-		ID: agent.ID(r.ID).String(), Name: r.Name, IP: r.IP, Status: r.Status, Node: r.Node, Version: r.Version,
-		Groups: []string{}, LastKeepalive: r.LastKeepalive, System: r.System,
+		ID:            agent.ID(r.ID).String(),
+		Name:          r.Name,
+		IP:            r.IP,
+		Status:        r.Status,
+		Node:          r.Node,
+		Version:       r.Version,
+		Groups:        []string{},
+		LastKeepalive: r.LastKeepalive,
+		System:        r.System,
 	}
 	if r.Groups != "" {
 		a.Groups = strings.Split(r.Groups, ",")

@@ -31,7 +31,8 @@ type Cursor struct {
 // Export returns about maxBytes of the parts' rows from a position on. next is nil after the last
 // row. The database must have the parts' tables.
 func (p Parts) Export(c *sqlitedb.Conn, from Cursor, maxBytes int) (page []Rows, next *Cursor, err error) {
-	s, at := &session{conn: c}, Cursor{Set: -1}
+	s := &session{conn: c}
+	at := Cursor{Set: -1}
 	for one := range p.Each() {
 		for _, set := range one.first().sets {
 			at = Cursor{Set: at.Set + 1}
@@ -41,6 +42,7 @@ func (p Parts) Export(c *sqlitedb.Conn, from Cursor, maxBytes int) (page []Rows,
 			if at.Set == from.Set {
 				at = from
 			}
+
 			rows := Rows{Part: one, Table: set.table}
 			s.each("SELECT *"+set.from()+" LIMIT -1 OFFSET ?1", func(row *sqlitedb.Stmt) bool {
 				rows.add(row)
@@ -69,7 +71,8 @@ func (r *Rows) add(row *sqlitedb.Stmt) {
 			continue
 		}
 		cell := row.ColumnText(i)
-		r.Cells = append(binary.AppendUvarint(r.Cells, uint64(len(cell))+1), cell...)
+		r.Cells = binary.AppendUvarint(r.Cells, uint64(len(cell))+1)
+		r.Cells = append(r.Cells, cell...)
 	}
 }
 
@@ -119,16 +122,20 @@ func (r *Rows) insert(s *session) error {
 	if err != nil {
 		return err
 	}
+
 	var names, params []string
 	for _, name := range own {
-		if i := slices.IndexFunc(r.Columns, func(other string) bool { return strings.EqualFold(other, name) }); i >= 0 {
-			names, params = append(names, `"`+name+`"`), append(params, parameter(i))
+		i := slices.IndexFunc(r.Columns, func(other string) bool { return strings.EqualFold(other, name) })
+		if i >= 0 {
+			names = append(names, `"`+name+`"`)
+			params = append(params, parameter(i))
 		}
 	}
 	if len(names) == 0 || len(r.Columns) > 2*maxColumns {
 		return errCells
 	}
-	statement := "REPLACE INTO " + r.Table + " (" + strings.Join(names, ", ") + ") VALUES (" + strings.Join(params, ", ") + ")"
+
+	statement := fmt.Sprintf("REPLACE INTO %s (%s) VALUES (%s)", r.Table, strings.Join(names, ", "), strings.Join(params, ", "))
 	row := make([]value, len(r.Columns))
 	for rest := r.Cells; len(rest) > 0; {
 		for i := range row {

@@ -11,8 +11,12 @@ import (
 // A copy in pages of one row keeps values and their types, between any two versions.
 func TestImport_BetweenVersions(t *testing.T) {
 	content := func(db testDB) []string {
-		return slices.Concat(db.rows("SELECT name, size, typeof(size), vendor, location FROM sys_programs ORDER BY name"),
-			db.rows("SELECT cpu_mhz, typeof(cpu_mhz) FROM sys_hwinfo"), db.rows("SELECT hex(log) FROM pm_event"), db.rows("SELECT PID FROM sys_ports"))
+		return slices.Concat(
+			db.rows("SELECT name, size, typeof(size), vendor, location FROM sys_programs ORDER BY name"),
+			db.rows("SELECT cpu_mhz, typeof(cpu_mhz) FROM sys_hwinfo"),
+			db.rows("SELECT hex(log) FROM pm_event"),
+			db.rows("SELECT PID FROM sys_ports"),
+		)
 	}
 	for _, versions := range [][2]Version{{Oldest, withAccounts}, {withAccounts, Oldest}} {
 		from, to := newFileOf(t, versions[0]), newFileOf(t, versions[1])

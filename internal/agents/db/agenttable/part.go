@@ -48,9 +48,18 @@ var parts = [...]part{
 	syncedPart("fim_file", files, rowSet{"fim_entry", "type = 'file'"}, rowSet{"scan_info", "module = 'fim'"}),
 	syncedPart("fim_registry_key", registryKeys, rowSet{"fim_entry", "type <> 'file' AND type = 'registry_key'"}),
 	syncedPart("fim_registry_value", registryValues, rowSet{"fim_entry", "type <> 'file' AND type = 'registry_value'"}),
-	inventoryPart("osinfo"), inventoryPart("hwinfo"), inventoryPart("packages"), inventoryPart("hotfixes"),
-	inventoryPart("processes"), inventoryPart("ports"), inventoryPart("network_iface"), inventoryPart("network_protocol"),
-	inventoryPart("network_address"), inventoryPart("users"), inventoryPart("groups"), inventoryPart("browser_extensions"),
+	inventoryPart("osinfo"),
+	inventoryPart("hwinfo"),
+	inventoryPart("packages"),
+	inventoryPart("hotfixes"),
+	inventoryPart("processes"),
+	inventoryPart("ports"),
+	inventoryPart("network_iface"),
+	inventoryPart("network_protocol"),
+	inventoryPart("network_address"),
+	inventoryPart("users"),
+	inventoryPart("groups"),
+	inventoryPart("browser_extensions"),
 	inventoryPart("services"),
 }
 
@@ -109,7 +118,8 @@ func (v Version) Parts() Parts { return partsWhere(func(p *part) bool { return p
 func (p Parts) Each() iter.Seq[Parts] {
 	return func(yield func(Parts) bool) {
 		for rest := p & AllParts; rest != 0; rest &= rest - 1 {
-			if !yield(rest & -rest) {
+			lowest := rest & -rest
+			if !yield(lowest) {
 				return
 			}
 		}

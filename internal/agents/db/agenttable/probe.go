@@ -40,7 +40,12 @@ func (r Range) IsLast() bool { return r.End == highestKey }
 func RangeOfCheck(args string) Range {
 	var m [4]member
 	readMembers(args, []string{"begin", "end", "tail", "checksum"}, m[:])
-	return Range{strings.Clone(m[0].text), strings.Clone(m[1].text), strings.Clone(m[2].text), strings.Clone(m[3].text)}
+	return Range{
+		Begin:    strings.Clone(m[0].text),
+		End:      strings.Clone(m[1].text),
+		Tail:     strings.Clone(m[2].text),
+		Checksum: strings.Clone(m[3].text),
+	}
 }
 
 // KeyOfRow returns the key in the arguments of a command save2, or "".
@@ -60,7 +65,8 @@ func (p Parts) KeepOnly(key string) string {
 func (p Parts) Matches(c *sqlitedb.Conn, ranges []Range) (bool, error) {
 	s := &session{conn: c}
 	for _, r := range ranges {
-		if sum, _, _ := p.first().sync.checksum(s, text(r.Begin), text(r.End)); sum != r.Checksum {
+		sum, _, _ := p.first().sync.checksum(s, text(r.Begin), text(r.End))
+		if sum != r.Checksum {
 			return false, s.err
 		}
 	}

@@ -182,7 +182,8 @@ func (c *Census) sweep(ctx context.Context) {
 		c.log.Info("Marked silent agents as disconnected.", slog.Int("agents", n), slog.Duration("silence", c.cfg.Silence))
 		c.cfg.Metrics.Add(timedOutTotal, int64(n))
 	}
-	if present := before.connected() - c.elsewhere(before); n >= manySilent && n > present/2 {
+	present := before.connected() - c.elsewhere(before)
+	if n >= manySilent && n > present/2 {
 		c.connectedBefore = present
 		c.cfg.Health.Raise(condition,
 			fmt.Sprintf("%d of %d agents fell silent at about the same time.", n, present),

@@ -100,7 +100,10 @@ type reading struct {
 func New(c Config) *Catalogue {
 	c.Log = logging.OrDiscard(c.Log)
 	catalogue := &Catalogue{
-		c: c, wake: make(chan struct{}, 1), shelves: map[Topics]*shelf{}, due: map[*slot]struct{}{},
+		c:        c,
+		wake:     make(chan struct{}, 1),
+		shelves:  map[Topics]*shelf{},
+		due:      map[*slot]struct{}{},
 		revision: rand.Uint64() >> 1, //nolint:gosec // it only has to differ from that of an earlier process
 	}
 	for i := range catalogue.lanes {
@@ -119,6 +122,7 @@ func (c *Catalogue) Get(ctx context.Context, id agent.ID, topic Topics) Entry {
 		s = c.ask(id, topic, time.Now())
 	}
 	e := c.entry(ctx, s)
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	isSettled := isOwn && s.isQuiet(time.Now(), quietTime)
@@ -146,13 +150,15 @@ func (c *Catalogue) Entries(ctx context.Context, topic Topics, ids []agent.ID, d
 		slots[i] = c.ask(id, topic, now)
 	}
 	c.awaitFirst(ctx, slots, deadline)
+
 	rested := time.Now()
 	entries := make([]Entry, len(ids))
 	for i, s := range slots {
 		if _, isCurrent := c.lastOf(s); !isCurrent && ctx.Err() == nil {
 			c.c.Pacer.Rest(ctx, &rested)
 		}
-		entries[i] = c.show(s, c.entry(ctx, s))
+		e := c.entry(ctx, s)
+		entries[i] = c.show(s, e)
 	}
 	return entries
 }
@@ -161,7 +167,10 @@ func (c *Catalogue) Entries(ctx context.Context, topic Topics, ids []agent.ID, d
 // among them only if it has an inventory.
 func (c *Catalogue) Agents(ctx context.Context) []agent.ID {
 	return slices.DeleteFunc(c.c.Agents(ctx), func(id agent.ID) bool {
-		return id == agent.Manager && (!c.c.Databases.Exists(id) || c.Get(ctx, id, Software).Host == nil)
+		if id != agent.Manager {
+			return false
+		}
+		return !c.c.Databases.Exists(id) || c.Get(ctx, id, Software).Host == nil
 	})
 }
 
@@ -217,8 +226,12 @@ func (c *Catalogue) entry(ctx context.Context, s *slot) (e Entry) {
 			return Entry{Host: last.host, Gap: Unread}
 		}
 		e = c.withStanding(ctx, s, last)
-		// After a further change, the standing may be that of a synchronisation which the reading saw half done.
-		if after, isStill := c.lastOf(s); isStill && after == last || e.Gap != NoGap {
+
+		// If the database has changed meanwhile, the standing may describe a finished synchronisation
+		// while the facts show it half done. Then try once more.
+		after, isStillCurrent := c.lastOf(s)
+		isUnchanged := isStillCurrent && after == last
+		if isUnchanged || e.Gap != NoGap {
 			return e
 		}
 	}
@@ -235,6 +248,7 @@ func (c *Catalogue) withStanding(ctx context.Context, s *slot, r reading) Entry 
 	if r.host.needsOnlySystem() {
 		parts = agenttable.System
 	}
+
 	// The Keeper would take an interrupted check for a failed one. It has timeouts of its own.
 	standing := c.c.Standing(context.WithoutCancel(ctx), s.id, parts)
 	if standing.InDoubt {
@@ -256,18 +270,21 @@ func (c *Catalogue) refresh(ctx context.Context, s *slot) (reading, bool) {
 	case <-ctx.Done():
 		return c.lastOf(s)
 	}
+
 	c.mu.Lock()
 	last, changes := s.last, s.changes
 	c.mu.Unlock()
 	if last.changes == changes || ctx.Err() != nil {
 		return last, last.changes == changes
 	}
+
 	host, gap, err := c.read(ctx, s.id, s.topic)
 	switch {
 	case ctx.Err() != nil:
 		return last, false
 	case err != nil:
-		c.failures.Fail(c.c.Log, slog.LevelWarn, "Can't read the database of an agent; answers about the fleet name the agent until a retry succeeds.",
+		c.failures.Fail(c.c.Log, slog.LevelWarn,
+			"Can't read the database of an agent; answers about the fleet name the agent until a retry succeeds.",
 			slog.String("agent", s.id.String()), slog.Any("error", err))
 		host, gap = last.host, Unreadable
 	case host == nil:
@@ -276,6 +293,7 @@ func (c *Catalogue) refresh(ctx context.Context, s *slot) (reading, bool) {
 	default:
 		c.pool.Share(host)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if host != nil && host != last.host {
@@ -301,6 +319,7 @@ func (c *Catalogue) read(ctx context.Context, id agent.ID, topic Topics) (host *
 	case err != nil, host == nil:
 		return nil, gap, err
 	}
+
 	if host.System.Platform == "" && host.System.Name != "" {
 		platform := c.c.Platform(ctx, id)
 		host.System.Platform = platform[:min(len(platform), MaxTextBytes)]

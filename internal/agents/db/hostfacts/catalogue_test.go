@@ -141,7 +141,11 @@ func TestEntries_FactsAndGaps(t *testing.T) {
 		{Ports, "nil", NotReported, []string{debian}},
 		{Ports, "", NoGap, []string{`syscollector_ports integrity_clear {"id":1}`}},
 		{Ports, "tcp/22 udp/53", NoGap, []string{
-			debian, socket("udp", "", 53, 0), socket("tcp6", "listening", 22, 0), socket("tcp", "established", 23, 9), socket("udp", "", 54, 53),
+			debian,
+			socket("udp", "", 53, 0),
+			socket("tcp6", "listening", 22, 0),
+			socket("tcp", "established", 23, 9),
+			socket("udp", "", 54, 53),
 		}},
 		{Checks, "nil", NotReported, []string{debian}},
 		{Checks, "nil", InDoubt, []string{summary}},

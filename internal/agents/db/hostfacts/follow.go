@@ -43,6 +43,7 @@ func (c *Catalogue) Watch(changed func(agent.ID)) (stop func()) {
 	}
 	c.sweepAt = time.Time{}
 	wakeup.Notify(c.wake)
+
 	return func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -161,6 +162,7 @@ func (c *Catalogue) quietSlots() (batch []*slot) {
 func (c *Catalogue) update(ctx context.Context, s *slot) {
 	e := c.entry(ctx, s)
 	isOwn := c.c.IsOwn(ctx, s.id)
+
 	c.mu.Lock()
 	s.first.hasArrived = s.first.hasArrived || e.Gap == NoGap
 	s.told = conditionOf(e)
@@ -169,6 +171,7 @@ func (c *Catalogue) update(ctx context.Context, s *slot) {
 	}
 	s.isSynchronising = e.Gap == InDoubt && e.Host != nil && !e.IsMute
 	c.mu.Unlock()
+
 	if s.id != agent.Manager || e.Host != nil {
 		c.announce(s)
 	}
@@ -195,6 +198,7 @@ func (c *Catalogue) sweepIfDue(ctx context.Context) {
 	if !c.beginSweep(began) {
 		return
 	}
+
 	isWatched := len(c.watchersOf(Software)) > 0
 	if isWatched {
 		for _, id := range c.Agents(ctx) {
@@ -207,10 +211,12 @@ func (c *Catalogue) sweepIfDue(ctx context.Context) {
 		}
 		c.review(ctx, s, isWatched && s.topic == Software)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.sweepAt.IsZero() { // otherwise a new watcher needs a sweep at once
-		c.sweepAt = began.Add(min(max(sweepRest*time.Since(began), minSweepPause-tick), maxSweepPause))
+		pause := max(sweepRest*time.Since(began), minSweepPause-tick)
+		c.sweepAt = began.Add(min(pause, maxSweepPause))
 	}
 }
 
@@ -229,7 +235,8 @@ func (c *Catalogue) keptSlots(now time.Time) (slots []*slot) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for topic, kept := range c.shelves {
-		if now.Sub(kept.askedAt) < KeepTime || topic == Software && len(c.watchers) > 0 {
+		isWatched := topic == Software && len(c.watchers) > 0
+		if isWatched || now.Sub(kept.askedAt) < KeepTime {
 			slots = slices.AppendSeq(slots, maps.Values(kept.slots))
 			continue
 		}
@@ -248,6 +255,7 @@ func (c *Catalogue) review(ctx context.Context, s *slot, isWatched bool) {
 	last, told := s.last, s.told
 	_, isDue := c.due[s]
 	c.mu.Unlock()
+
 	switch {
 	case isDue:
 	case !c.c.IsOwn(ctx, s.id):

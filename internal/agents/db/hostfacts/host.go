@@ -34,7 +34,18 @@ type System struct {
 
 // Fields returns all fields, in their order. Nodes exchange them in this order.
 func (s *System) Fields() [10]*string {
-	return [...]*string{&s.Platform, &s.Name, &s.Version, &s.Major, &s.Minor, &s.Build, &s.DisplayVersion, &s.Kernel, &s.KernelBuild, &s.Architecture}
+	return [...]*string{
+		&s.Platform,
+		&s.Name,
+		&s.Version,
+		&s.Major,
+		&s.Minor,
+		&s.Build,
+		&s.DisplayVersion,
+		&s.Kernel,
+		&s.KernelBuild,
+		&s.Architecture,
+	}
 }
 
 // Package is one installed package. Blank values are empty.

@@ -28,8 +28,12 @@ func (p *Pool) Share(h *Host) {
 	hashList(&p.hash, h.Failed)
 	hashList(&p.hash, h.Passed)
 	sum := p.hash.Sum64()
+
 	if twin := p.hosts[sum].Value(); twin != nil && h.hasListsOf(twin) {
-		h.Packages, h.Ports, h.Failed, h.Passed = twin.Packages, twin.Ports, twin.Failed, twin.Passed
+		h.Packages = twin.Packages
+		h.Ports = twin.Ports
+		h.Failed = twin.Failed
+		h.Passed = twin.Passed
 	}
 	if p.hosts == nil {
 		p.hosts = map[uint64]weak.Pointer[Host]{}

@@ -120,14 +120,20 @@ func (r *reader) software() Gap {
 	if system.Platform == "" && strings.Contains(system.Name, "Windows") { // earlier agents leave it out
 		system.Platform = windows
 	}
+
 	var list []unique.Handle[Package]
 	r.each(`SELECT name, version, architecture, source, format, vendor FROM sys_programs`, func(row *sqlitedb.Stmt) {
 		list = append(list, unique.Make(Package{
-			Name: r.text(row, 0), Version: r.text(row, 1), Architecture: r.text(row, 2),
-			Source: r.text(row, 3), Format: r.text(row, 4), Vendor: r.text(row, 5),
+			Name:         r.text(row, 0),
+			Version:      r.text(row, 1),
+			Architecture: r.text(row, 2),
+			Source:       r.text(row, 3),
+			Format:       r.text(row, 4),
+			Vendor:       r.text(row, 5),
 		}))
 	})
 	r.host.Packages = sortedSet(list, comparePackages)
+
 	switch {
 	case r.isSynchronising("sys_osinfo"):
 		return InDoubt
@@ -146,7 +152,10 @@ func (r *reader) ports() Gap {
 	var list []unique.Handle[Port]
 	r.each(query, func(row *sqlitedb.Stmt) {
 		list = append(list, unique.Make(Port{
-			Protocol: r.text(row, 0), Address: r.text(row, 1), Number: uint16(row.ColumnInt(2)), Process: r.text(row, 3),
+			Protocol: r.text(row, 0),
+			Address:  r.text(row, 1),
+			Number:   uint16(row.ColumnInt(2)),
+			Process:  r.text(row, 3),
 		}))
 	})
 	r.host.Ports = sortedSet(list, comparePorts)
@@ -163,6 +172,7 @@ func (r *reader) checks() Gap {
 			r.host.Passed = append(r.host.Passed, check)
 		}
 	})
+
 	lacksSummary := r.has("sca_check WHERE policy_id NOT IN (SELECT policy_id FROM sca_scan_info)")
 	lacksResults := r.has("sca_scan_info AS scan WHERE total_checks > (SELECT count(*) FROM sca_check WHERE policy_id = scan.policy_id)")
 	switch {
@@ -213,12 +223,21 @@ func comparePackages(x, y unique.Handle[Package]) int {
 		return order
 	}
 	a, b := x.Value(), y.Value()
-	return cmp.Or(cmp.Compare(a.Version, b.Version), cmp.Compare(a.Architecture, b.Architecture),
-		cmp.Compare(a.Source, b.Source), cmp.Compare(a.Format, b.Format), cmp.Compare(a.Vendor, b.Vendor))
+	return cmp.Or(
+		cmp.Compare(a.Version, b.Version),
+		cmp.Compare(a.Architecture, b.Architecture),
+		cmp.Compare(a.Source, b.Source),
+		cmp.Compare(a.Format, b.Format),
+		cmp.Compare(a.Vendor, b.Vendor),
+	)
 }
 
 func comparePorts(x, y unique.Handle[Port]) int {
 	a, b := x.Value(), y.Value()
-	return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.Protocol, b.Protocol),
-		cmp.Compare(a.Address, b.Address), cmp.Compare(a.Process, b.Process))
+	return cmp.Or(
+		cmp.Compare(a.Number, b.Number),
+		cmp.Compare(a.Protocol, b.Protocol),
+		cmp.Compare(a.Address, b.Address),
+		cmp.Compare(a.Process, b.Process),
+	)
 }

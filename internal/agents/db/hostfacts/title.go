@@ -35,7 +35,8 @@ func (s *System) Title() string {
 	if s.IsWindows() {
 		return s.windowsTitle()
 	}
-	return strings.TrimSpace(cmp.Or(distributions[s.Platform], s.distribution()) + " " + s.Release())
+	name := cmp.Or(distributions[s.Platform], s.distribution())
+	return strings.TrimSpace(name + " " + s.Release())
 }
 
 func (s *System) distribution() string {

@@ -48,6 +48,7 @@ func (s *Store) runAndAnnounce(f *file, c command) (string, error) {
 		s.announceCommand(f.id, c.text, Written)
 		return s.run(f, c)
 	}
+
 	before := f.writtenRows()
 	reply, err := s.run(f, c)
 	effect := Written
@@ -96,13 +97,15 @@ func (s *Store) peekClosed(ctx context.Context, f *file, fn func(*sqlitedb.Conn)
 	if !s.onDisk(f.id) {
 		return true, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, s.o.SlowTime)
 	defer cancel()
 	var version agenttable.Version
-	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: s.path(f.id), ReadOnly: true, Readers: 1, Setup: func(c *sqlitedb.Conn) (err error) {
+	setup := func(c *sqlitedb.Conn) (err error) {
 		version, err = readVersion(c)
 		return err
-	}})
+	}
+	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: s.path(f.id), ReadOnly: true, Readers: 1, Setup: setup})
 	if err != nil {
 		return sqlitedb.IsBroken(err), err
 	}

@@ -111,7 +111,8 @@ func (m *Mirror) takeMarks(now time.Time) {
 			e.urgent, e.heard = true, true
 		}
 		if marked.synced != 0 {
-			e.synced, e.syncedAt = e.synced|marked.synced, now
+			e.synced |= marked.synced
+			e.syncedAt = now
 		}
 		m.enqueue(e, marked.changed)
 	}

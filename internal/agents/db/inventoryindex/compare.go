@@ -34,12 +34,14 @@ func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, read
 		e.held &= tables | findingsBit
 	}
 	for i := 0; i < findingsAt && err == nil; i++ {
-		t, bit := &m.targets[i], kindSet(1)<<i
+		t := &m.targets[i]
+		bit := kindSet(1) << i
 		if e.pending&ready&bit == 0 || m.failureOf(t, nil) != nil {
 			continue
 		}
 		isInDoubt := !e.removed && doubt&agenttable.PartOfTable(t.table) != 0
-		s, busy := snapshot{digest: 1}, false
+		s := snapshot{digest: 1}
+		busy := false
 		if !e.removed {
 			if s, busy, err = m.readTable(ctx, e, t, e.synced.has(i) && now.Sub(e.syncedAt) < quietTime); err != nil {
 				break
@@ -83,7 +85,8 @@ func (m *Mirror) tablesOf(ctx context.Context, e *entry) (tables kindSet, err er
 	used := e.heard
 	err = m.Databases.Read(ctx, e.id, func(c *sqlitedb.Conn) error {
 		err := sqlitedb.Select(c, "SELECT name FROM sqlite_master WHERE type = 'table'", func(row *sqlitedb.Stmt) error {
-			if i := slices.IndexFunc(kinds[:findingsAt], func(k kind) bool { return k.table == row.ColumnText(0) }); i >= 0 {
+			i := slices.IndexFunc(kinds[:findingsAt], func(k kind) bool { return k.table == row.ColumnText(0) })
+			if i >= 0 {
 				tables |= 1 << i
 			}
 			return nil
@@ -124,7 +127,8 @@ func (m *Mirror) readTable(ctx context.Context, e *entry, t *target, mayBeBusy b
 // written them, this node's table may be older. It is then held until the agent has
 // synchronised it. A table in doubt replaces no documents at all.
 func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot, isInDoubt bool) (held bool, err error) {
-	t, bit := &m.targets[i], kindSet(1)<<i
+	t := &m.targets[i]
+	bit := kindSet(1) << i
 	e.digests[i] = 0
 	if t.refreshed() != nil {
 		return false, t.refreshed()
@@ -162,7 +166,9 @@ func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot, 
 		e.refused |= bit
 		m.refuse(e, t, s.excess, fmt.Errorf("its documents exceed %d MiB", maxTableBytes>>20))
 	}
-	changes := append(slices.DeleteFunc(s.documents, func(d document) bool { return missing[d.id] == nil }), stale...)
+
+	changes := slices.DeleteFunc(s.documents, func(d document) bool { return missing[d.id] == nil })
+	changes = append(changes, stale...)
 	return false, t.write(ctx, changes, func(d document, refusal *opensearch.Error) {
 		if i == findingsAt {
 			m.Pacer.Rest(ctx, &since)

@@ -67,20 +67,24 @@ func (m *Mirror) followScanner() <-chan struct{} {
 	if isOn == m.active.has(findingsAt) {
 		return switched
 	}
+
 	m.active ^= findingsBit
 	name := "wazuh-states-vulnerabilities-" + strings.ToLower(m.FindingsCluster)
-	m.targets[findingsAt] = target{index: index{kind: &kinds[findingsAt], name: name, client: m.Client}} // its first inspection makes all agents due
+	// The first inspection of the new target makes all agents due.
+	m.targets[findingsAt] = target{index: index{kind: &kinds[findingsAt], name: name, client: m.Client}}
 	for _, e := range m.entries {
 		e.pending &= m.active
 		e.held &= m.active
 		e.refused &= m.active
 	}
 	m.release(slices.Collect(maps.Values(m.waiting)))
+
 	if m.active == 0 {
 		m.Health.Clear(condFailing)
 		m.Health.Clear(condRefused)
 		m.Health.Clear(condUnknown)
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.isIdle = m.active == 0
@@ -124,6 +128,7 @@ func (m *Mirror) writeFindings(ctx context.Context, now time.Time, e *entry) err
 	if e.id == agent.Manager { // every Wazuh node writes its own machine under this id
 		return nil
 	}
+
 	var s snapshot
 	if !e.removed {
 		found := m.Scanner.Findings(ctx, e.id)
@@ -154,13 +159,19 @@ func (m *Mirror) renderFindings(ctx context.Context, now time.Time, from origin,
 		}
 		return s
 	}
+
 	shared := map[string]string{
-		"agent.id": from.id, "agent.name": from.name, "agent.version": from.version, "agent.type": "Wazuh",
-		"wazuh.cluster.name": m.FindingsCluster, "wazuh.schema.version": "1.0.0",
+		"agent.id":                  from.id,
+		"agent.name":                from.name,
+		"agent.version":             from.version,
+		"agent.type":                "Wazuh",
+		"wazuh.cluster.name":        m.FindingsCluster,
+		"wazuh.schema.version":      "1.0.0",
 		"vulnerability.detected_at": strconv.FormatInt(now.Unix(), 10),
 	}
 	r := findingsKind.newRenderer(m.targets[findingsAt].accepts)
-	size, since := 0, time.Now()
+	size := 0
+	since := time.Now()
 	for key, row := range found.Rows {
 		if size > maxTableBytes {
 			s.excess++

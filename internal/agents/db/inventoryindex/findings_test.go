@@ -69,7 +69,8 @@ func TestFindings_OnlyDifferencesAreWritten(t *testing.T) {
 	first := string(mock.Documents(findingsIndex)[0].Source)
 	s.find("a=new b=old")
 	step(m, 4, 1)
-	if got := string(mock.Documents(findingsIndex)[0].Source); got != strings.Replace(first, "old", "new", 1) || detectionTime([]byte(got)) == nil {
+	got := string(mock.Documents(findingsIndex)[0].Source)
+	if got != strings.Replace(first, "old", "new", 1) || detectionTime([]byte(got)) == nil {
 		t.Errorf("%s became %s", first, got)
 	}
 	m.restart()

@@ -163,10 +163,14 @@ func (x *index) write(ctx context.Context, documents []document, done func(docum
 			if d.source == nil {
 				action = `{"delete":{"_index":`
 			}
-			body = append(jsontext.AppendUTF8(append(body, action...), x.name), `,"_id":`...)
-			body = append(jsontext.AppendUTF8(body, d.id), "}}\n"...)
+			body = append(body, action...)
+			body = jsontext.AppendUTF8(body, x.name)
+			body = append(body, `,"_id":`...)
+			body = jsontext.AppendUTF8(body, d.id)
+			body = append(body, "}}\n"...)
 			if d.source != nil {
-				body = append(append(body, d.source...), '\n')
+				body = append(body, d.source...)
+				body = append(body, '\n')
 			}
 		}
 		items, err := x.client.Bulk(ctx, body, n)

@@ -94,7 +94,8 @@ type target struct {
 // New returns a Mirror. It doesn't connect yet.
 func New(c Config) *Mirror {
 	m := &Mirror{Config: c, marks: map[agent.ID]mark{}, status: Status{LeftOut: map[string]uint64{}}}
-	m.entries, m.waiting = map[agent.ID]*entry{}, map[agent.ID]*entry{}
+	m.entries = map[agent.ID]*entry{}
+	m.waiting = map[agent.ID]*entry{}
 	m.isIdle = c.SkipsTables
 	if !c.SkipsTables {
 		m.active = tableKinds
@@ -220,7 +221,8 @@ func (m *Mirror) prepare(ctx context.Context, now time.Time) (ready kindSet) {
 			}
 			t.inspectAt = now.Add(inspectEvery)
 			if isNew {
-				renewed, m.purgeAt = renewed|1<<i, now
+				renewed |= 1 << i
+				m.purgeAt = now
 			}
 		}
 		t.refreshed = sync.OnceValue(func() error { return t.refresh(ctx) })

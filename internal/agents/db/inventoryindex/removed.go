@@ -57,7 +57,8 @@ func (m *Mirror) findRemoved(ctx context.Context, now time.Time, ready kindSet) 
 // orphans returns the agents that have documents, but no row. complete is
 // false if an index couldn't be searched.
 func (m *Mirror) orphans(ctx context.Context, ready kindSet) (found map[agent.ID]bool, complete bool) {
-	found, complete = map[agent.ID]bool{}, ready == m.active
+	found = map[agent.ID]bool{}
+	complete = ready == m.active
 	for i := range m.targets {
 		if !ready.has(i) {
 			continue

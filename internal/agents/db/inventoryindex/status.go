@@ -115,7 +115,8 @@ func (m *Mirror) report() {
 	const rebuild = "the nodes create and fill a deleted index again."
 	for i := range m.targets {
 		if t := &m.targets[i]; t.err != nil && problem == "" {
-			problem, remedy = t.name+": "+t.err.Error(), opensearch.Remedy(t.err)
+			problem = t.name + ": " + t.err.Error()
+			remedy = opensearch.Remedy(t.err)
 			switch {
 			case errors.Is(t.err, errMapping):
 				remedy = "Delete the index; " + rebuild
@@ -143,6 +144,8 @@ func (m *Mirror) report() {
 	set(condFailing, problem != "", "The inventory in the indexer isn't updated: "+problem, remedy)
 	set(condRefused, s.AgentsRefused > 0, fmt.Sprintf("The indexer lacks rows of the inventory of %d agents; last: %s", s.AgentsRefused, s.LastRefusal),
 		"If the index has a wrong mapping, delete it; "+rebuild)
-	set(condUnknown, m.master && m.unknown > 0, fmt.Sprintf("The indexer has the inventory of %d agents that this master has never had; it is kept, because it may be another cluster's.", m.unknown),
+	const unknownAgents = "The indexer has the inventory of %d agents that this master has never had; " +
+		"it is kept, because it may be another cluster's."
+	set(condUnknown, m.master && m.unknown > 0, fmt.Sprintf(unknownAgents, m.unknown),
 		"Restore client.keys if it was lost, and give each cluster its own name. Otherwise delete the indices wazuh-states-*; "+rebuild)
 }

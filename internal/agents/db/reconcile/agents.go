@@ -109,10 +109,17 @@ func (r *Reconciler) apply(ctx context.Context, diff *keyDiff, d damage, recent 
 	named, nameErr := r.rename(ctx, diff)
 	keyed, keyErr := diff.eachKey(ctx, diff.newKeys, func(key agent.Key) error { return r.cfg.Agents.SetKey(ctx, key) })
 	removed, removeErr := each(ctx, gone, func(id agent.ID) error { return r.remove(ctx, diff.text, id) })
-	result.AgentsAdded, result.AgentsRenamed, result.AgentsRemoved = len(added), len(named), len(removed)+replaced
+	result.AgentsAdded = len(added)
+	result.AgentsRenamed = len(named)
+	result.AgentsRemoved = len(removed) + replaced
 	result.KeysUpdated = len(keyed)
 	forget(r.extra, removed)
-	return errors.Join(wrap("insert agents", addErr), wrap("rename agents", nameErr), wrap("update keys", keyErr), wrap("delete agents", errors.Join(replaceErr, removeErr)))
+	return errors.Join(
+		wrap("insert agents", addErr),
+		wrap("rename agents", nameErr),
+		wrap("update keys", keyErr),
+		wrap("delete agents", errors.Join(replaceErr, removeErr)),
+	)
 }
 
 // rows returns the number of agents in the database, without agent 0.

@@ -38,5 +38,7 @@ func (r *Reconciler) rename(ctx context.Context, diff *keyDiff) ([]agent.ID, err
 			return nil, err
 		}
 	}
-	return diff.eachKey(ctx, diff.renamed, func(key agent.Key) error { return r.cfg.Agents.RenameAgent(ctx, key.ID, key.Name) })
+	return diff.eachKey(ctx, diff.renamed, func(key agent.Key) error {
+		return r.cfg.Agents.RenameAgent(ctx, key.ID, key.Name)
+	})
 }

@@ -66,7 +66,8 @@ type syncState struct {
 
 // syncOf returns the state of the module that has a synchronised part.
 func (r *recovery) syncOf(part agenttable.Parts) *syncState {
-	return &r.syncs[slices.IndexFunc(modules[:], func(m module) bool { return m.parts&part != 0 })]
+	i := slices.IndexFunc(modules[:], func(m module) bool { return m.parts&part != 0 })
+	return &r.syncs[i]
 }
 
 type question uint8
@@ -106,11 +107,13 @@ func (p *partState) restart(asked question) {
 
 // note records a message of the synchronisation. part is 0 if it isn't in doubt.
 func (s *syncState) note(part agenttable.Parts, action, args string) {
-	s.activeAt, s.hasReplied = time.Now(), true
+	s.activeAt = time.Now()
+	s.hasReplied = true
 	s.hasSpoken = true
 	if part == 0 {
 		return
 	}
+
 	p := s.part(part)
 	switch {
 	case action == "save2":
@@ -122,7 +125,8 @@ func (s *syncState) note(part agenttable.Parts, action, args string) {
 		p.asked = 0
 	case action == globalCheck:
 		p.restart(0)
-		p.ranges, p.isCovered = []agenttable.Range{agenttable.RangeOfCheck(args)}, true
+		p.ranges = []agenttable.Range{agenttable.RangeOfCheck(args)}
+		p.isCovered = true
 	default:
 		p.addHalf(agenttable.RangeOfCheck(args))
 	}
@@ -135,14 +139,16 @@ func (p *partState) addHalf(r agenttable.Range) {
 	case len(p.ranges) == 0 && r.IsFirst():
 		p.ranges = append(p.ranges, r)
 	case len(p.ranges) == 1 && r.IsLast() && r.Begin == p.ranges[0].Tail:
-		p.ranges, p.isCovered = append(p.ranges, r), true
+		p.ranges = append(p.ranges, r)
+		p.isCovered = true
 	}
 }
 
 // askAgain repeats the questions, which may have been lost with a connection.
 func (r *recovery) askAgain() {
 	for i := range r.syncs {
-		r.syncs[i].rounds, r.syncs[i].hasReplied = 0, false
+		r.syncs[i].rounds = 0
+		r.syncs[i].hasReplied = false
 	}
 	r.policies.isAsked = false
 	r.survey = newSurvey()
@@ -155,7 +161,8 @@ func (k *Keeper) verify(ctx context.Context, r *recovery, parts agenttable.Parts
 	for i := range r.syncs {
 		for part, p := range r.syncs[i].parts {
 			if part&parts&r.record.Doubt != 0 && p.isCovered && p.isChanged {
-				due[part], p.isChanged = p.ranges, false
+				due[part] = p.ranges
+				p.isChanged = false
 			}
 		}
 	}
@@ -163,6 +170,7 @@ func (k *Keeper) verify(ctx context.Context, r *recovery, parts agenttable.Parts
 	if len(due) == 0 {
 		return
 	}
+
 	var matching agenttable.Parts
 	_ = k.read(ctx, r.id, func(c *sqlitedb.Conn, _ agenttable.Version) error { // after an error, the doubt stays
 		for part, ranges := range due {
@@ -199,7 +207,8 @@ func (k *Keeper) confirmEmpty(ctx context.Context, r *recovery, parts agenttable
 func (k *Keeper) askAgents(ctx context.Context) {
 	for pause := askPause; lifecycle.WaitTick(ctx, pause); {
 		list := k.dueRecoveries()
-		began, asked := time.Now(), 0
+		began := time.Now()
+		asked := 0
 		for i := 0; i < len(list) && asked < agentsAtOnce; i++ {
 			list[i].attended = began
 			if k.attend(ctx, list[i]) {
@@ -222,7 +231,8 @@ func (k *Keeper) dueRecoveries() (due []*recovery) {
 	isActive := func(s syncState) bool { return now.Sub(s.activeAt) < activeTime }
 	for _, r := range k.recoveries {
 		isFresh := now.Sub(r.began) < activeTime || now.Sub(r.survey.connected) < activeTime
-		if isFresh || r.awaitsDump() || slices.ContainsFunc(r.syncs[:], isActive) || now.Sub(r.attended) >= restPause {
+		isUnderWay := isFresh || r.awaitsDump() || slices.ContainsFunc(r.syncs[:], isActive)
+		if isUnderWay || now.Sub(r.attended) >= restPause {
 			due = append(due, r)
 		}
 	}
@@ -240,6 +250,7 @@ func (k *Keeper) attend(ctx context.Context, r *recovery) bool {
 	if !line.Connected {
 		return false
 	}
+
 	var next steps
 	k.mu.Lock()
 	for i, m := range modules {
@@ -248,9 +259,12 @@ func (k *Keeper) attend(ctx context.Context, r *recovery) bool {
 	k.queueSurveyLocked(r)
 	r.record.Unmatched |= next.unmatched
 	if time.Since(r.began) > unusedTime && !r.hasLapsed {
-		next.empty, r.hasLapsed, r.nextAt = r.record.Doubt, true, time.Time{}
+		next.empty = r.record.Doubt
+		r.hasLapsed = true
+		r.nextAt = time.Time{}
 	}
 	k.mu.Unlock()
+
 	complete := next.unmatched
 	for part, key := range next.single {
 		if k.c.Databases.Post(ctx, r.id, part.KeepOnly(key)) == nil {
@@ -259,6 +273,7 @@ func (k *Keeper) attend(ctx context.Context, r *recovery) bool {
 	}
 	k.confirm(r, complete)
 	k.confirmEmpty(ctx, r, next.empty)
+
 	questions := slices.Concat(next.questions, k.policyQuestions(ctx, r))
 	for _, q := range questions {
 		k.c.Agents.Send(r.id, q)
@@ -273,12 +288,15 @@ func (k *Keeper) review(r *recovery, line Line) (quiet agenttable.Parts, isOpen 
 	if k.recoveries[r.id] != r || r.isHolding() || r.isFetching {
 		return 0, false
 	}
+
 	r.record.update(line)
 	isDone := r.record.Doubt == 0 && !r.awaitsDump()
-	if isDone || !line.Connected && (r.record.hasLeft() || time.Since(line.Heard) > unusedTime) {
+	isGone := !line.Connected && (r.record.hasLeft() || time.Since(line.Heard) > unusedTime)
+	if isDone || isGone {
 		k.endLocked(r.id)
 		return 0, false
 	}
+
 	for i, m := range modules {
 		if time.Since(r.syncs[i].activeAt) >= time.Second && time.Since(r.began) >= time.Second {
 			quiet |= m.parts
@@ -310,6 +328,7 @@ func (s *syncState) plan(m module, doubt agenttable.Parts, next *steps) {
 	if doubt == 0 || time.Since(s.activeAt) < s.patience(doubt) {
 		return
 	}
+
 	var open agenttable.Parts
 	for part := range doubt.Each() {
 		if !s.hasReplied || !s.part(part).conclude(part, next) {
@@ -319,6 +338,7 @@ func (s *syncState) plan(m module, doubt agenttable.Parts, next *steps) {
 	if open == 0 || s.rounds == maxRounds {
 		return
 	}
+
 	if !s.hasReplied { // the module may not be running, so silence doesn't prove a part empty
 		open = 0
 		for _, p := range s.parts {
@@ -327,10 +347,13 @@ func (s *syncState) plan(m module, doubt agenttable.Parts, next *steps) {
 	}
 	for _, parts := range [...]agenttable.Parts{open &^ m.leads, m.leads} {
 		for part := range parts.Each() {
-			next.questions = append(next.questions, s.part(part).ask(part, doubt&part != 0))
+			isInDoubt := doubt&part != 0
+			next.questions = append(next.questions, s.part(part).ask(part, isInDoubt))
 		}
 	}
-	s.rounds, s.activeAt, s.hasReplied = s.rounds+1, time.Now(), false
+	s.rounds++
+	s.activeAt = time.Now()
+	s.hasReplied = false
 }
 
 // conclude reports whether the replies of a running module settle the part, and adds it to next if so.

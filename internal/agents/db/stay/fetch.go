@@ -42,7 +42,8 @@ func (k *Keeper) nextFetch() (*recovery, []offer) {
 	if len(k.fetches) == 0 {
 		return nil, nil
 	}
-	i := max(0, slices.IndexFunc(k.fetches, func(r *recovery) bool { return r.isAwaited }))
+	i := slices.IndexFunc(k.fetches, func(r *recovery) bool { return r.isAwaited })
+	i = max(i, 0) // the oldest, if none is awaited
 	r := k.fetches[i]
 	k.fetches = slices.Delete(k.fetches, i, i+1)
 	return r, r.offers
@@ -61,6 +62,7 @@ func (k *Keeper) fetchAll(ctx context.Context, r *recovery, offers []offer) {
 		k.fetchFailures.Fail(k.c.Log, slog.LevelInfo, "Can't take over an agent's data from its previous node; asking the agent for it.",
 			slog.String("agent", r.id.String()), slog.Any("error", err))
 	}
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.endFetchLocked(r, err != nil)
@@ -86,7 +88,8 @@ func (k *Keeper) endFetchLocked(r *recovery, hasFailed bool) {
 	if hasFailed && time.Since(r.began) < fetchRetryTime {
 		r.nextAt = time.Now().Add(max(time.Second, time.Since(r.began)))
 	}
-	r.isFetching, r.offers = false, nil
+	r.isFetching = false
+	r.offers = nil
 	r.release()
 	wakeup.Notify(k.arrived)
 }
@@ -111,6 +114,7 @@ func (k *Keeper) fetch(ctx context.Context, r *recovery, o offer) error {
 	if parts == 0 {
 		return nil
 	}
+
 	whole, err := k.download(ctx, o, parts)
 	if errors.Is(err, errLargeCopy) { // the agent offers its files by itself within minutes
 		parts &^= agenttable.Baselines
@@ -124,8 +128,10 @@ func (k *Keeper) fetch(ctx context.Context, r *recovery, o offer) error {
 
 // download returns all pages of a copy as one.
 func (k *Keeper) download(ctx context.Context, o offer, parts agenttable.Parts) (whole page, err error) {
-	for size, next := 0, new(agenttable.Cursor); next != nil; next = whole.Next {
-		payload, _ := json.Marshal(request{Page: &pageRequest{Agent: o.Agent, Last: o.Record.Last, Parts: parts, From: *next}}) // can't fail
+	size := 0
+	for next := new(agenttable.Cursor); next != nil; next = whole.Next {
+		wanted := &pageRequest{Agent: o.Agent, Last: o.Record.Last, Parts: parts, From: *next}
+		payload, _ := json.Marshal(request{Page: wanted}) // can't fail
 		reply, err := k.c.Cluster.Ask(ctx, o.node, payload)
 		if err != nil {
 			return page{}, err
@@ -148,12 +154,14 @@ func (k *Keeper) download(ctx context.Context, o offer, parts agenttable.Parts) 
 func (k *Keeper) install(ctx context.Context, r *recovery, o offer, parts agenttable.Parts, whole page) error {
 	k.importLock(r.id).Lock()
 	defer k.importLock(r.id).Unlock()
+
 	current := agenttable.AllParts &^ (o.Record.Doubt | whole.Lacks)
 	useful := current | agenttable.FilledBy(whole.Rows)
 	if !whole.Memory.IsZero() || current != 0 {
 		useful |= memory
 	}
 	parts &= useful & k.wanted(r, o)
+
 	if parts&memory != 0 && !whole.Memory.IsZero() {
 		if err := k.c.Analysis.SetMemory(r.id, whole.Memory); err != nil {
 			return err
@@ -167,19 +175,24 @@ func (k *Keeper) install(ctx context.Context, r *recovery, o offer, parts agentt
 		}
 		lacks = ^version.Parts()
 	}
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if r.taken == nil {
 		r.taken = map[agenttable.Parts]int64{}
 	}
-	r.taken[parts], r.tried = o.Record.Heard, append(r.tried, o.node)
+	r.taken[parts] = o.Record.Heard
+	r.tried = append(r.tried, o.node)
+
 	undated := parts & o.Record.Doubt
 	for _, a := range o.Record.Ages {
 		r.record.setAsOf(a.Parts&undated, a.AsOf)
 		undated &^= a.Parts
 	}
 	r.record.setAsOf(undated, 0)
-	r.record.DumpUntil = max(r.record.DumpUntil, min(o.Record.DumpUntil, time.Now().Add(dumpTime).UnixMilli()))
+
+	latestDump := time.Now().Add(dumpTime).UnixMilli()
+	r.record.DumpUntil = max(r.record.DumpUntil, min(o.Record.DumpUntil, latestDump))
 	k.confirmLocked(r, parts&current|lacks)
 	if parts&agenttable.Policies != 0 {
 		r.policies.isAsked = false // the copy may name further policies

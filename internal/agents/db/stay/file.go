@@ -56,10 +56,16 @@ func Open(c Config) *Keeper {
 		c.Moved = func(agent.ID) {}
 	}
 	k := &Keeper{
-		c: c, arrived: make(chan struct{}, 1), queued: make(chan struct{}, 1), surveys: make(chan *recovery, 10*agentsAtOnce),
-		records: map[agent.ID]*record{}, recoveries: map[agent.ID]*recovery{},
-		changed: map[agent.ID]bool{}, journal: journal{ongoing: map[agent.ID]bool{}},
+		c:          c,
+		arrived:    make(chan struct{}, 1),
+		queued:     make(chan struct{}, 1),
+		surveys:    make(chan *recovery, 10*agentsAtOnce),
+		records:    map[agent.ID]*record{},
+		recoveries: map[agent.ID]*recovery{},
+		changed:    map[agent.ID]bool{},
+		journal:    journal{ongoing: map[agent.ID]bool{}},
 	}
+
 	text, err := c.Home.ReadFile(file.Name)
 	if err == nil {
 		err = k.load(text)
@@ -67,8 +73,10 @@ func Open(c Config) *Keeper {
 	if err == nil {
 		return k
 	}
+
 	if !errors.Is(err, fs.ErrNotExist) {
-		c.Log.Warn("Can't read the record of agents' stays; the node checks each agent's data when it connects.", slog.Any("error", err))
+		c.Log.Warn("Can't read the record of agents' stays; the node checks each agent's data when it connects.",
+			slog.Any("error", err))
 	}
 	clear(k.records)
 	for id, keepalive := range c.Earlier {
@@ -93,7 +101,8 @@ func (k *Keeper) load(text []byte) error {
 		for id, r := range s.Agents {
 			k.records[agent.ID(id)] = r
 		}
-		k.policies, k.since = s.Policies, s.Since
+		k.policies = s.Policies
+		k.since = s.Since
 	}
 	maps.DeleteFunc(k.records, func(_ agent.ID, r *record) bool { return r == nil })
 	return nil
@@ -114,6 +123,7 @@ func (k *Keeper) keepSaved(ctx context.Context) {
 func (k *Keeper) save(isFinal bool) {
 	j := &k.journal
 	isRewrite := isFinal || time.Since(j.rewritten) > rewritePause || j.appended > maxAppendedBytes
+
 	k.mu.Lock()
 	ids := slices.Collect(maps.Keys(k.changed))
 	if isRewrite {
@@ -122,6 +132,7 @@ func (k *Keeper) save(isFinal bool) {
 	s := saved{Version: file.Version, Agents: map[int]*record{}, Policies: slices.Clone(k.policies), Since: k.since}
 	k.changed = map[agent.ID]bool{}
 	k.mu.Unlock()
+
 	for id := range j.ongoing {
 		if !k.c.Agents.Line(id).isOngoing() {
 			ids = append(ids, id)
@@ -130,20 +141,23 @@ func (k *Keeper) save(isFinal bool) {
 	if !isRewrite && len(ids) == 0 && slices.Equal(s.Policies, j.policies) {
 		return
 	}
+
 	for _, id := range ids {
 		s.Agents[int(id)] = k.recordToSave(id, isFinal)
 	}
 	j.policies = s.Policies
 	var err error
 	if isRewrite {
-		j.rewritten, j.appended = time.Now(), 0
+		j.rewritten = time.Now()
+		j.appended = 0
 		err = file.Save(k.c.Home, s)
 	} else {
 		err = k.appendLine(s)
 	}
 	if err != nil {
 		j.rewritten = time.Time{}
-		k.saveFailures.Fail(k.c.Log, slog.LevelWarn, "Can't save the record of agents' stays; after a restart, the node checks each agent's data again.", slog.Any("error", err))
+		const message = "Can't save the record of agents' stays; after a restart, the node checks each agent's data again."
+		k.saveFailures.Fail(k.c.Log, slog.LevelWarn, message, slog.Any("error", err))
 	}
 }
 

@@ -51,7 +51,10 @@ func (s *search) release() {
 }
 
 // retry plans a further attempt. The pauses grow with the age of the stay.
-func (r *recovery) retry() { r.nextAt = time.Now().Add(min(time.Since(r.began)/4, maxFindPause)) }
+func (r *recovery) retry() {
+	pause := min(time.Since(r.began)/4, maxFindPause)
+	r.nextAt = time.Now().Add(pause)
+}
 
 func (k *Keeper) findCopies(ctx context.Context) {
 	for ctx.Err() == nil {
@@ -75,8 +78,9 @@ func (k *Keeper) dueSearches() (due []*recovery, next time.Time) {
 	now := time.Now()
 	next = now.Add(time.Hour)
 	for _, r := range k.recoveries {
+		isTooLate := r.untouched&agenttable.AllParts == 0 && !r.isHolding() // a copy could replace no part
 		switch {
-		case r.nextAt.IsZero(), r.isFetching, r.untouched&agenttable.AllParts == 0 && !r.isHolding():
+		case r.nextAt.IsZero(), r.isFetching, isTooLate:
 		case !r.nextAt.After(now):
 			due = append(due, r)
 		case r.nextAt.Before(next):
@@ -91,22 +95,26 @@ func (k *Keeper) askAll(ctx context.Context, arrivals []arrival) Roll {
 	roll := k.c.Cluster.AskAll(ctx, payload)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.lastRoll, k.wasAbsent = time.Now(), roll.Absent
+	k.lastRoll = time.Now()
+	k.wasAbsent = roll.Absent
 	return roll
 }
 
 // find asks all nodes for their copies.
 func (k *Keeper) find(ctx context.Context, list []*recovery) {
-	arrivals, asked := make([]arrival, len(list)), time.Now()
+	arrivals := make([]arrival, len(list))
+	asked := time.Now()
 	for i, r := range list {
 		arrivals[i] = arrival{Agent: int32(r.id), First: r.first, Age: asked.Sub(r.began).Milliseconds()}
 	}
 	roll := k.askAll(ctx, arrivals)
+
 	offers := map[int32][]offer{}
 	for node, reply := range roll.Replies {
 		var some []offer
 		if json.Unmarshal(reply, &some) != nil || len(some) > len(list) {
-			roll.Absent, roll.Calm = true, 0
+			roll.Absent = true
+			roll.Calm = 0
 			continue
 		}
 		for _, o := range some {
@@ -115,6 +123,7 @@ func (k *Keeper) find(ctx context.Context, list []*recovery) {
 			offers[o.Agent] = append(offers[o.Agent], o)
 		}
 	}
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, r := range list {
@@ -149,6 +158,7 @@ func (k *Keeper) chooseLocked(r *recovery, offers []offer, roll Roll) {
 	} else if roll.Absent {
 		r.retry()
 	}
+
 	offers = append(offers, offer{Record: r.earlier})
 	r.sortOffers(offers)
 	newest := &offers[0].Record
@@ -156,6 +166,7 @@ func (k *Keeper) chooseLocked(r *recovery, offers []offer, roll Roll) {
 	for i := 1; i < len(offers); i++ {
 		offers[i].Record.doubt(agenttable.AllParts)
 	}
+
 	own := slices.IndexFunc(offers, func(o offer) bool { return o.node == "" })
 	k.confirmLocked(r, ^offers[own].Record.Doubt)
 	r.offers = slices.DeleteFunc(offers[:own], func(o offer) bool { return slices.Contains(r.tried, o.node) })
@@ -163,6 +174,7 @@ func (k *Keeper) chooseLocked(r *recovery, offers []offer, roll Roll) {
 		r.release()
 		return
 	}
+
 	k.c.Moved(r.id)
 	r.isFetching = true
 	k.fetches = append(k.fetches, r)

@@ -72,6 +72,7 @@ func (k *Keeper) Answer(ctx context.Context, payload []byte) ([]byte, error) {
 		}
 		return json.Marshal(p)
 	}
+
 	if len(r.Arrivals) > maxArrivals {
 		return nil, fmt.Errorf("the request names more than %d agents", maxArrivals)
 	}
@@ -89,22 +90,29 @@ func (k *Keeper) Answer(ctx context.Context, payload []byte) ([]byte, error) {
 
 // offer returns this node's copy from before an arrival elsewhere, and notes that the agent has left.
 func (k *Keeper) offer(a arrival) (o offer, found bool) {
-	id, now := agent.ID(a.Agent), time.Now().UnixMilli()
+	id := agent.ID(a.Agent)
+	now := time.Now().UnixMilli()
 	o = offer{Agent: a.Agent, Now: now}
-	if earlier, first, isKept := k.keptCopy(id); isKept && first > a.First { // the agent is back already
+	earlier, first, isKept := k.keptCopy(id)
+	if isKept && first > a.First { // the agent is back already
 		o.Record = earlier
 		return o, earlier.Heard != 0
 	}
+
 	own, line, found := k.current(id)
-	isEarlier := a.First > own.Last || !line.Connected && own.Heard <= now-a.Age
+	endedBefore := !line.Connected && own.Heard <= now-a.Age
+	isEarlier := a.First > own.Last || endedBefore
 	if !found || !isEarlier {
 		return o, false
 	}
-	o.Record, o.IsBusy = own, k.isBusy(id, line)
+	o.Record = own
+	o.IsBusy = k.isBusy(id, line)
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if stored := k.records[id]; stored != nil && stored.LeftAt != own.Heard {
-		stored.LeftAt, k.changed[id] = own.Heard, true
+		stored.LeftAt = own.Heard
+		k.changed[id] = true
 		k.c.Moved(id)
 	}
 	return o, true
@@ -148,6 +156,7 @@ func (k *Keeper) page(ctx context.Context, r *pageRequest) (p page, err error) {
 	if !k.isAsOffered(id, r.Last) {
 		return p, errChanged
 	}
+
 	err = k.read(ctx, id, func(c *sqlitedb.Conn, v agenttable.Version) (err error) {
 		p.Lacks = agenttable.AllParts &^ v.Parts()
 		p.Rows, p.Next, err = (r.Parts &^ p.Lacks).Export(c, r.From, pageBytes)

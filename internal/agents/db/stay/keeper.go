@@ -161,7 +161,8 @@ func (k *Keeper) Arrive(id agent.ID, first uint64, isNew bool, before Line) {
 	defer k.mu.Unlock()
 	own, wasHere := k.recordLocked(id)
 	own.update(before)
-	own.LeftAt, own.Disabled = 0, 0
+	own.LeftAt = 0
+	own.Disabled = 0
 	k.changed[id] = true
 	if follows(first, own.Last) {
 		if own.Doubt != 0 {
@@ -169,13 +170,20 @@ func (k *Keeper) Arrive(id agent.ID, first uint64, isNew bool, before Line) {
 		}
 		return
 	}
+
 	earlier := *own
 	if r := k.recoveries[id]; r != nil && r.isUnchanged() { // the last stay was too short for a handover
 		earlier = r.earlier
 	}
 	k.endLocked(id)
 	r := k.recoveryLocked(id)
-	r.search = search{first: first, isNew: isNew && !wasHere, earlier: earlier, done: make(chan struct{}), nextAt: r.began}
+	r.search = search{
+		first:   first,
+		isNew:   isNew && !wasHere,
+		earlier: earlier,
+		done:    make(chan struct{}),
+		nextAt:  r.began,
+	}
 	r.survey = newSurvey()
 	if !isBehind { // otherwise the reports of the earlier stay would be applied to newer data
 		r.untouched = agenttable.AllParts | memory

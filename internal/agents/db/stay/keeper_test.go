@@ -252,7 +252,8 @@ func TestStanding_AfterUpgrade(t *testing.T) {
 		w.pass(5 * time.Second)
 		w.a.stop()
 		check.Must(t, os.Remove(filepath.Join(w.a.home, file.Name)))
-		w.a.heardEarlier, w.number = time.Now().AddDate(-1, 0, 0), 5000
+		w.a.heardEarlier = time.Now().AddDate(-1, 0, 0)
+		w.number = 5000
 		w.a.start()
 		w.a.expectDoubt(agenttable.AllParts, false)
 		w.pass(time.Second)
@@ -324,7 +325,8 @@ func TestPolicies_InDoubt(t *testing.T) {
 		w.a.expectDoubt(agenttable.Policies, true)
 		var got []string
 		judge := func(isNews, isRepeat bool) {
-			got = append(got, map[[2]bool]string{{}: "stored", {true}: "news", {false, true}: "repeat"}[[2]bool{isNews, isRepeat}])
+			words := map[[2]bool]string{{false, false}: "stored", {true, false}: "news", {false, true}: "repeat"}
+			got = append(got, words[[2]bool{isNews, isRepeat}])
 		}
 		expectRequest := func() {
 			t.Helper()

@@ -75,6 +75,7 @@ func (k *Keeper) policyQuestions(ctx context.Context, r *recovery) (questions []
 	if !isDue {
 		return nil
 	}
+
 	var stored []string
 	err := k.read(ctx, r.id, func(c *sqlitedb.Conn, _ agenttable.Version) (err error) {
 		stored, err = agenttable.PolicyIDs(c, maxPolicies)
@@ -83,6 +84,7 @@ func (k *Keeper) policyQuestions(ctx context.Context, r *recovery) (questions []
 	if err != nil {
 		return nil
 	}
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	r.policies.isAsked = true
@@ -121,6 +123,7 @@ func (k *Keeper) withPolicy(agentID, id string, f func(r *recovery, p *policy) (
 	if r == nil {
 		return
 	}
+
 	k.mu.Lock()
 	p := r.policies.of(id)
 	if p != nil && r.record.Doubt&agenttable.Policies == 0 {
@@ -131,6 +134,7 @@ func (k *Keeper) withPolicy(agentID, id string, f func(r *recovery, p *policy) (
 		r.expectDump()
 	}
 	k.mu.Unlock()
+
 	if needsDump {
 		k.c.Agents.Send(r.id, askDump(id))
 	}
@@ -142,13 +146,16 @@ func (k *Keeper) Check(agentID, policyID string, check int, turnsFailed bool) (i
 	k.withPolicy(agentID, policyID, func(r *recovery, p *policy) bool {
 		switch i := slices.Index(p.owed, int32(check)); {
 		case i >= 0:
-			p.owed, isNews = slices.Delete(p.owed, i, i+1), true
+			p.owed = slices.Delete(p.owed, i, i+1)
+			isNews = true
 		case p.isCurrent, p.isRestarted:
 		case !r.awaitsDump(): // an agent sends only changes by itself
-			p.hasChanged, isNews = true, true
+			p.hasChanged = true
+			isNews = true
 		case turnsFailed: // no node may have raised this alert
 		case len(p.held) < agenttable.MaxResults:
-			p.held, isRepeat = append(p.held, int32(check)), true
+			p.held = append(p.held, int32(check))
+			isRepeat = true
 		}
 		return false
 	})
@@ -160,7 +167,8 @@ func (k *Keeper) Check(agentID, policyID string, check int, turnsFailed bool) (i
 func (k *Keeper) Summary(agentID, policyID string, isFirst, isForced bool) (isNews, isRepeat bool) {
 	k.notePolicy(policyID)
 	k.withPolicy(agentID, policyID, func(r *recovery, p *policy) (needsDump bool) {
-		p.isSummarised, p.isRestarted = true, p.isRestarted || isFirst
+		p.isSummarised = true
+		p.isRestarted = p.isRestarted || isFirst
 		switch {
 		case p.isRestarted:
 		case isForced:
@@ -172,7 +180,8 @@ func (k *Keeper) Summary(agentID, policyID string, isFirst, isForced bool) (isNe
 			room := agenttable.MaxResults - len(p.owed)
 			p.owed = append(p.owed, p.held[:min(len(p.held), room)]...)
 		}
-		p.held, p.hasChanged = nil, false
+		p.held = nil
+		p.hasChanged = false
 		return needsDump
 	})
 	return isNews, isRepeat
@@ -192,7 +201,8 @@ func (k *Keeper) notePolicy(id string) {
 func (k *Keeper) DumpEnded(agentID, policyID string, hasSummary bool) {
 	k.withPolicy(agentID, policyID, func(_ *recovery, p *policy) bool {
 		isFirstDump := !p.isDumped
-		p.held, p.isDumped = nil, true
+		p.held = nil
+		p.isDumped = true
 		return isFirstDump && !hasSummary && !p.isCurrent
 	})
 }

@@ -44,10 +44,12 @@ func (r *record) setAsOf(parts agenttable.Parts, asOf int64) {
 
 // asOf returns when all the parts were last current, or 0 if one never was.
 func (r *record) asOf(parts agenttable.Parts) int64 {
-	oldest, undated := r.Heard, parts&r.Doubt
+	oldest := r.Heard
+	undated := parts & r.Doubt
 	for _, a := range r.Ages {
 		if a.Parts&undated != 0 {
-			oldest, undated = min(oldest, a.AsOf), undated&^a.Parts
+			oldest = min(oldest, a.AsOf)
+			undated &^= a.Parts
 		}
 	}
 	if undated != 0 {
@@ -58,7 +60,8 @@ func (r *record) asOf(parts agenttable.Parts) int64 {
 
 func (r *record) update(l Line) {
 	if !l.Heard.IsZero() {
-		r.Last, r.Heard = l.Last, l.Heard.UnixMilli()
+		r.Last = l.Last
+		r.Heard = l.Heard.UnixMilli()
 	}
 }
 

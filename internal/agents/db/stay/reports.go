@@ -31,7 +31,8 @@ func (w Watched) Query(ctx context.Context, request string) (string, error) {
 	id, command := splitRequest(request)
 	r := w.Keeper.admit(ctx, id, command)
 	answer, err := w.Database.Query(ctx, request)
-	if _, rest, _ := strings.Cut(command, " "); strings.HasPrefix(rest, "integrity_check_") {
+	_, rest, _ := strings.Cut(command, " ")
+	if strings.HasPrefix(rest, "integrity_check_") {
 		r = w.Keeper.noteCheck(id, command, answer)
 	}
 	if r != nil && strings.HasPrefix(answer, "ok") {
@@ -124,7 +125,8 @@ func (b *holdBudget) left() time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if time.Since(b.renewed) >= holdPeriod {
-		b.renewed, b.rest = time.Now(), holdTime
+		b.renewed = time.Now()
+		b.rest = holdTime
 	}
 	return b.rest
 }
@@ -139,7 +141,8 @@ func (b *holdBudget) lowerTo(rest time.Duration) {
 // touch waits for the handover, and then keeps later copies from replacing the parts.
 func (k *Keeper) touch(ctx context.Context, r *recovery, parts agenttable.Parts) {
 	if r.isHolding() {
-		began, left := time.Now(), k.holds.left()
+		began := time.Now()
+		left := k.holds.left()
 		k.await(ctx, r, left)
 		k.holds.lowerTo(left - time.Since(began))
 	}
@@ -160,13 +163,16 @@ func (k *Keeper) noteCheck(id agent.ID, command, answer string) *recovery {
 	if own == nil || part&synchronised == 0 {
 		return k.recoveries[id]
 	}
-	isMissing, isDifferent := answer == "ok no_data", answer == "ok checksum_fail"
+	isMissing := answer == "ok no_data"
+	isDifferent := answer == "ok checksum_fail"
 	if action == globalCheck && !isDifferent {
 		own.Unmatched &^= part
 	}
-	if !isMissing && !isDifferent || own.Unmatched&part != 0 {
+	hasFailed := isMissing || isDifferent
+	if !hasFailed || own.Unmatched&part != 0 {
 		return k.recoveries[id]
 	}
+
 	r := k.recoveryLocked(id)
 	r.differing |= part
 	own.Disabled &^= part

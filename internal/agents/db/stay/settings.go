@@ -42,9 +42,18 @@ func (o options) isEnabled() bool {
 
 // inventoryOptions has the option of syscollector that enables each table.
 var inventoryOptions = map[string]string{
-	"sys_osinfo": "os", "sys_hwinfo": "hardware", "sys_programs": "packages", "sys_hotfixes": "hotfixes",
-	"sys_processes": "processes", "sys_ports": "ports", "sys_netiface": "network", "sys_netproto": "network",
-	"sys_netaddr": "network", "sys_users": "users", "sys_groups": "groups", "sys_services": "services",
+	"sys_osinfo":             "os",
+	"sys_hwinfo":             "hardware",
+	"sys_programs":           "packages",
+	"sys_hotfixes":           "hotfixes",
+	"sys_processes":          "processes",
+	"sys_ports":              "ports",
+	"sys_netiface":           "network",
+	"sys_netproto":           "network",
+	"sys_netaddr":            "network",
+	"sys_users":              "users",
+	"sys_groups":             "groups",
+	"sys_services":           "services",
 	"sys_browser_extensions": "browser_extensions",
 }
 
@@ -57,6 +66,7 @@ func (s section) disabled(reply []byte, hasStarted bool) (parts agenttable.Parts
 	case "err Could not get requested section": // syscheck has no directories
 		return s.parts & agenttable.Baselines, true
 	}
+
 	var settings struct {
 		Syscheck  options `json:"syscheck"`
 		Rootcheck options `json:"rootcheck"`
@@ -71,6 +81,7 @@ func (s section) disabled(reply []byte, hasStarted bool) (parts agenttable.Parts
 	if err != nil || isEmpty {
 		return 0, false
 	}
+
 	parts = s.parts
 	keep := func(module options, collected agenttable.Parts) {
 		if module.isEnabled() {
@@ -109,7 +120,8 @@ func (k *Keeper) queueSurveyLocked(r *recovery) {
 	}
 	select {
 	case k.surveys <- r:
-		r.survey.nextAt = time.Now().Add(max(startTime, time.Since(r.survey.connected)))
+		pause := max(startTime, time.Since(r.survey.connected))
+		r.survey.nextAt = time.Now().Add(pause)
 	default: // askAgents tries again
 	}
 }
@@ -118,7 +130,8 @@ func (k *Keeper) surveyAgents(ctx context.Context) {
 	for {
 		select {
 		case r := <-k.surveys:
-			k.confirmEmpty(ctx, r, k.askDisabled(ctx, r))
+			disabled := k.askDisabled(ctx, r)
+			k.confirmEmpty(ctx, r, disabled)
 		case <-ctx.Done():
 			return
 		}
@@ -130,8 +143,10 @@ func (k *Keeper) askDisabled(ctx context.Context, r *recovery) (disabled agentta
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 	k.mu.Lock()
-	open, connected := r.survey.open&r.record.Doubt, r.survey.connected
+	open := r.survey.open & r.record.Doubt
+	connected := r.survey.connected
 	k.mu.Unlock()
+
 	for _, s := range sections {
 		if s.parts&open == 0 {
 			continue
@@ -145,6 +160,7 @@ func (k *Keeper) askDisabled(ctx context.Context, r *recovery) (disabled agentta
 			open &^= s.parts
 		}
 	}
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.recoveries[r.id] != r || !r.survey.connected.Equal(connected) { // the agent may have restarted

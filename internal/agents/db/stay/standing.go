@@ -28,6 +28,7 @@ func (k *Keeper) Standing(ctx context.Context, id agent.ID, parts agenttable.Par
 	if r := k.recoveryOf(id); r != nil {
 		k.verify(ctx, r, parts)
 	}
+
 	own, line, found := k.current(id)
 	switch {
 	case !found && line.Connected: // the node has taken the agent for removed
@@ -35,14 +36,17 @@ func (k *Keeper) Standing(ctx context.Context, id agent.ID, parts agenttable.Par
 	case !found:
 		keepalive := k.c.LastKeepalive(id)
 		predatesRecords := keepalive > 0 && keepalive <= k.since
-		return Standing{InDoubt: !predatesRecords && k.c.WasHere(ctx, id) && !k.c.Databases.Exists(id)}
+		hasLostData := !predatesRecords && k.c.WasHere(ctx, id) && !k.c.Databases.Exists(id)
+		return Standing{InDoubt: hasLostData}
 	case own.Doubt&^own.Disabled&parts != 0:
-		return Standing{InDoubt: true, AsOf: timeOf(own.asOf(parts)), IsMute: !own.hasLeft() && k.isMute(id)}
+		isMute := !own.hasLeft() && k.isMute(id)
+		return Standing{InDoubt: true, AsOf: timeOf(own.asOf(parts)), IsMute: isMute}
 	case own.Last == 0: // the stay ended before the node recorded stays
 		return Standing{InDoubt: own.hasLeft()}
 	}
 	mayHaveLeft := !line.Connected && time.Since(timeOf(own.Heard)) < silentTime
-	return Standing{InDoubt: own.hasLeft() || mayHaveLeft && k.isNodeAbsent(ctx), AsOf: timeOf(own.asOf(parts))}
+	isInDoubt := own.hasLeft() || mayHaveLeft && k.isNodeAbsent(ctx)
+	return Standing{InDoubt: isInDoubt, AsOf: timeOf(own.asOf(parts))}
 }
 
 // isMute reports whether a whole round of questions about the inventory has passed without any reply.
@@ -79,7 +83,8 @@ func timeOf(milliseconds int64) time.Time {
 // isNodeAbsent reports whether any node is unreachable. It asks at most once a second.
 func (k *Keeper) isNodeAbsent(ctx context.Context) bool {
 	k.mu.Lock()
-	isFresh, wasAbsent := time.Since(k.lastRoll) < time.Second, k.wasAbsent
+	isFresh := time.Since(k.lastRoll) < time.Second
+	wasAbsent := k.wasAbsent
 	k.mu.Unlock()
 	if isFresh {
 		return wasAbsent

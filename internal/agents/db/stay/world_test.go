@@ -80,18 +80,31 @@ func (n *node) rebuild() {
 }
 
 func (n *node) start() {
-	t, dir := n.w.t, filepath.Join(n.home, layout.DatabaseDir)
+	t := n.w.t
+	dir := filepath.Join(n.home, layout.DatabaseDir)
 	check.Must(t, os.MkdirAll(dir, 0o750))
 	home, err := confine.Open(n.home)
 	check.Must(t, err)
 	store, err := inventory.Open(inventory.Options{Dir: dir})
 	check.Must(t, err)
 	k := Open(Config{
-		Home: home, Databases: store, Agents: n, Analysis: n, Cluster: n,
-		Registered: func(agent.ID) bool { return true }, WasHere: func(context.Context, agent.ID) bool { return true },
-		Earlier: n.earlier, LastKeepalive: func(agent.ID) int64 { return n.heardEarlier.Unix() }, Confirmed: func(agent.ID, agenttable.Parts) {},
+		Home:          home,
+		Databases:     store,
+		Agents:        n,
+		Analysis:      n,
+		Cluster:       n,
+		Registered:    func(agent.ID) bool { return true },
+		WasHere:       func(context.Context, agent.ID) bool { return true },
+		Earlier:       n.earlier,
+		LastKeepalive: func(agent.ID) int64 { return n.heardEarlier.Unix() },
+		Confirmed:     func(agent.ID, agenttable.Parts) {},
 	})
-	n.w.locked(func() { n.Keeper, n.line, n.isUp, n.w.disturbed = k, Line{}, true, time.Now() })
+	n.w.locked(func() {
+		n.Keeper = k
+		n.line = Line{}
+		n.isUp = true
+		n.w.disturbed = time.Now()
+	})
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { k.Run(ctx) })

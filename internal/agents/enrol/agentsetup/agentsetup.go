@@ -121,8 +121,9 @@ func Tuning(system string) (string, error) { return render("tune "+system, nil) 
 
 func render(name string, s *Setup) (string, error) {
 	functions := template.FuncMap{"join": strings.Join, "sh": quoteShell, "powershell": quotePowerShell}
+	templates := template.Must(template.New("").Funcs(functions).Parse(commands))
 	var text strings.Builder
-	err := template.Must(template.New("").Funcs(functions).Parse(commands)).ExecuteTemplate(&text, name, s)
+	err := templates.ExecuteTemplate(&text, name, s)
 	return text.String(), err
 }
 

@@ -15,7 +15,9 @@ func TestReserve(t *testing.T) {
 	for _, claimed := range []int{41, 7, -1, MaxReserved + 1} {
 		check.Must(t, s.Reserve(t.Context(), claimed))
 	}
-	if saved, e := RecordedHighest(root), mustAdd(t, s, newcomer("web", "any")); saved != 41 || e.ID != "042" {
+	saved := RecordedHighest(root)
+	e := mustAdd(t, s, newcomer("web", "any"))
+	if saved != 41 || e.ID != "042" {
 		t.Errorf("saved %d, and gave the id %s", saved, e.ID)
 	}
 }

@@ -39,7 +39,13 @@ func (*line) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "***") }
 
 func (s *Store) newPlan() *plan {
 	highest := max(s.highest, int(s.reserved.Load()))
-	return &plan{s: s, index: map[lookup][]*line{}, gone: map[int]*line{}, highest: highest, now: s.o.Now().Truncate(time.Second)}
+	return &plan{
+		s:       s,
+		index:   map[lookup][]*line{},
+		gone:    map[int]*line{},
+		highest: highest,
+		now:     s.o.Now().Truncate(time.Second),
+	}
 }
 
 // find returns the line of an agent that the plan hasn't removed, or nil.

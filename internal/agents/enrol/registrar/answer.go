@@ -78,9 +78,18 @@ func answerOf(e keystore.Entry, address string) enrolment.Answer {
 
 func (m *Master) answerAdd(ctx context.Context, a enrolment.Arguments, from string) enrolment.Answer {
 	w := candidate{
-		name: a.Name, id: a.ID, key: a.Key, groups: a.Groups, hash: a.KeyHash,
-		force: m.cfg.Settings().Force, held: a.Held, fromWorker: from != fromSocket, from: from, client: a.Client,
-		origin: enrolment.Origin{ID: a.Request, Received: time.Now().Add(-a.Age)}, replaces: a.Replaces,
+		name:       a.Name,
+		id:         a.ID,
+		key:        a.Key,
+		groups:     a.Groups,
+		hash:       a.KeyHash,
+		force:      m.cfg.Settings().Force,
+		held:       a.Held,
+		fromWorker: from != fromSocket,
+		from:       from,
+		client:     a.Client,
+		origin:     enrolment.Origin{ID: a.Request, Received: time.Now().Add(-a.Age)},
+		replaces:   a.Replaces,
 	}
 	if a.Force != nil {
 		w.force = *a.Force

@@ -132,8 +132,16 @@ func (m *Master) Register(ctx context.Context, r enrolment.Request, from string)
 		return nil, err
 	}
 	w := candidate{
-		name: r.Name, address: address, groups: r.Groups, hash: r.KeyHash,
-		force: m.cfg.Settings().Force, held: true, fromPort: true, from: from, client: from, origin: r.Origin.OrNew(),
+		name:     r.Name,
+		address:  address,
+		groups:   r.Groups,
+		hash:     r.KeyHash,
+		force:    m.cfg.Settings().Force,
+		held:     true,
+		fromPort: true,
+		from:     from,
+		client:   from,
+		origin:   r.Origin.OrNew(),
 	}
 	ctx, cancel := context.WithDeadline(ctx, w.origin.Deadline())
 	defer cancel()

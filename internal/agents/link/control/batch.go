@@ -49,12 +49,14 @@ func (h *Handler) postpone(m *trackedAgent) {
 // that have been silent for longer than forgetAfter.
 func (h *Handler) writeBatches(ctx context.Context, ending <-chan struct{}) {
 	forgotten := time.Now()
-	postponed, seenTick := h.postponed, lifecycle.Tick(seenInterval)
+	postponed := h.postponed
+	seenTick := lifecycle.Tick(seenInterval)
 	var batchTick <-chan time.Time
 	for ended := false; !ended; {
 		select {
 		case <-postponed:
-			postponed, batchTick = nil, lifecycle.Tick(batchInterval)
+			postponed = nil
+			batchTick = lifecycle.Tick(batchInterval)
 			continue
 		case <-batchTick:
 			postponed = h.postponed

@@ -145,8 +145,12 @@ func New(c Config) *Handler {
 		c.Counts = new(traffic.Counts)
 	}
 	h := &Handler{
-		c: c, log: c.Log.With(logging.Task("Agents")), seed: maphash.MakeSeed(),
-		agents: make(map[agent.ID]*trackedAgent), stopped: make(chan string, maxStopped), postponed: make(chan struct{}, 1),
+		c:         c,
+		log:       c.Log.With(logging.Task("Agents")),
+		seed:      maphash.MakeSeed(),
+		agents:    make(map[agent.ID]*trackedAgent),
+		stopped:   make(chan string, maxStopped),
+		postponed: make(chan struct{}, 1),
 	}
 	h.dropped = dropped.New(h.log, c.Metrics)
 	h.queue.init()

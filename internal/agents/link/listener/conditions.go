@@ -77,7 +77,8 @@ func (l *Listener) updateConditions(last healthCounters, s *Statistics) healthCo
 	switch refused := next.refused - last.refused; {
 	case refused >= manyRefusals:
 		l.c.Health.Raise(manyRefused,
-			fmt.Sprintf("Refused %d messages from agents without a valid key in the last minute. The latest: %s", refused, logging.Cut(*l.keyRefusal.Load())),
+			fmt.Sprintf("Refused %d messages from agents without a valid key in the last minute. The latest: %s",
+				refused, logging.Cut(*l.keyRefusal.Load())),
 			"Enrol these agents again. On a worker, first check with 'testudo doctor' that it has the master's client.keys.")
 	case refused < fewRefusals:
 		l.c.Health.Clear(manyRefused)

@@ -106,7 +106,8 @@ func (l *Listener) openWindow() {
 		l.openWindow()
 		end()
 	}
-	l.window.Store(&submitWindow{ctx, sync.OnceFunc(func() { time.AfterFunc(submitTimeout, expire) })})
+	startTimer := sync.OnceFunc(func() { time.AfterFunc(submitTimeout, expire) })
+	l.window.Store(&submitWindow{Context: ctx, startTimer: startTimer})
 }
 
 // Limits in bytes on the events that connections buffer while the analysis engine can't

@@ -48,7 +48,8 @@ func (l *Listener) pauseAll(scope handover.Scope) {
 		return
 	}
 	for i, c := range l.connections() {
-		c.pause(scope == handover.Connections && i < handover.MaxConns)
+		evenIfAnswered := scope == handover.Connections && i < handover.MaxConns
+		c.pause(evenIfAnswered)
 	}
 }
 
@@ -59,11 +60,14 @@ func (c *conn) pause(evenIfAnswered bool) {
 	defer c.out.mu.Unlock()
 	a := c.agent.Load()
 	switch {
-	case c.out.isAnswered && !evenIfAnswered, c.out.closed, c.out.writing, c.sealed.Load(), c.replaced.Load():
+	case c.out.isAnswered && !evenIfAnswered:
+		return
+	case c.out.closed, c.out.writing, c.sealed.Load(), c.replaced.Load():
 		return
 	case a != nil && time.Since(a.lastHeard()) > visitGap: // its greeting would make a dead agent active
 		return
 	}
+
 	c.out.closed = true
 	_ = c.tcp.SetReadDeadline(time.Now().Add(leaveTime)) // for the first bytes, which may be a PROXY header
 	c.paused.Store(true)
@@ -102,7 +106,8 @@ func (c *conn) begin(state *connState) bool {
 		c.remote, err = c.l.c.Proxy.Client(c.tcp)
 		return err == nil
 	}
-	c.remote, c.partial = state.Remote, state.Partial
+	c.remote = state.Remote
+	c.partial = state.Partial
 	c.isResuming = true
 	defer func() { c.isResuming = false }()
 	return state.Greeting == nil || c.handleMessage(time.Now(), state.Greeting)

@@ -43,7 +43,11 @@ func (l *Listener) Peer(id string) (Peer, error) {
 
 func (l *Listener) peerOf(a *agentState, now time.Time) (_ Peer, isConnected bool) {
 	r, k := a.registration.Load(), a.link.Load()
-	if r == nil || k == nil || k.conn != nil && k.conn.hasEnded() || now.Sub(a.lastHeard()) > l.c.DisconnectedAfter {
+	if r == nil || k == nil {
+		return Peer{}, false
+	}
+	hasEnded := k.conn != nil && k.conn.hasEnded()
+	if hasEnded || now.Sub(a.lastHeard()) > l.c.DisconnectedAfter {
 		return Peer{}, false
 	}
 	return k.peer(r), true

@@ -152,7 +152,12 @@ func (l *Listener) lookUp(s *sender, id []byte, from netip.Addr) error {
 func (l *Listener) admit(s *sender, c *conn, from netip.AddrPort, now time.Time, m envelope.Message) error {
 	_, isControl := m.IsControl()
 	if !l.claim(s.agent, c, from, now, isControl) {
-		return refusal{reason: InUse, agent: s.agent.id, level: slog.LevelWarn, text: fmt.Sprintf("Agent key already in use: agent ID '%s'", s.agent.id)}
+		return refusal{
+			reason: InUse,
+			agent:  s.agent.id,
+			level:  slog.LevelWarn,
+			text:   fmt.Sprintf("Agent key already in use: agent ID '%s'", s.agent.id),
+		}
 	}
 	if c == nil || !c.isResuming {
 		if err := l.counters.accept(s, m); err != nil {

@@ -92,7 +92,11 @@ func (l *Listener) Activities(yield func(Activity) bool) {
 	l.keys.each(func(a *agentState, _ *registration) { all = append(all, a) })
 	now := time.Now()
 	for _, a := range all {
-		if p, ok := l.peerOf(a, now); ok && !yield(Activity{p, a.events.Load(), a.eventRate(now)}) {
+		p, isConnected := l.peerOf(a, now)
+		if !isConnected {
+			continue
+		}
+		if !yield(Activity{Peer: p, Events: a.events.Load(), Rate: a.eventRate(now)}) {
 			return
 		}
 	}

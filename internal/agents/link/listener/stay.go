@@ -33,7 +33,8 @@ func (a *agentState) stay() (s Stay) {
 	k := a.link.Load()
 	s.Connected = k != nil && k.conn != nil && !k.conn.hasEnded() // read first: if it is false, the other fields are final
 	if heard := a.stayHeard.Load(); heard != 0 {
-		s.Last, s.Heard = a.stayLast.Load(), time.UnixMilli(heard)
+		s.Last = a.stayLast.Load()
+		s.Heard = time.UnixMilli(heard)
 	}
 	if k != nil && k.conn == nil {
 		s.Connected = time.Since(s.Heard) < datagramStay
@@ -44,7 +45,8 @@ func (a *agentState) stay() (s Stay) {
 // noteMessage adds a message to the agent's stay. A start-up message counts only once it is
 // accepted; see Listener.control.
 func (l *Listener) noteMessage(s *sender, c *conn, now time.Time, m envelope.Message) {
-	a, number := s.agent, m.Counter.Number()
+	a := s.agent
+	number := m.Counter.Number()
 	s.counter = m.Counter
 	text, isControl := m.IsControl()
 	switch {

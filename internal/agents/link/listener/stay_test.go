@@ -9,7 +9,10 @@ import (
 
 // BenchmarkNoteMessage measures what the tracking of stays adds to each event.
 func BenchmarkNoteMessage(b *testing.B) {
-	l, s, c, now := new(Listener), &sender{agent: new(agentState)}, new(conn), time.Now()
+	l := new(Listener)
+	s := &sender{agent: new(agentState)}
+	c := new(conn)
+	now := time.Now()
 	m := envelope.Message{Text: []byte("1:auth:a line")}
 	for b.Loop() {
 		l.noteMessage(s, c, now, m)

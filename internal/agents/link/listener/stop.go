@@ -62,5 +62,6 @@ func (l *Listener) stop() {
 func (l *Listener) connections() []*conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.DeleteFunc(slices.Collect(maps.Keys(l.conns)), func(c *conn) bool { return c.paused.Load() })
+	all := slices.Collect(maps.Keys(l.conns))
+	return slices.DeleteFunc(all, func(c *conn) bool { return c.paused.Load() })
 }

@@ -35,7 +35,12 @@ type udpServer struct {
 
 func newUDPServer(l *Listener, conn *handover.UDPConn) *udpServer {
 	_ = conn.SetReadBuffer(udpBuffer) // the kernel may grant less
-	return &udpServer{l: l, conn: conn, done: make(chan struct{}), waiting: eventqueue.NewQueue(l.c.QueueSize, garbage.Fit(maxWaitingBytes))}
+	return &udpServer{
+		l:       l,
+		conn:    conn,
+		done:    make(chan struct{}),
+		waiting: eventqueue.NewQueue(l.c.QueueSize, garbage.Fit(maxWaitingBytes)),
+	}
 }
 
 // read handles datagrams until the socket is closed.

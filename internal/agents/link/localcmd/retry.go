@@ -70,7 +70,8 @@ func (q *retryQueue) addIfPending(l pendingMessage) bool {
 // wait waits until a message is queued. It returns false if ctx ends first.
 func (q *retryQueue) wait(ctx context.Context) bool {
 	q.mu.Lock()
-	isEmpty, added := len(q.all) == 0, q.added.Next()
+	isEmpty := len(q.all) == 0
+	added := q.added.Next()
 	q.mu.Unlock()
 	return !isEmpty || wakeup.Wait(ctx, added)
 }
