@@ -100,7 +100,8 @@ func (s *Store) ListenUDP(network, address string) (*UDPConn, error) {
 	return &UDPConn{c.(*net.UDPConn), drops}, nil
 }
 
-// listen leaves a kept socket in the Store, so that it also outlives a server that fails to start.
+// listen returns a copy of the port's kept socket, or else calls bind. A kept socket stays in the
+// Store, so that it also outlives a server that fails to start.
 func listen[T any](s *Store, port Port, fromFile func(*os.File) (T, error), bind func() (T, error)) (opened T, drops uint64, err error) {
 	s = cmp.Or(s, new(Store))
 	s.mu.Lock()

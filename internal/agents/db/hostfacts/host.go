@@ -119,7 +119,7 @@ func (g Gap) String() string {
 	return reasons[g]
 }
 
-// Entry is the knowledge about one agent and one topic.
+// Entry holds one agent's facts of one topic, and says how far they can be trusted.
 type Entry struct {
 	Host *Host // nil if nothing is known; with a gap, the last known facts
 	Gap  Gap

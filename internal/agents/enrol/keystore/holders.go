@@ -24,8 +24,8 @@ type renames struct {
 
 var renamesFile = statefile.File[renames]{Name: layout.AgentNames, Mode: 0o640, Version: 1}
 
-// Holders tells the agent that has an id now from others that have had it. It goes by the name,
-// because every alert has that, wherever it is stored. It is safe for concurrent use.
+// Holders distinguishes the current holder of an agent id from its former holders. It compares names,
+// because every stored alert has the agent's name. It is safe for concurrent use.
 type Holders struct {
 	home confine.Dir
 	keys *keytable.Table

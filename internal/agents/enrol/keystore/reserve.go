@@ -8,8 +8,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// MaxReserved is the highest id that counts as used on the word of a worker or an alert. So
-// neither can use up the ids.
+// MaxReserved is the highest id that a worker or an alert can mark as used. The limit keeps a false
+// report from using up all ids.
 const MaxReserved = maxID / 2
 
 // Reserve makes the store give only ids above highest. It ignores an id above MaxReserved.

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// This file makes a retention wait that arrives as a side effect; see package grace.
+// This file delays a new retention that arrives as a side effect; see package grace.
 
 // newLimits returns the limits of retention that next has, and old lacks.
 func (h *home) newLimits(old, next Set) []config.Limit {
@@ -26,7 +26,7 @@ func (h *home) newLimits(old, next Set) []config.Limit {
 	return slices.DeleteFunc(after.RetentionLimits(), isOld)
 }
 
-// delayLimits makes some new limits of next wait. Call it before next is written.
+// delayLimits delays the new limits of next that mustWait selects. Call it before next is written.
 func (h *home) delayLimits(old, next Set, mustWait func(config.Limit) bool) error {
 	limits := slices.DeleteFunc(h.newLimits(old, next), func(l config.Limit) bool { return !mustWait(l) })
 	if err := grace.Add(h.options.Home, limits); err != nil {

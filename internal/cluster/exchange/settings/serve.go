@@ -81,8 +81,8 @@ func (m *Master) forPlainWorkers(full Set) Set {
 	return plain
 }
 
-// dropClientSecret removes the file with the secret for single sign-on that earlier names from set,
-// unless a setting of set names it too.
+// dropClientSecret removes the client secret for single sign-on from set. It finds the file through the
+// settings in earlier, and keeps it if a setting in set still names it.
 func (m *Master) dropClientSecret(set, earlier Set) {
 	needed, _ := m.credentials(set)
 	for _, name := range earlier.values()["sso.client_secret_file"] {

@@ -142,8 +142,8 @@ func (h *home) save(prefix string, local Set, files []string) (dir string, err e
 			}
 		}
 	}
-	all, _ := fs.Glob(h.root.FS(), prefix+"*")
-	if dir != "" { // the pattern is valid
+	all, _ := fs.Glob(h.root.FS(), prefix+"*") // the pattern is valid
+	if dir != "" {
 		for _, old := range all[:max(0, len(all)-maxUndone)] {
 			_ = h.root.RemoveAll(old) // the next call tries again
 		}

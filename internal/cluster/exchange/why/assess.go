@@ -189,7 +189,7 @@ func problemOf(r Report, f Finding) Problem {
 	return p
 }
 
-// named gives an older node's finding its name, as far as its other fields tell it.
+// named derives the name of a finding from its other fields, because older nodes send no names.
 func named(r Report, f Finding) Finding {
 	switch {
 	case f.Name != "":

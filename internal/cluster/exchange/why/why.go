@@ -90,8 +90,8 @@ type Answer struct {
 	Reports []Report `json:"reports"`
 }
 
-// stamped finishes the answer of the node called by. It sets the time in that node's reports, and
-// says where to run the commands that other nodes suggest.
+// stamped finishes the reports with which a node answers; by is its name. It sets the time in that
+// node's own reports, and says where to run the commands that other nodes suggest.
 func stamped(by string, reports []Report) []Report {
 	now := time.Now().UTC()
 	for i := range reports {
