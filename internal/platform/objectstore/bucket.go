@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"testudo/internal/platform/objectstore/storeconfig"
@@ -104,9 +103,8 @@ type page struct {
 	NextContinuationToken string
 	Folders               []string `xml:"CommonPrefixes>Prefix"`
 	Contents              []struct {
-		Key          string
-		Size         int64
-		LastModified time.Time
+		Key  string
+		Size int64
 	}
 }
 
@@ -183,19 +181,19 @@ func shortlyBefore(name string) string {
 
 // entries returns the page's entries that match q, in order and without the store's prefix.
 func (p *page) entries(prefix string, q Query) (entries []Entry) {
-	add := func(key string, size int64, modified time.Time) {
+	add := func(key string, size int64) {
 		name, isInside := strings.CutPrefix(key, prefix)
 		matches := isInside && strings.HasPrefix(name, q.Prefix) && name > q.After
 		if matches && checkName(strings.TrimSuffix(name, "/")) == nil {
-			entries = append(entries, Entry{name, size, modified})
+			entries = append(entries, Entry{name, size})
 		}
 	}
 	for _, folder := range p.Folders {
-		add(folder, 0, time.Time{})
+		add(folder, 0)
 	}
 	for _, object := range p.Contents {
 		if !strings.HasSuffix(object.Key, "/") { // consoles mark a folder with an empty object
-			add(object.Key, object.Size, object.LastModified)
+			add(object.Key, object.Size)
 		}
 	}
 	slices.SortFunc(entries, func(a, b Entry) int { return strings.Compare(a.Name, b.Name) })

@@ -162,7 +162,7 @@ func listContract(t *testing.T, s objectstore.Store) {
 		t.Errorf("with a limit: got %v, %v", got, err)
 	}
 	for e, err := range s.List(t.Context(), query{Prefix: "list/"}) {
-		if err != nil || e.Size != int64(len(e.Name)) || e.Modified.IsZero() {
+		if err != nil || e.Size != int64(len(e.Name)) {
 			t.Errorf("got %+v, %v", e, err)
 		}
 		break

@@ -193,7 +193,6 @@ func (w *walker) report(ctx context.Context, name string) error {
 			return err
 		}
 		entry.Size = info.Size()
-		entry.Modified = info.ModTime()
 	}
 	return w.visit(entry)
 }

@@ -69,9 +69,8 @@ type Query struct {
 
 // Entry is an object, or a folder if its name ends with a slash.
 type Entry struct {
-	Name     string // includes the query's prefix
-	Size     int64
-	Modified time.Time
+	Name string // includes the query's prefix
+	Size int64
 }
 
 const (

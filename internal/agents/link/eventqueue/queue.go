@@ -174,10 +174,3 @@ func (q *Queue) Len() int {
 	defer q.mu.Unlock()
 	return q.buffer.Len()
 }
-
-// Clear removes all events and returns how many there were.
-func (q *Queue) Clear() int {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.buffer.Clear()
-}

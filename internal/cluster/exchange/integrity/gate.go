@@ -18,7 +18,6 @@ import (
 type gate struct {
 	cfg    *MasterConfig
 	tree   Tree
-	log    *slog.Logger
 	guard  shrinkGuard
 	copies copies
 	report holdReport
@@ -30,7 +29,7 @@ type gate struct {
 
 func newGate(cfg *MasterConfig, tree Tree, log *slog.Logger) *gate {
 	g := &gate{
-		cfg: cfg, tree: tree, log: log, copies: copies{home: cfg.Home, log: log}, report: holdReport{cfg: cfg, log: log},
+		cfg: cfg, tree: tree, copies: copies{home: cfg.Home, log: log}, report: holdReport{cfg: cfg, log: log},
 		guard: shrinkGuard{ratio: cfg.ShrinkRatio, home: cfg.Home, keysRemoved: cfg.KeysRemoved, members: cfg.Members, log: log},
 	}
 	if err := g.guard.load(); err != nil {
