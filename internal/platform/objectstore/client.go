@@ -24,6 +24,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/signer"
 
 	"testudo/internal/platform/credential"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/objectstore/storeconfig"
 )
 
@@ -177,10 +178,8 @@ func (c *client) retry(ctx context.Context, attempt func() error) (err error) {
 		if !isTransient(err) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !lifecycle.Sleep(ctx, pause+rand.N(pause)) { //nolint:gosec // jitter
 			return ctx.Err()
-		case <-time.After(pause + rand.N(pause)): //nolint:gosec // jitter
 		}
 		pause *= 3
 	}

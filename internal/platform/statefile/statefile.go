@@ -126,3 +126,17 @@ func (f File[T]) Encode(value T) ([]byte, error) {
 func (f File[T]) Write(dir confine.Dir, text []byte) error {
 	return atomicfile.Write(dir, f.Name, text, atomicfile.Options{Mode: f.Mode, Sync: true})
 }
+
+// Append durably adds text to the end of the file, for a caller that keeps a journal in it. The file
+// must exist. After an error or a crash, it may end with a part of text.
+func (f File[T]) Append(dir confine.Dir, text []byte) error {
+	file, err := dir.OpenFile(f.Name, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(text)
+	if err == nil {
+		err = file.Sync()
+	}
+	return errors.Join(err, file.Close())
+}

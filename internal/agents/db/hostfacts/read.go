@@ -117,7 +117,7 @@ func (r *reader) software() Gap {
 			*field = r.text(row, i)
 		}
 	})
-	if system.Platform == "" && strings.Contains(system.Name, "Windows") { // earlier agents leave it out
+	if system.IsWindows() { // earlier agents leave the platform out
 		system.Platform = windows
 	}
 

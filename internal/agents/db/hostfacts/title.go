@@ -27,7 +27,7 @@ var (
 
 // IsWindows reports whether the system is Windows. Some of its agents send no platform.
 func (s *System) IsWindows() bool {
-	return s.Platform == "windows" || s.Platform == "" && strings.Contains(s.Name, "Windows")
+	return s.Platform == windows || s.Platform == "" && strings.Contains(s.Name, "Windows")
 }
 
 // Title names the system's release, such as "Debian 12" or "Windows 11 24H2". It is empty for an unknown system.

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"maps"
-	"os"
 	"slices"
 	"time"
 
@@ -187,11 +186,6 @@ func (k *Keeper) appendLine(s saved) error {
 	if err != nil {
 		return err
 	}
-	f, err := k.c.Home.OpenFile(file.Name, os.O_WRONLY|os.O_APPEND, 0)
-	if err != nil {
-		return err
-	}
 	k.journal.appended += len(line)
-	_, err = f.Write(line)
-	return errors.Join(err, f.Sync(), f.Close())
+	return file.Append(k.c.Home, line)
 }

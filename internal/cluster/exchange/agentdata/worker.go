@@ -3,8 +3,8 @@ package agentdata
 import (
 	"context"
 	"encoding/json"
-	"sync/atomic"
 
+	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 )
@@ -13,23 +13,19 @@ import (
 type Worker struct {
 	Answer Answer
 
-	master atomic.Pointer[session.Session]
+	calls rollcall.Worker
 }
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(feature)
 	mux.HandleLate(command, session.InBackground(maxOpen, maxRequest, w.Answer))
-	return func(ctx context.Context) {
-		w.master.Store(s)
-		<-ctx.Done()
-		w.master.CompareAndSwap(s, nil)
-	}
+	return w.calls.Track(s)
 }
 
 // Ask sends a question to the master. The Roll is empty if the master doesn't know the exchange.
 func (w *Worker) Ask(ctx context.Context, q Question) (roll Roll, err error) {
-	s := w.master.Load()
+	s := w.calls.Master()
 	if s == nil {
 		return roll, fault.New(fault.NotConnected, nil)
 	}

@@ -3,8 +3,8 @@ package nodeinfo
 import (
 	"context"
 	"encoding/json"
-	"sync/atomic"
 
+	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 )
@@ -14,7 +14,7 @@ import (
 type Worker struct {
 	hashes   hashes
 	requests requestGroup
-	master   atomic.Pointer[session.Session] // nil when not connected
+	calls    rollcall.Worker
 }
 
 // NewWorker returns a Worker. It has no master until Offer gives it a session.
@@ -22,17 +22,13 @@ func NewWorker(cfg WorkerConfig) *Worker { return &Worker{hashes: hashes{cfg.Tre
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context) {
-	return func(ctx context.Context) {
-		w.master.Store(s)
-		<-ctx.Done()
-		w.master.CompareAndSwap(s, nil)
-	}
+	return w.calls.Track(s)
 }
 
 // ask forwards a command to the master and returns the answer. The error is a
 // *fault.Error, also if the worker isn't connected.
 func (w *Worker) ask(ctx context.Context, command string, argument []byte) ([]byte, error) {
-	s := w.master.Load()
+	s := w.calls.Master()
 	if s == nil {
 		return nil, fault.New(fault.NotConnected, nil)
 	}
