@@ -48,7 +48,7 @@ func openBucket(c Config, at storeconfig.Location) (Store, error) {
 
 func (b *bucket) Read(ctx context.Context, name string, r Range) (*Reader, error) {
 	reader, err := b.get(ctx, name, r)
-	return reader, during(ctx, "read", b.at.Join(name), err)
+	return reader, withOperation(ctx, "read", b.at.Join(name), err)
 }
 
 func (b *bucket) get(ctx context.Context, name string, r Range) (*Reader, error) {
@@ -209,7 +209,7 @@ func (b *bucket) Add(ctx context.Context, name string, body io.ReaderAt, size in
 		return err
 	}
 	err := b.put(ctx, b.prefix+name, section)
-	return during(ctx, "add", b.at.Join(name), err)
+	return withOperation(ctx, "add", b.at.Join(name), err)
 }
 
 func (b *bucket) AddStream(ctx context.Context, name string, body io.Reader) error {
@@ -217,5 +217,5 @@ func (b *bucket) AddStream(ctx context.Context, name string, body io.Reader) err
 		return err
 	}
 	err := b.stream(ctx, b.prefix+name, body)
-	return during(ctx, "add", b.at.Join(name), err)
+	return withOperation(ctx, "add", b.at.Join(name), err)
 }

@@ -41,7 +41,7 @@ func (d *directory) Close() {}
 
 func (d *directory) Read(ctx context.Context, name string, r Range) (*Reader, error) {
 	reader, err := d.open(ctx, name, r)
-	return reader, during(ctx, "read", d.at.Join(name), err)
+	return reader, withOperation(ctx, "read", d.at.Join(name), err)
 }
 
 func (d *directory) open(ctx context.Context, name string, r Range) (*Reader, error) {

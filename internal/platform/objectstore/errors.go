@@ -54,8 +54,8 @@ func failure(cause Cause, format string, args ...any) *Error {
 	return &Error{Cause: cause, err: fmt.Errorf(format, args...)}
 }
 
-// during adds the operation to an error, which may be nil. If ctx has ended, that is the error.
-func during(ctx context.Context, verb string, at storeconfig.Location, err error) error {
+// withOperation adds the operation to an error, which may be nil. If ctx has ended, that is the error.
+func withOperation(ctx context.Context, verb string, at storeconfig.Location, err error) error {
 	if err == nil {
 		return nil
 	}

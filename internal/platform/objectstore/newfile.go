@@ -27,7 +27,7 @@ const (
 func (d *directory) Add(ctx context.Context, name string, body io.ReaderAt, size int64) error {
 	whole := &exactReader{io.NewSectionReader(body, 0, size), size}
 	err := d.write(ctx, name, whole, min(size, chunkBytes))
-	return during(ctx, "add", d.at.Join(name), err)
+	return withOperation(ctx, "add", d.at.Join(name), err)
 }
 
 // AddStream also removes what crashes have left in the folder, because streams are large and rare.
@@ -42,7 +42,7 @@ func (d *directory) AddStream(ctx context.Context, name string, body io.Reader) 
 	if err == nil {
 		err = d.write(ctx, name, body, chunkBytes)
 	}
-	return during(ctx, "add", d.at.Join(name), err)
+	return withOperation(ctx, "add", d.at.Join(name), err)
 }
 
 func (d *directory) write(ctx context.Context, name string, body io.Reader, bufferBytes int64) error {

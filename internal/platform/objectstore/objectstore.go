@@ -147,7 +147,7 @@ func listing(ctx context.Context, at storeconfig.Location, q Query, walk func(vi
 			return nil
 		})
 		if err != nil && !errors.Is(err, fs.SkipAll) {
-			yield(Entry{}, during(ctx, "list", at.Join(q.Prefix), err))
+			yield(Entry{}, withOperation(ctx, "list", at.Join(q.Prefix), err))
 		}
 	}
 }
@@ -172,5 +172,5 @@ func (r *rangeReader) Read(p []byte) (int, error) {
 	if err == io.EOF { //nolint:errorlint // a wrapped one is a failure with its own text
 		err = failure(Unreachable, "the last %d bytes didn't arrive", r.left)
 	}
-	return n, during(r.ctx, "read", r.at, err)
+	return n, withOperation(r.ctx, "read", r.at, err)
 }

@@ -78,7 +78,7 @@ type slot struct {
 
 	firstChange, lastChange time.Time // since the slot was last announced
 	isSynchronising         bool      // the agent was in doubt at that announcement
-	told                    condition // as watchers have seen it last
+	announced               condition // as watchers have seen it last
 }
 
 // condition is the part of an Entry that can change without a write to the database.
@@ -131,7 +131,7 @@ func (c *Catalogue) Get(ctx context.Context, id agent.ID, topic Topics) Entry {
 	}
 	e.IsMute = e.IsMute && isSettled
 	if e.Gap != NoGap {
-		s.told = conditionOf(e)
+		s.announced = conditionOf(e)
 	}
 	if e.Gap == NoGap || e.IsMute {
 		e.Host = c.hostToScanLocked(s, e.Host)

@@ -165,9 +165,9 @@ func (c *Catalogue) update(ctx context.Context, s *slot) {
 
 	c.mu.Lock()
 	s.first.hasArrived = s.first.hasArrived || e.Gap == NoGap
-	s.told = conditionOf(e)
+	s.announced = conditionOf(e)
 	if !isOwn { // the agent's row may lag behind its arrival
-		s.told = condition{gap: Elsewhere}
+		s.announced = condition{gap: Elsewhere}
 	}
 	s.isSynchronising = e.Gap == InDoubt && e.Host != nil && !e.IsMute
 	c.mu.Unlock()
@@ -252,7 +252,7 @@ func (c *Catalogue) keptSlots(now time.Time) (slots []*slot) {
 // that its standing has changed.
 func (c *Catalogue) review(ctx context.Context, s *slot, isWatched bool) {
 	c.mu.Lock()
-	last, told := s.last, s.told
+	last, announced := s.last, s.announced
 	_, isDue := c.due[s]
 	c.mu.Unlock()
 
@@ -267,7 +267,7 @@ func (c *Catalogue) review(ctx context.Context, s *slot, isWatched bool) {
 		c.noteTopic(s.id, s.topic, inventory.Written)
 	case last.host != nil && !c.c.Databases.Exists(s.id):
 		c.noteTopic(s.id, s.topic, inventory.Deleted)
-	case isWatched && conditionOf(c.withStanding(ctx, s, last)) != told:
+	case isWatched && conditionOf(c.withStanding(ctx, s, last)) != announced:
 		c.update(ctx, s)
 	}
 }

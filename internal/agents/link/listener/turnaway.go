@@ -74,7 +74,7 @@ type departure struct {
 	refuse bool  // see Shed
 	rank   int64 // Shed takes the highest first
 
-	putOff time.Time // when it first waited for the end of a burst
+	waitingSince time.Time // when it first waited for the end of a burst
 }
 
 // awaitsPause reports whether the agent is in a burst of events, whose end is worth waiting for.
@@ -82,10 +82,10 @@ func (d *departure) awaitsPause(now time.Time) bool {
 	if d.conn == nil || now.Sub(d.conn.lastBurst.Load()) > burstGap {
 		return false
 	}
-	if d.putOff.IsZero() {
-		d.putOff = now
+	if d.waitingSince.IsZero() {
+		d.waitingSince = now
 	}
-	return now.Sub(d.putOff) < burstPatience
+	return now.Sub(d.waitingSince) < burstPatience
 }
 
 // agentID returns "" for a connection that hasn't authenticated.

@@ -107,7 +107,7 @@ func (m *Master) ask(ctx context.Context, asker string, q Question) (Roll, error
 	nodes, calm := m.nodes()
 	delete(nodes, asker)
 	if q.Node != "" {
-		reply, err := q.put(ctx, nodes[q.Node])
+		reply, err := q.sendTo(ctx, nodes[q.Node])
 		return Roll{Replies: map[string]json.RawMessage{q.Node: reply}}, err
 	}
 
@@ -116,7 +116,7 @@ func (m *Master) ask(ctx context.Context, asker string, q Question) (Roll, error
 	var asking sync.WaitGroup
 	for name, node := range nodes {
 		asking.Go(func() {
-			if reply, err := q.put(ctx, node); err == nil {
+			if reply, err := q.sendTo(ctx, node); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				roll.Replies[name] = reply
@@ -132,8 +132,8 @@ func (m *Master) ask(ctx context.Context, asker string, q Question) (Roll, error
 	return roll, nil
 }
 
-// put sends the request to a node, which is nil if it isn't connected.
-func (q Question) put(ctx context.Context, node Answer) ([]byte, error) {
+// sendTo sends the request to a node, which is nil if it isn't connected.
+func (q Question) sendTo(ctx context.Context, node Answer) ([]byte, error) {
 	if node == nil {
 		return nil, errors.New("the node isn't connected")
 	}

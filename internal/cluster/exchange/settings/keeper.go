@@ -67,7 +67,7 @@ type Keeper struct {
 	masterFaults int              // the master's number of faults; more mean that this node is the cause
 	undone       *time.Timer      // clears condUndone; nil before the first undone edit
 	files        *filewatch.Watch // see watch.look
-	alarms       int              // how often files.IsDue has returned true
+	duePolls     int              // how often files.IsDue has returned true
 
 	diskMu    sync.Mutex
 	disk      *config.Config // cached result of diskConfig

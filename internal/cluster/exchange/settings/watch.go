@@ -35,7 +35,7 @@ type watch struct {
 	dirs      []string  // the directories of the ruleset
 	outline   string    // the stamp of dirs and of the files outside the ruleset
 	scannedAt time.Time // when all files were last checked; zero makes the next check do that
-	alarms    int       // Keeper.alarms at that time
+	duePolls  int       // Keeper.duePolls at that time
 	watched   []string  // credentials at that time
 }
 
@@ -63,7 +63,7 @@ func (w *watch) isDue(k *Keeper, scanInterval time.Duration) bool {
 // overwritten in place.
 func (w *watch) look(k *Keeper, scanInterval time.Duration) string {
 	if k.files.IsDue() {
-		k.alarms++
+		k.duePolls++
 	}
 	if w.isCurrent(k) {
 		return w.seen
@@ -77,7 +77,7 @@ func (w *watch) look(k *Keeper, scanInterval time.Duration) string {
 	}
 
 	files, err := k.list(w.credentials)
-	w.alarms = k.alarms
+	w.duePolls = k.duePolls
 	w.watched = w.credentials
 	w.dirs = []string{rulesetDir}
 	w.outline = outline
@@ -92,7 +92,7 @@ func (w *watch) look(k *Keeper, scanInterval time.Duration) string {
 
 // isCurrent reports whether the last scan is still valid, because no file can have changed.
 func (w *watch) isCurrent(k *Keeper) bool {
-	return w.alarms == k.alarms && !w.scannedAt.IsZero() && slices.Equal(w.watched, w.credentials)
+	return w.duePolls == k.duePolls && !w.scannedAt.IsZero() && slices.Equal(w.watched, w.credentials)
 }
 
 // isSettling reports whether isDue has seen a change that it hasn't reported yet.

@@ -38,10 +38,10 @@ const (
 
 // topic is a kind of records.
 type topic struct {
-	feature, command string
-	condition        *status.Declaration // raised when records don't reach the master
-	missing, back    string              // the log's texts for the start and the end of that
-	whenFull         string              // the remedy for a full queue
+	feature, command   string
+	condition          *status.Declaration // raised when records don't reach the master
+	missing, recovered string              // the log's texts for the start and the end of that
+	whenFull           string              // the remedy for a full queue
 }
 
 var sightingTopic = topic{
@@ -49,7 +49,7 @@ var sightingTopic = topic{
 	command:   command,
 	condition: &notCounted,
 	missing:   "Cluster-wide frequency rules miss this node's events: ",
-	back:      "Cluster-wide frequency rules get this node's events again.",
+	recovered: "Cluster-wide frequency rules get this node's events again.",
 	whenFull:  "Restore the connection to the master, or put fewer rules into the group cluster_frequency.",
 }
 

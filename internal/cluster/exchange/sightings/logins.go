@@ -27,7 +27,7 @@ var loginTopic = topic{
 	command:   "t_logins",
 	condition: &loginsLost,
 	missing:   "The master's scenarios miss this node's logins: ",
-	back:      "The master's scenarios get this node's logins again.",
+	recovered: "The master's scenarios get this node's logins again.",
 	whenFull:  "Restore the connection to the master. This node still counts its own logins.",
 }
 

@@ -152,7 +152,7 @@ func (w *Worker) next() batch {
 	if len(w.queue) == 0 && w.reported {
 		w.reported = false
 		w.health.Clear(*w.condition)
-		w.failures.Recovered(w.log, w.back)
+		w.failures.Recovered(w.log, w.recovered)
 	}
 	return b
 }

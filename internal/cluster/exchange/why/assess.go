@@ -177,7 +177,7 @@ func unlistedLoss(r Report, all []Report) []Problem {
 
 // problemOf attributes a finding of r to its node.
 func problemOf(r Report, f Finding) Problem {
-	p := Problem{Finding: named(r, f), namesNode: f.Node != "" || f.Kind != ""}
+	p := Problem{Finding: withName(r, f), namesNode: f.Node != "" || f.Kind != ""}
 	if !p.namesNode {
 		p.Node = cmp.Or(r.Node, r.ToldBy)
 		p.Text = strings.TrimPrefix(p.Text, onThisNode)
@@ -189,8 +189,8 @@ func problemOf(r Report, f Finding) Problem {
 	return p
 }
 
-// named derives the name of a finding from its other fields, because older nodes send no names.
-func named(r Report, f Finding) Finding {
+// withName derives the name of a finding from its other fields, because older nodes send no names.
+func withName(r Report, f Finding) Finding {
 	switch {
 	case f.Name != "":
 	case f.Kind != "":

@@ -28,7 +28,7 @@ func raising(node string, conditions ...status.Declaration) Report {
 func reportsOf(change func(*world)) []Report {
 	w := healthyWorld()
 	change(w)
-	return stamped("m", w.master().All())
+	return finishReports("m", w.master().All())
 }
 
 func describeProblems(a Assessment) string {
@@ -202,12 +202,12 @@ func TestRound_KnowsUptimes(t *testing.T) {
 	})
 }
 
-func TestStamped_SaysWhereToRunCommands(t *testing.T) {
+func TestFinishReports_SaysWhereToRunCommands(t *testing.T) {
 	const remedy = "Run 'testudo init --force', 'testudo reload' there, and 'testudo ctl undrain w'."
 	for asked, want := range map[string]string{"w": remedy, "m": strings.Replace(remedy, "--force'", "--force' on w", 1)} {
 		r := raising("w", keepAliveLate)
 		r.Findings[0].Remedy = remedy
-		relayed := stamped(asked, stamped(asked, []Report{r}))
+		relayed := finishReports(asked, finishReports(asked, []Report{r}))
 		if got := relayed[0].Findings[0].Remedy; got != want {
 			t.Errorf("%s says %q", asked, got)
 		}

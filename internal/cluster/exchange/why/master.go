@@ -102,7 +102,7 @@ func (m *Master) reports(ctx context.Context, name, asker string) (reports []Rep
 		reports = []Report{m.Report(name)}
 	}
 	m.addWorkersConditions(ctx, reports, asker, nil)
-	return stamped(m.cfg.Name, reports)
+	return finishReports(m.cfg.Name, reports)
 }
 
 // All returns a report on every known node: first absent and refused nodes, then the

@@ -22,7 +22,7 @@ func (m *Master) Round(ctx context.Context) Assessment {
 			m.unfit = append(m.unfit, r.Node)
 		}
 	}
-	a := Assess(stamped(m.cfg.Name, reports))
+	a := Assess(finishReports(m.cfg.Name, reports))
 	a.Uptimes[m.cfg.Name] = m.cfg.Health.Age()
 	return a
 }
@@ -122,5 +122,5 @@ func (w *Worker) Round(ctx context.Context) (Assessment, Duty) {
 			reports = append(reports, w.reportWithoutMaster("", err))
 		}
 	}
-	return Assess(stamped(w.cfg.Name, reports)), duty
+	return Assess(finishReports(w.cfg.Name, reports)), duty
 }

@@ -90,9 +90,9 @@ type Answer struct {
 	Reports []Report `json:"reports"`
 }
 
-// stamped finishes the reports with which a node answers; by is its name. It sets the time in that
+// finishReports completes the reports with which a node answers; by is its name. It sets the time in that
 // node's own reports, and says where to run the commands that other nodes suggest.
-func stamped(by string, reports []Report) []Report {
+func finishReports(by string, reports []Report) []Report {
 	now := time.Now().UTC()
 	for i := range reports {
 		if reports[i].ToldBy == by {

@@ -90,7 +90,7 @@ func (w *Worker) reports(ctx context.Context, name string) (reports []Report) {
 		reports = append(reports, w.Report())
 	}
 	reports = append(reports, w.fromMaster(ctx, name)...)
-	return stamped(w.cfg.Name, reports)
+	return finishReports(w.cfg.Name, reports)
 }
 
 // fromMaster returns the master's reports. If the request fails, it returns a report
