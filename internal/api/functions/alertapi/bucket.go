@@ -100,7 +100,8 @@ func (b *Bucket) Reader() *alertbucket.Bucket {
 // Watch keeps the overview current until ctx ends, and reports keys that can't read. It does nothing
 // unless mayLead reports that the node is the master or can become it.
 func (b *Bucket) Watch(ctx context.Context, mayLead func() bool, health *status.Board) {
-	for pause := time.Duration(0); wakeup.WaitUntil(ctx, b.changed, time.After(pause)); {
+	var pause time.Duration
+	for wakeup.WaitUntil(ctx, b.changed, time.After(pause)) {
 		wakeup.Clear(b.changed)
 		var err error
 		pause = overviewTime
@@ -175,7 +176,8 @@ func (b *openBucket) renewOverview(ctx context.Context, nodes []string) error {
 	for i := range folders {
 		reading.Go(func() error {
 			o := &folders[i]
-			o.Node, o.Archives = nodes[i/2], i%2 == 1
+			o.Node = nodes[i/2]
+			o.Archives = i%2 == 1
 			err := b.outline(ctx, o)
 			if alertbucket.IsOutage(err) {
 				return err
@@ -188,7 +190,8 @@ func (b *openBucket) renewOverview(ctx context.Context, nodes []string) error {
 	if err := reading.Wait(); err != nil {
 		return err
 	}
-	b.overview.Store(&overview{Folders: slices.DeleteFunc(folders, func(o folderOutline) bool { return o.Newest == nil })})
+	used := slices.DeleteFunc(folders, func(o folderOutline) bool { return o.Newest == nil })
+	b.overview.Store(&overview{Folders: used})
 	return nil
 }
 

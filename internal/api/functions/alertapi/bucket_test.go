@@ -20,7 +20,8 @@ import (
 )
 
 func TestBucket_AnswersAsTheFilesDo(t *testing.T) {
-	w, twin := withBucket(t, newWorld(t, "b", "a")), newWorld(t, "b", "a")
+	w := withBucket(t, newWorld(t, "b", "a"))
+	twin := newWorld(t, "b", "a")
 	raiseSamples(w.world, 30)
 	for i, n := range w.nodes {
 		check.Must(t, os.CopyFS(twin.nodes[i].cfg.Home, os.DirFS(n.cfg.Home)))
@@ -153,7 +154,8 @@ func TestBucket_Archives(t *testing.T) {
 	w := withBucket(t, newWorld(t, "master", "worker"))
 	n := w.nodes[1]
 	path := filepath.Join(n.cfg.Home, n.dir(true).Name(daysAgo(0)))
-	check.Must(t, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(strings.Repeat(testAlert{name: "event"}.line(), 2)), 0o600))
+	check.Must(t, os.MkdirAll(filepath.Dir(path), 0o700))
+	check.Must(t, os.WriteFile(path, []byte(strings.Repeat(testAlert{name: "event"}.line(), 2)), 0o600))
 	w.stop(n)
 	q := Query{Archives: true, Rows: 5}
 	wantGaps(t, w.ask(admin, q), "It isn’t connected")

@@ -86,10 +86,12 @@ func (b *bucketBlock) fill(test int, rows []alertquery.Truth) {
 // shareColumns lets consecutive blocks of an index fetch their columns together.
 func shareColumns(ctx context.Context, blocks []*bucketBlock) {
 	for len(blocks) > 0 {
-		x, first := blocks[0].index, blocks[0].number
-		n := 0
-		for size := 0; n < len(blocks) && blocks[n].number == first+n && size < columnsAtOnce; n++ {
+		x := blocks[0].index
+		first := blocks[0].number
+		n, size := 0, 0
+		for n < len(blocks) && blocks[n].number == first+n && size < columnsAtOnce {
 			size += int(blocks[n].Columns.Size)
+			n++
 		}
 		fetch := sync.OnceValues(func() ([][]byte, error) { return x.Columns(ctx, x.Blocks[first:first+n]) })
 		for i, b := range blocks[:n] {
@@ -108,7 +110,8 @@ func shareColumns(ctx context.Context, blocks []*bucketBlock) {
 // adopt makes a block of the bucket the current one.
 func (s *scanner) adopt(b *bucketBlock, columns []byte) (err error) {
 	s.begin(b.Extent(), false)
-	s.fetched, s.node = b, b.index.Node
+	s.fetched = b
+	s.node = b.index.Node
 	s.block, err = s.reader.Adopt(columns, s.extent)
 	return err
 }
@@ -117,10 +120,16 @@ func (s *scanner) adopt(b *bucketBlock, columns []byte) (err error) {
 // objects only after a restore or the like, so their lines are rarely compared.
 func (s *scanner) dropDoubles(ctx context.Context) error {
 	own := s.fetched.index
-	s.rows = slices.DeleteFunc(s.rows, func(row int) bool { return own.isHeld(s.extent.Start+int64(s.block.Offset(row)), s.block.Time(row)) })
+	s.rows = slices.DeleteFunc(s.rows, func(row int) bool {
+		offset := s.extent.Start + int64(s.block.Offset(row))
+		return own.isHeld(offset, s.block.Time(row))
+	})
 	rivals := 0
 	for _, other := range own.others {
-		if len(s.rows) == 0 || other == own || !s.fetched.mayShare(other, period{other.Oldest, other.Newest}, other.From, other.To) {
+		if len(s.rows) == 0 {
+			break
+		}
+		if other == own || !s.fetched.mayShare(other, period{other.Oldest, other.Newest}, other.From, other.To) {
 			continue
 		}
 		suppliesAll := other.Compare(own.Object) < 0
@@ -134,7 +143,8 @@ func (s *scanner) dropDoubles(ctx context.Context) error {
 			if rivals > maxRivals {
 				return fmt.Errorf("more than %d blocks overlap one of %s", maxRivals, own.Name())
 			}
-			if err := s.dropLinesOf(ctx, b, func(offset, ms int64) bool { return suppliesAll || other.isHeld(offset, ms) }); err != nil {
+			counts := func(offset, ms int64) bool { return suppliesAll || other.isHeld(offset, ms) }
+			if err := s.dropLinesOf(ctx, b, counts); err != nil {
 				return err
 			}
 		}
@@ -169,7 +179,8 @@ func (s *scanner) dropLinesOf(ctx context.Context, other *alertbucket.Block, cou
 	if err != nil {
 		return err
 	}
-	offsets, offset := map[string][]int64{}, other.Start
+	offsets := map[string][]int64{}
+	offset := other.Start
 	for line := range strings.Lines(string(text)) {
 		offsets[line] = append(offsets[line], offset)
 		offset += int64(len(line))

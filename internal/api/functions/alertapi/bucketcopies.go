@@ -22,7 +22,8 @@ type heldRange struct {
 
 // isHeld reports whether a node has searched a record of the object.
 func (x *bucketIndex) isHeld(offset, ms int64) bool {
-	return x.held.has(offset, ms) || slices.ContainsFunc(x.copies, func(r heldRange) bool { return offset >= r.from && r.has(offset, ms) })
+	hasRecord := func(r heldRange) bool { return offset >= r.from && r.has(offset, ms) }
+	return x.held.has(offset, ms) || slices.ContainsFunc(x.copies, hasRecord)
 }
 
 // findCopies sets bucketIndex.copies for a day, or reports that records may count twice.
@@ -59,7 +60,8 @@ func (s *bucketScan) findCopies(ctx context.Context, d *bucketDay, indexes []*al
 func (s *bucketScan) suppliesDuring(d *bucketDay, u alertbucket.Unsent) bool {
 	for _, x := range d.indexes {
 		for i := range x.Blocks {
-			if b := &x.Blocks[i]; b.End() > x.held.end && u.Overlaps(b) && s.asked.overlaps(period{b.Oldest, b.Newest}) {
+			b := &x.Blocks[i]
+			if b.End() > x.held.end && u.Overlaps(b) && s.asked.overlaps(period{b.Oldest, b.Newest}) {
 				return true
 			}
 		}

@@ -44,7 +44,8 @@ func (s *bucketScan) listDay(ctx context.Context, d *bucketDay) {
 	objects, err := s.bucket.Objects(ctx, d.folder.Folder, d.date)
 	s.check(d.folder, err)
 	d.objects = objects
-	if len(objects) == 0 && err == nil && !slices.Contains(s.heldDays(d.folder), d.date) { // some stores keep an emptied folder
+	isEmptied := len(objects) == 0 && err == nil // some stores keep an emptied folder
+	if isEmptied && !slices.Contains(s.heldDays(d.folder), d.date) {
 		s.reportHole(d.folder, periodOfDays(d.date, d.date))
 	}
 }
@@ -52,7 +53,8 @@ func (s *bucketScan) listDay(ctx context.Context, d *bucketDay) {
 func (s *bucketScan) openDay(ctx context.Context, d *bucketDay) {
 	const lateDays = 3 // how much older than its file's date a record may be; see alertindex.DaysAround
 	earliest := midnightOf(d.date).AddDate(0, 0, -lateDays).UnixMilli()
-	if !slices.ContainsFunc(d.objects, func(o alertbucket.Object) bool { return !s.holders.partOf(o.Batch).has(o.To-1, earliest) }) {
+	exceedsNodes := func(o alertbucket.Object) bool { return !s.holders.partOf(o.Batch).has(o.To-1, earliest) }
+	if !slices.ContainsFunc(d.objects, exceedsNodes) {
 		return
 	}
 	indexes, err := s.bucket.Open(ctx, d.objects)
@@ -104,11 +106,13 @@ func (s *bucketScan) findHoles(d *bucketDay) {
 	d.files = map[uint64]*storedFile{}
 	runs := map[[2]uint64]*storedFile{} // after a restore, another run may have other records in a hole
 	for _, o := range d.objects {
-		token, held := alertbucket.Token(o.Node, o.Key), s.holders.partOf(o.Batch)
+		token := alertbucket.Token(o.Node, o.Key)
+		held := s.holders.partOf(o.Batch)
 		file := cmp.Or(d.files[token], &storedFile{number: o.File.Number, isHeld: held.end > 0, settled: whole.First})
 		run := [2]uint64{o.Key, uint64(o.Run)}
 		before := cmp.Or(runs[run], file)
-		hole, settled := period{before.settled, whole.Last}, before.settled
+		hole := period{before.settled, whole.Last}
+		settled := before.settled
 		if x := indexes[o]; x != nil {
 			hole.Last = max(x.Blocks[0].Newest, hole.First)
 			settled = max(x.Blocks[len(x.Blocks)-1].Settled, settled)
@@ -116,11 +120,13 @@ func (s *bucketScan) findHoles(d *bucketDay) {
 		if o.From > max(before.end, held.end) {
 			s.reportHole(d.folder, hole)
 		}
+
 		end := max(o.To, held.end)
 		if earlier := runs[run]; earlier == nil || earlier.end < end {
 			runs[run] = &storedFile{end: end, settled: settled}
 		}
-		file.end, file.settled = max(file.end, end), max(file.settled, settled)
+		file.end = max(file.end, end)
+		file.settled = max(file.settled, settled)
 		d.files[token] = file
 	}
 }
@@ -137,7 +143,8 @@ func (p period) loss() Loss {
 func (s *bucketScan) isAccepted(f *bucketFolder, p period) bool {
 	hole := p.loss()
 	return slices.ContainsFunc(s.request.Bucket.Unsaved, func(l Loss) bool {
-		return l.Node == f.Node && l.Accepted && l.overlaps(hole.From, hole.Until) && l.From.Sub(hole.From) < day && hole.Until.Sub(l.Until) < day
+		isNear := l.From.Sub(hole.From) < day && hole.Until.Sub(l.Until) < day
+		return l.Node == f.Node && l.Accepted && l.overlaps(hole.From, hole.Until) && isNear
 	})
 }
 
@@ -191,11 +198,16 @@ func (s *bucketScan) checkLink(f *bucketFolder, link alertbucket.Link, present [
 	d := f.read[date]
 	_, isInBucket := slices.BinarySearch(f.days, date)
 	isHeld := slices.ContainsFunc(s.holders, func(h holder) bool { return h.node == f.Node && h.files[link.Token] != nil })
-	if date == 0 || isHeld || isInBucket && d == nil { // the search didn't need that day
+	isUnread := isInBucket && d == nil // the search didn't need that day
+	if date == 0 || isHeld || isUnread {
 		return
 	}
+
 	hole := periodOfDays(date, date)
-	switch file, earlier := d.find(link), sort.SearchInts(present, date); {
+	file := d.find(link)
+	earlier := sort.SearchInts(present, date)
+	precedesAll := len(present) > 0 && present[0] > date
+	switch {
 	case file != nil && file.end >= link.Size:
 		return
 	case file != nil:
@@ -207,7 +219,7 @@ func (s *bucketScan) checkLink(f *bucketFolder, link alertbucket.Link, present [
 		if last != nil && !last.isHeld && !s.isAccepted(f, hole) { // nothing says where that file has ended
 			hole.First = min(hole.First, last.settled+1)
 		}
-	case s.filter.since.IsZero() && len(present) > 0 && present[0] > date: // an unlimited period begins with the oldest day that is left
+	case s.filter.since.IsZero() && precedesAll: // an unlimited period begins with the oldest day that is left
 		return
 	default:
 		hole.First = 0
@@ -217,7 +229,15 @@ func (s *bucketScan) checkLink(f *bucketFolder, link alertbucket.Link, present [
 
 // hasFileBefore reports whether the day has a file with a lower number. d may be nil.
 func (d *bucketDay) hasFileBefore(number int) bool {
-	return d != nil && slices.ContainsFunc(slices.Collect(maps.Values(d.files)), func(f *storedFile) bool { return f.number < number })
+	if d == nil {
+		return false
+	}
+	for _, f := range d.files {
+		if f.number < number {
+			return true
+		}
+	}
+	return false
 }
 
 // lastFile returns the file with the day's newest records, or nil. d may be nil.
@@ -233,12 +253,14 @@ func (d *bucketDay) lastFile() *storedFile {
 // skipExpiring lets an unlimited period begin after a day that a lifecycle rule has partly deleted. The
 // last objects of a day are uploaded after midnight, so they outlive the others.
 func (s *bucketScan) skipExpiring(ctx context.Context, f *bucketFolder) {
-	if !s.filter.since.IsZero() || len(f.days) < 2 || slices.ContainsFunc(s.heldDays(f), func(held int) bool { return held <= f.days[0] }) {
+	isAsOld := func(held int) bool { return held <= f.days[0] }
+	if !s.filter.since.IsZero() || len(f.days) < 2 || slices.ContainsFunc(s.heldDays(f), isAsOld) {
 		return
 	}
 	hasBeginning, err := s.bucket.HasBeginning(ctx, f.Folder, f.days[0])
 	if err == nil && !hasBeginning { // reading the day reports an error
-		f.Expiring, f.days = f.days[0], f.days[1:]
+		f.Expiring = f.days[0]
+		f.days = f.days[1:]
 	}
 }
 
@@ -291,7 +313,8 @@ func (s *bucketScan) checkAbsent(ctx context.Context, f *bucketFolder, e alertbu
 	f.Replaces = err == nil && reach.Settled > 0
 	if s.asked.Last > reach.Settled {
 		f.Settled = reach.Settled
-		f.Tail = fmt.Sprintf("Its %s after its last upload, from %s on, are missing.", f.Kind(), minute(time.UnixMilli(reach.Settled)))
+		from := minute(time.UnixMilli(reach.Settled))
+		f.Tail = fmt.Sprintf("Its %s after its last upload, from %s on, are missing.", f.Kind(), from)
 	}
 	return err
 }
@@ -321,7 +344,8 @@ func (b *openBucket) tailOf(e alertbucket.Ending, reach alertbucket.Reach, days 
 	}
 	tail.Last = bucketout.FirstUse(b.settings.Dir).UnixMilli()
 	if tail.Last <= reach.Newest {
-		tail.Last = max(min(time.Now().UnixMilli(), endOfDays(days)), reach.Newest+1)
+		end := min(time.Now().UnixMilli(), endOfDays(days))
+		tail.Last = max(end, reach.Newest+1)
 	}
 	return tail
 }
@@ -329,7 +353,8 @@ func (b *openBucket) tailOf(e alertbucket.Ending, reach alertbucket.Reach, days 
 // CutOffs returns what a node's disks may have failed to upload because they had no clean stop, unless
 // a known loss covers that. The last disk of a member is still in use.
 func (b *Bucket) CutOffs(ctx context.Context, node string, isMember bool, known []Loss) (tails []Loss, _ error) {
-	open, f := b.open(), alertbucket.Folder{Node: node}
+	open := b.open()
+	f := alertbucket.Folder{Node: node}
 	if open == nil {
 		return nil, nil
 	}
@@ -358,7 +383,12 @@ func (b *Bucket) CutOffs(ctx context.Context, node string, isMember bool, known 
 
 func (s *bucketScan) checkLoss(ctx context.Context, f *bucketFolder, l Loss) {
 	if l.Cause != Unanalysed {
-		lost := alertbucket.Lost{Folder: f.Folder, From: l.From.UnixMilli(), Until: l.Until.UnixMilli(), Last: alertindex.Landmark{Time: l.Newest.UnixMilli()}}
+		lost := alertbucket.Lost{
+			Folder: f.Folder,
+			From:   l.From.UnixMilli(),
+			Until:  l.Until.UnixMilli(),
+			Last:   alertindex.Landmark{Time: l.Newest.UnixMilli()},
+		}
 		saved, err := s.bucket.Saved(ctx, lost)
 		s.check(f, err)
 		if saved >= lost.Until {

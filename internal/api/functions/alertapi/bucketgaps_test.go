@@ -72,7 +72,11 @@ func TestBucket_AMissingFileHidesNoEarlierHole(t *testing.T) {
 		w.upload(n, 0, "c")
 		w.prune(n, 5)
 		w.prune(n, 4)
-		q := Query{Since: morning.Add(time.Hour).Format(time.RFC3339), Until: morning.Add(2 * time.Hour).Format(time.RFC3339), Count: true}
+		q := Query{
+			Since: morning.Add(time.Hour).Format(time.RFC3339),
+			Until: morning.Add(2 * time.Hour).Format(time.RFC3339),
+			Count: true,
+		}
 		wantGaps(t, w.ask(admin, q))
 		w.server.Delete(w.keys(".json.gz")[1])
 		wantGaps(t, w.ask(admin, q), "The bucket lacks")

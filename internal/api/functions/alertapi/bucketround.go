@@ -122,7 +122,9 @@ func (r *round) needingBucket() (nodes []string) {
 		replies[p.node.Name] = p.reply
 		mayHaveHadMore := p.Pruned || isBlind && p.node.Name == r.bucket.Reader
 		runsWazuh := p.node.Connected && !p.node.Testudo
-		if p.err != nil && !runsWazuh || len(p.Deleted) > 0 || mayHaveHadMore && isBefore(since, p.Oldest) {
+		hasFailed := p.err != nil && !runsWazuh
+		mayLackStart := mayHaveHadMore && isBefore(since, p.Oldest)
+		if hasFailed || mayLackStart || len(p.Deleted) > 0 {
 			nodes = append(nodes, p.node.Name)
 		}
 	}
@@ -134,6 +136,7 @@ func (r *round) needingBucket() (nodes []string) {
 			nodes = append(nodes, o.Node)
 		}
 	}
+
 	query, _ := alertquery.Parse(r.Text)
 	slices.Sort(nodes)
 	return slices.DeleteFunc(slices.Compact(nodes), func(node string) bool { return !mayMatchOn(query, node) })
@@ -174,8 +177,13 @@ func (r *round) addBucket(ctx context.Context) {
 }
 
 func (r *round) newBucketRequest() *bucketRequest {
-	q := &bucketRequest{Held: map[string]*alertbucket.Held{}, Absent: map[string]int64{}, ChecksLosses: r.Archives || r.bucket.Saved == nil}
-	q.Known, q.Unsaved = r.losses, r.losses
+	q := &bucketRequest{
+		Held:         map[string]*alertbucket.Held{},
+		Absent:       map[string]int64{},
+		Known:        r.losses,
+		Unsaved:      r.losses,
+		ChecksLosses: r.Archives || r.bucket.Saved == nil,
+	}
 	if !q.ChecksLosses {
 		q.Unsaved = r.bucket.Saved.Unsaved
 	}
@@ -202,7 +210,8 @@ func (r *round) askBucket(ctx context.Context) {
 		return
 	}
 	own := *r.request
-	own.Bucket, own.Handover = b.request, false
+	own.Bucket = b.request
+	own.Handover = false
 	b.reply, b.err = r.cluster.findOn(ctx, r.who, r.bucket.reader(), own)
 	switch {
 	case b.err != nil:
@@ -225,7 +234,10 @@ func (b *bucketPart) coverages() map[string]*coverage {
 // isWhole reports whether the bucket has all that a node's answer lacks.
 func (b *bucketPart) isWhole(p *part) bool {
 	c := b.coverages()[p.node.Name]
-	return c != nil && len(c.Problems)+len(c.Holes) == 0 && (p.err == nil || c.Replaces && c.Tail == "")
+	if c == nil || len(c.Problems) > 0 || len(c.Holes) > 0 {
+		return false
+	}
+	return p.err == nil || c.Replaces && c.Tail == ""
 }
 
 // unsaved returns request.Lost without the parts that the bucket has.
@@ -254,7 +266,8 @@ func (r *round) unsavedAtLastCheck(losses []Loss) []Loss {
 		return losses
 	}
 	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
-	return slices.DeleteFunc(lossesIn(r.bucket.Saved.Unsaved, r.Text, since, until), func(unsaved Loss) bool {
+	known := lossesIn(r.bucket.Saved.Unsaved, r.Text, since, until)
+	return slices.DeleteFunc(known, func(unsaved Loss) bool {
 		end := unsaved.Until.Add(time.Millisecond)
 		return !slices.ContainsFunc(losses, func(l Loss) bool { return l.Node == unsaved.Node && l.overlaps(unsaved.From, end) })
 	})
@@ -263,7 +276,8 @@ func (r *round) unsavedAtLastCheck(losses []Loss) []Loss {
 // withBucket returns the answers of the nodes without the gaps that the bucket accounts for, and the
 // bucket's own answer.
 func (r *round) withBucket() []part {
-	b, parts := r.fromBucket, slices.Clone(r.parts)
+	b := r.fromBucket
+	parts := slices.Clone(r.parts)
 	if b == nil || b.err != nil {
 		return parts
 	}
@@ -272,7 +286,8 @@ func (r *round) withBucket() []part {
 		switch c := covered[p.node.Name]; {
 		case c == nil:
 		case p.err == nil:
-			parts[i].Pruned, parts[i].Deleted = false, nil
+			parts[i].Pruned = false
+			parts[i].Deleted = nil
 		case c.Replaces:
 			parts[i] = part{node: p.node, reply: reply{Done: true, Progress: 1}}
 			if c.Tail != "" {
@@ -287,7 +302,8 @@ func (r *round) withBucket() []part {
 
 func (b *bucketPart) suppliedNodes() []string {
 	covered := b.coverages()
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(covered)), func(node string) bool { return len(covered[node].Supplied) == 0 })
+	nodes := slices.Sorted(maps.Keys(covered))
+	return slices.DeleteFunc(nodes, func(node string) bool { return len(covered[node].Supplied) == 0 })
 }
 
 // describe adds the bucket's gaps and notes to a result.
@@ -297,7 +313,8 @@ func (b *bucketPart) describe(found *Result, kind string) {
 	}
 	if b.err != nil {
 		for _, node := range b.needing {
-			found.Gaps = append(found.Gaps, Gap{Node: node, Partial: true, Reason: "The bucket may have more of its alerts. " + b.err.Error()})
+			text := "The bucket may have more of its alerts. " + b.err.Error()
+			found.Gaps = append(found.Gaps, Gap{Node: node, Partial: true, Reason: text})
 		}
 		return
 	}
@@ -306,11 +323,13 @@ func (b *bucketPart) describe(found *Result, kind string) {
 		c := covered[node]
 		if c.Expiring != 0 {
 			date := midnightOf(c.Expiring).Format(time.DateOnly)
-			found.Notes = append(found.Notes, "The bucket has only the end of "+date+" for "+node+", so the search begins after that day.")
+			note := "The bucket has only the end of " + date + " for " + node + ", so the search begins after that day."
+			found.Notes = append(found.Notes, note)
 		}
 		problems := slices.Clone(c.Problems)
 		for _, hole := range c.Holes {
-			problems = append(problems, "The bucket lacks some or all of its "+kind+" "+hole.loss().Period()+"; they were never uploaded, or were deleted there.")
+			problems = append(problems, "The bucket lacks some or all of its "+kind+" "+hole.loss().Period()+
+				"; they were never uploaded, or were deleted there.")
 		}
 		if len(problems) > 0 {
 			found.Gaps = append(found.Gaps, Gap{Node: node, Partial: true, Reason: strings.Join(problems, " ")})
@@ -318,7 +337,8 @@ func (b *bucketPart) describe(found *Result, kind string) {
 	}
 	for _, node := range b.needing {
 		if held, hasAnswered := b.request.Held[node]; hasAnswered && held == nil {
-			found.Notes = append(found.Notes, "The bucket isn’t searched for "+node+", which has no bucket in its settings or runs an earlier Testudo.")
+			note := "The bucket isn’t searched for " + node + ", which has no bucket in its settings or runs an earlier Testudo."
+			found.Notes = append(found.Notes, note)
 		}
 	}
 	if nodes := b.suppliedNodes(); len(nodes) > 0 {

@@ -39,7 +39,8 @@ func (j *job) readBucketRows(ctx context.Context, hits []*Row, isPatient bool) m
 	inParallel(slices.Collect(maps.Keys(byBlock)), bucketScanners, func(b *alertbucket.Block) {
 		read, err := s.readRows(fetching, b, byBlock[b])
 		if err != nil && ctx.Err() == nil {
-			s.folders[slices.IndexFunc(s.folders, func(f *bucketFolder) bool { return f.Node == b.Index.Node })].cantRead(err)
+			i := slices.IndexFunc(s.folders, func(f *bucketFolder) bool { return f.Node == b.Index.Node })
+			s.folders[i].cantRead(err)
 		}
 		mu.Lock()
 		defer mu.Unlock()
@@ -59,7 +60,8 @@ func (s *bucketScan) readRows(ctx context.Context, b *alertbucket.Block, hits []
 	var r lineReader
 	for _, hit := range hits {
 		// The user's permissions were checked against the index, so check that it was right.
-		row, ok := r.row(s.filter.clearance.show(lineFrom(text, hit.Position.Offset-b.Start)), hit.Position, s.request.JSON)
+		line := s.filter.clearance.show(lineFrom(text, hit.Position.Offset-b.Start))
+		row, ok := r.row(line, hit.Position, s.request.JSON)
 		if !ok || row.Agent != hit.Agent || !row.Time.Equal(hit.Time) {
 			return rows, fmt.Errorf("read %s: %w", b.Index.Name(), alertindex.ErrColumns)
 		}
@@ -93,7 +95,8 @@ func (s *Store) eachInBucket(ctx context.Context, at place, found func(line []by
 		return err
 	}
 	objects = slices.DeleteFunc(objects, func(o alertbucket.Object) bool {
-		return o.File != at.file() || at.Run != 0 && o.Run != at.Run || at.Offset < o.From || at.Offset >= o.To
+		isOfFile := o.File == at.file() && (at.Run == 0 || o.Run == at.Run)
+		return !isOfFile || at.Offset < o.From || at.Offset >= o.To
 	})
 	indexes, openErr := b.Open(ctx, objects[:min(len(objects), maxCandidates)])
 	slices.SortFunc(indexes, func(a, b *alertbucket.Index) int { return cmp.Compare(b.Run, a.Run) })

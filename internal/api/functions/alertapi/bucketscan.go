@@ -60,7 +60,12 @@ type bucketFolder struct {
 }
 
 func (s *Store) newBucketScan(r *request, f *filter, visit func(*scanner) error) *bucketScan {
-	sc := &bucketScan{scan: &scan{filter: f, pacer: s.cfg.Pacer, visit: visit}, bucket: s.cfg.Bucket.open(), request: r, holders: newHolders(r.Bucket.Held)}
+	sc := &bucketScan{
+		scan:    &scan{filter: f, pacer: s.cfg.Pacer, visit: visit},
+		bucket:  s.cfg.Bucket.open(),
+		request: r,
+		holders: newHolders(r.Bucket.Held),
+	}
 	sc.asked.First, sc.asked.Last = f.period()
 	sc.hidesFormers = f.seeksFormers()
 	f.isForBucket = true
@@ -161,7 +166,8 @@ func (s *bucketScan) daysLeft() (left []*bucketDay) {
 
 // scanDays reads a few days at a time. It begins with fewer if the newest may fill the page.
 func (s *bucketScan) scanDays(ctx context.Context) {
-	size, finished := 1, 0
+	size := 1
+	finished := 0
 	for left := s.daysLeft(); len(left) > 0 && ctx.Err() == nil; left = s.daysLeft() {
 		s.done.Store(int64(wholeProgress * finished / (finished + len(left))))
 		s.wait(ctx)
@@ -171,7 +177,8 @@ func (s *bucketScan) scanDays(ctx context.Context) {
 		days := firstDays(left, size, func(*bucketDay) int { return 1 })
 		inParallel(days, daysAtOnce, func(d *bucketDay) { s.listDay(ctx, d) })
 		s.scanListed(ctx, days)
-		size, finished = min(4*size, daysAtOnce), finished+len(days)
+		size = min(4*size, daysAtOnce)
+		finished += len(days)
 	}
 }
 
@@ -221,7 +228,9 @@ func (s *bucketScan) chooseBlocks(ctx context.Context, days []*bucketDay) (chose
 
 func (s *bucketScan) chooseIn(ctx context.Context, x *bucketIndex) (chosen []*bucketBlock, err error) {
 	for i := range x.Blocks {
-		if b := &x.Blocks[i]; s.filter.overlaps(new(b.Extent())) && !x.held.has(b.End()-1, b.Oldest) && !s.isPast(b) {
+		b := &x.Blocks[i]
+		isHeld := x.held.has(b.End()-1, b.Oldest)
+		if s.filter.overlaps(new(b.Extent())) && !isHeld && !s.isPast(b) {
 			chosen = append(chosen, &bucketBlock{Block: b, index: x, number: i})
 		}
 	}
@@ -237,7 +246,8 @@ func (s *bucketScan) chooseIn(ctx context.Context, x *bucketIndex) (chosen []*bu
 			}
 		}
 	}
-	return slices.DeleteFunc(chosen, func(b *bucketBlock) bool { return m.Rows(1, b.fill)[0] == alertquery.No }), nil
+	cantMatch := func(b *bucketBlock) bool { return m.Rows(1, b.fill)[0] == alertquery.No }
+	return slices.DeleteFunc(chosen, cantMatch), nil
 }
 
 func (s *bucketScan) isPast(b *alertbucket.Block) bool {
@@ -250,7 +260,11 @@ func (s *bucketScan) scanBlocks(ctx context.Context, blocks []*bucketBlock) {
 	for range min(len(blocks), bucketScanners) {
 		scanning.Go(func() {
 			sc := newScanner(s.filter, new(alertindex.Reader))
-			for i := next.Add(1) - 1; i < int64(len(blocks)) && ctx.Err() == nil; i = next.Add(1) - 1 {
+			for ctx.Err() == nil {
+				i := next.Add(1) - 1
+				if i >= int64(len(blocks)) {
+					return
+				}
 				b := blocks[i]
 				blocks[i] = nil // so that its columns can be freed
 				s.wait(ctx)
@@ -288,7 +302,8 @@ func (s *bucketScan) scanBlock(ctx context.Context, sc *scanner, b *bucketBlock)
 		return err
 	}
 	if sc.isDamaged {
-		b.index.folder.problems.report("Some lines of its %s of %s are damaged.", b.index.Kind(), b.index.File.Date().Format(time.DateOnly))
+		date := b.index.File.Date().Format(time.DateOnly)
+		b.index.folder.problems.report("Some lines of its %s of %s are damaged.", b.index.Kind(), date)
 	}
 	if err := sc.dropDoubles(ctx); err != nil || len(sc.rows) == 0 {
 		return err

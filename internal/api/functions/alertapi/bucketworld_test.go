@@ -92,7 +92,8 @@ func (w *bucketWorld) prune(n *testNode, age int) {
 }
 
 func (w *bucketWorld) keys(suffix string) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(w.server.Objects())), func(key string) bool { return !strings.HasSuffix(key, suffix) })
+	all := slices.Sorted(maps.Keys(w.server.Objects()))
+	return slices.DeleteFunc(all, func(key string) bool { return !strings.HasSuffix(key, suffix) })
 }
 
 // zcat returns the sorted descriptions in all objects.
@@ -116,7 +117,8 @@ func (w *bucketWorld) zcat() string {
 func (w *bucketWorld) want(sorted string, gaps ...string) *Result {
 	w.t.Helper()
 	r := w.ask(admin, Query{Since: "10d", Rows: 100, Count: true})
-	if got := strings.Join(slices.Sorted(slices.Values(names(r))), " "); got != sorted || len(gaps) == 0 && r.Counts.Total() != len(r.Rows) {
+	got := strings.Join(slices.Sorted(slices.Values(names(r))), " ")
+	if got != sorted || len(gaps) == 0 && r.Counts.Total() != len(r.Rows) {
 		w.t.Errorf("found %q and counted %d, want %q", got, r.Counts.Total(), sorted)
 	}
 	wantGaps(w.t, r, gaps...)

@@ -88,7 +88,7 @@ func (c *groupCounter) noteMembers(s *scanner) {
 	if c.members >= maxMembers || !slices.Contains(isNoted, true) {
 		return
 	}
-	block := &memberBlock{s.position(0), s.fetched != nil || s.file.Compressed}
+	block := &memberBlock{start: s.position(0), isPacked: s.fetched != nil || s.file.Compressed}
 	for i, row := range s.rows {
 		if g := c.ofRows[i]; g.count <= maxComparedGroup && isNoted[b.Kind(row)] {
 			g.members = append(g.members, member{block, s.position(row).Offset, b.Time(row)})
@@ -140,7 +140,8 @@ func (j *job) compareMembers(ctx context.Context, listed []nodeGroup) map[groupK
 		return nil
 	}
 	isPatient := j.bucket != nil // a file without an index isn't worth inflating again
-	read := j.readRows(ctx, slices.Concat(slices.Collect(maps.Values(members))...), isPatient)
+	all := slices.Concat(slices.Collect(maps.Values(members))...)
+	read := j.readRows(ctx, all, isPatient)
 	captions := map[groupKey]Caption{}
 	for key, rows := range members {
 		if slices.ContainsFunc(rows, func(row *Row) bool { return read[row.Position] == nil }) {

@@ -144,7 +144,8 @@ func (c *Cluster) search(ctx context.Context, who User, q Query, marks inbox.Ver
 		return &Result{Now: r.Now}
 	}
 	found, more := r.merge()
-	if f := newFallback(r, in); found.Done && in != nil && f.isNeeded() {
+	f := newFallback(r, in)
+	if found.Done && in != nil && f.isNeeded() {
 		found.Done = false
 		found.Progress = 0.99
 		found.Older = ""
@@ -163,7 +164,8 @@ func (r *round) askFirst(ctx context.Context) bool {
 	var known roster
 	known, r.unknown = r.cluster.listNodes(ctx, r.who)
 	nodes := known.Nodes
-	r.bucket, r.losses = known.Bucket, known.Losses
+	r.bucket = known.Bucket
+	r.losses = known.Losses
 	r.HasBucket = r.bucket != nil
 	r.IsShared = len(nodes) > 1 || r.Handover || r.HasBucket
 	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
@@ -251,7 +253,8 @@ func (c *Cluster) Alert(ctx context.Context, who User, node string, at Position)
 	if !at.refersTo(a) { // an older node ignores the check
 		return nil, cmp.Or(err, bucketErr, ErrNoAlert)
 	}
-	a.Node, a.Position.Check = node, ""
+	a.Node = node
+	a.Position.Check = ""
 	return a, nil
 }
 
@@ -271,7 +274,8 @@ func (c *Cluster) listNodes(ctx context.Context, who User) (roster, error) {
 		return alone, sentence("The master runs Wazuh, which doesn’t pass on alerts. Search on each Testudo node.")
 	}
 	nodes, err := c.nodes.get(ctx, "", func(ctx context.Context) (roster, error) {
-		known, err := call[roster](ctx, c.cfg.Calls, who, &dapi.Request{Function: dapi.Callable(module, nodesFunction), Type: dapi.LocalMaster})
+		r := &dapi.Request{Function: dapi.Callable(module, nodesFunction), Type: dapi.LocalMaster}
+		known, err := call[roster](ctx, c.cfg.Calls, who, r)
 		if slices.ContainsFunc(known.Losses, Loss.isOpen) {
 			return known, errProvisional
 		}

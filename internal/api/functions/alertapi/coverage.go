@@ -34,7 +34,8 @@ func (s *Store) find(ctx context.Context, user string, p rbac.Permissions, r req
 	} else if found, err = s.search(ctx, user, p, &r, pollTime); err != nil {
 		return nil, err
 	}
-	found.Oldest, found.Pruned = start, isPruned
+	found.Oldest = start
+	found.Pruned = isPruned
 	if isCut && found.Held != nil {
 		found.Held = new(*found.Held)
 		found.Held.Since = start.UnixMilli()
@@ -70,7 +71,9 @@ func (s *Store) start(d alertindex.Dir, listing *alertindex.Listing, since time.
 	if pruned := d.Pruned(); pruned.Precedes(first) {
 		return slices.MaxFunc([]time.Time{midnight, pruned.Until.UTC()}, time.Time.Compare), true
 	}
-	if keep := s.cfg.RetentionDays(d.Archives); listing.IsPruned() || keep > 0 && time.Since(midnight) >= time.Duration(keep)*day {
+	keep := s.cfg.RetentionDays(d.Archives)
+	isPastRetention := keep > 0 && time.Since(midnight) >= time.Duration(keep)*day
+	if listing.IsPruned() || isPastRetention {
 		return midnight, true
 	}
 	if t, ok := s.oldestIn(d, first); ok && t.After(midnight.Add(-week)) { // else the clock was wrong
@@ -150,7 +153,9 @@ func (s *Store) checkDays(sc *scan, deleted *problems, lost []Loss) (oldest time
 	if len(days) == 1 {
 		deleted.report("The files of %s in %s were deleted.", days[0].Format(time.DateOnly), f.dir)
 	} else if len(days) > 1 {
-		deleted.report("The files of %d days from %s to %s in %s were deleted.", len(days), days[0].Format(time.DateOnly), days[len(days)-1].Format(time.DateOnly), f.dir)
+		first := days[0].Format(time.DateOnly)
+		last := days[len(days)-1].Format(time.DateOnly)
+		deleted.report("The files of %d days from %s to %s in %s were deleted.", len(days), first, last, f.dir)
 	}
 	checkPruned(sc, deleted)
 	return oldest, pruned
@@ -161,10 +166,12 @@ func (s *Store) checkDays(sc *scan, deleted *problems, lost []Loss) (oldest time
 func checkPruned(sc *scan, deleted *problems) {
 	f := sc.filter
 	pruned := f.dir.Pruned()
-	if files := sc.listing.Files; f.since.IsZero() && len(files) > 0 && pruned.Precedes(files[0]) && pruned.File.Day == files[0].Day {
+	files := sc.listing.Files
+	lacksStartOfDay := len(files) > 0 && pruned.Precedes(files[0]) && pruned.File.Day == files[0].Day
+	if f.since.IsZero() && lacksStartOfDay {
 		deleted.report(prunedFormat, minute(pruned.Until))
 	}
-	older, isBack := slices.BinarySearchFunc(sc.listing.Files, pruned.File, dayfile.ID.Compare)
+	older, isBack := slices.BinarySearchFunc(files, pruned.File, dayfile.ID.Compare)
 	if older == 0 || f.since.After(pruned.Until) {
 		return
 	}
@@ -172,9 +179,10 @@ func checkPruned(sc *scan, deleted *problems) {
 	if isBack {
 		return
 	}
-	last := sc.listing.Files[older-1]
+	last := files[older-1]
 	if f.until.IsZero() || dayfile.DayOf(f.until.Local()) >= last.Day {
-		deleted.report("The files in %s after those of %s were deleted, up to %s.", f.dir, last.Date().Format(time.DateOnly), minute(pruned.Until))
+		date := last.Date().Format(time.DateOnly)
+		deleted.report("The files in %s after those of %s were deleted, up to %s.", f.dir, date, minute(pruned.Until))
 	}
 }
 
@@ -185,7 +193,9 @@ func checkBreaks(sc *scan, deleted *problems, pruned dayfile.Pruned) {
 		beginsLater := dayfile.DayOf(f.since.Local()) >= b.Before.Day
 		endsEarlier := !f.until.IsZero() && dayfile.DayOf(f.until.Add(-1).Local()) <= b.After.Day
 		if !beginsLater && !endsEarlier {
-			deleted.report("The files in %s between %s and %s were deleted.", f.dir, b.After.Date().Format(time.DateOnly), b.Before.Date().Format(time.DateOnly))
+			after := b.After.Date().Format(time.DateOnly)
+			before := b.Before.Date().Format(time.DateOnly)
+			deleted.report("The files in %s between %s and %s were deleted.", f.dir, after, before)
 		}
 	}
 }

@@ -74,14 +74,16 @@ func (f *fallback) ask(ctx context.Context) (s *indexerSearch, indexed reply, er
 		err = f.divide(ctx) // a node may have failed meanwhile
 	}
 	hasBucket := f.fromBucket.coverages() != nil
-	parts, asked := f.withBucket(), slices.Clone(f.parts)
+	parts := f.withBucket()
+	asked := slices.Clone(f.parts)
 	if err == nil && len(f.before)+len(f.delivered) > 0 {
 		if s, err = f.in.newSearch(ctx, f.who, f.request, f.supplied()); err == nil {
 			indexed, err = s.run(ctx)
 		}
 		parts = append(parts, part{reply: indexed, err: err})
 	}
-	if _, f.Wanted = merge(f.request, parts, f.unknown); f.Wanted.isEmpty() {
+	_, f.Wanted = merge(f.request, parts, f.unknown)
+	if f.Wanted.isEmpty() {
 		return s, indexed, err
 	}
 	f.waitForNodes(ctx)

@@ -14,7 +14,8 @@ func (f *fallback) notInBucket(documents object) object {
 	clauses := []object{documents}
 	for node, c := range f.fromBucket.coverages() {
 		for _, p := range c.Supplied {
-			clauses = append(clauses, not(f.in.ofLoss(Loss{Node: node, From: time.UnixMilli(p.First), Until: time.UnixMilli(p.Last)})))
+			supplied := Loss{Node: node, From: time.UnixMilli(p.First), Until: time.UnixMilli(p.Last)}
+			clauses = append(clauses, not(f.in.ofLoss(supplied)))
 		}
 	}
 	return allOf(clauses...)
@@ -49,7 +50,8 @@ func (f *fallback) keepUnsettled(p *part) {
 	if c == nil || c.Tail == "" {
 		return
 	}
-	for _, unsettled := range f.shadowed(p.node.Name, f.inPeriod(period{c.Settled + 1, math.MaxInt64})) {
+	tail := f.inPeriod(period{c.Settled + 1, math.MaxInt64})
+	for _, unsettled := range f.shadowed(p.node.Name, tail) {
 		p.fails("Some of its alerts " + unsettled.loss().Period() + " may be missing, because it was still uploading them.")
 	}
 }

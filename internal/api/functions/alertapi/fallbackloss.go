@@ -24,9 +24,10 @@ func (f *fallback) findLost(ctx context.Context) error {
 		periods[i] = f.in.ofLoss(l)
 		aggs["lost"+strconv.Itoa(i)] = object{"filter": periods[i], "aggs": holdingAggs}
 	}
-	found, err := f.in.aggregate(ctx, new(problems), f.notInBucket(anyOf(periods...)), aggs) // a failed shard leaves its period a gap
+	found, err := f.in.aggregate(ctx, new(problems), f.notInBucket(anyOf(periods...)), aggs) // a failed shard leaves a gap
 	for i, l := range f.lost {
-		if held := holdingOf(found.at("lost" + strconv.Itoa(i))); !held.first.IsZero() && l.Cause != Unanalysed {
+		held := holdingOf(found.at("lost" + strconv.Itoa(i)))
+		if !held.first.IsZero() && l.Cause != Unanalysed {
 			f.delivered[i] = held
 		}
 	}
@@ -53,7 +54,8 @@ func (f *fallback) accountForLosses(trouble string) {
 			rest = append(rest, l)
 			continue
 		}
-		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s %s come from the indexer; any that it hadn’t delivered are missing.", l.Node, l.Period()))
+		const format = "The alerts of %s %s come from the indexer; any that it hadn’t delivered are missing."
+		f.notes = append(f.notes, fmt.Sprintf(format, l.Node, l.Period()))
 		if trouble != "" {
 			f.gaps = append(f.gaps, Gap{Node: l.Node, Partial: true, Reason: trouble})
 		}
@@ -66,7 +68,8 @@ func (f *fallback) accountForLosses(trouble string) {
 		}
 		for _, p := range f.shadowed(l.Node, period{l.From.UnixMilli(), l.Until.UnixMilli()}) {
 			unsettled := l
-			unsettled.From, unsettled.Until = time.UnixMilli(p.First), time.UnixMilli(p.Last)
+			unsettled.From = time.UnixMilli(p.First)
+			unsettled.Until = time.UnixMilli(p.Last)
 			rest = append(rest, unsettled)
 		}
 		if held.last.Before(l.Newest) {

@@ -67,15 +67,19 @@ func (f *fallback) account(s *indexerSearch) {
 	}
 	f.fillHoles()
 	f.notes = append(f.notes, s.notes.all()...)
-	if r := f.census.reduced; f.Text+strings.Join(f.Top, "") != "" && !r.first.IsZero() && isBefore(r.first, f.until) && !r.last.Before(f.since) {
-		f.notes = append(f.notes, "The indexer may have alerts of this period in a reduced form. Search for their words, because some of their fields are missing.")
+	reduced := f.census.reduced
+	readsFields := f.Text+strings.Join(f.Top, "") != ""
+	hasReduced := !reduced.first.IsZero() && isBefore(reduced.first, f.until) && !reduced.last.Before(f.since)
+	if readsFields && hasReduced {
+		f.notes = append(f.notes, "The indexer may have alerts of this period in a reduced form. "+
+			"Search for their words, because some of their fields are missing.")
 	}
 }
 
 // accountFor handles a node of the cluster whose answer lacks something.
 func (f *fallback) accountFor(p *part) {
 	name := p.node.Name
-	held := f.census.nodes[p.node.Name]
+	held := f.census.nodes[name]
 	isInBucket := f.fromBucket.coverages()[name] != nil // the bucket then says what is missing before its last upload
 	wasPruned := !isInBucket && p.Pruned && !isLost(f.Lost, name, f.since, p.Oldest)
 	limit, isSupplied := f.before[name]
@@ -88,8 +92,10 @@ func (f *fallback) accountFor(p *part) {
 		p.fails(fmt.Sprintf("Its files before %s were deleted, and the indexer doesn’t have those alerts.", minute(p.Oldest)))
 	case !isSupplied:
 	case p.err != nil:
-		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s come from the indexer. %v The newest one there is of %s; later ones that it hasn’t delivered are missing.", name, p.err, minute(held.last)))
-		*p = (part{node: p.node, reply: reply{Done: true, Progress: 1}})
+		const format = "The alerts of %s come from the indexer. %v The newest one there is of %s; " +
+			"later ones that it hasn’t delivered are missing."
+		f.notes = append(f.notes, fmt.Sprintf(format, name, p.err, minute(held.last)))
+		*p = part{node: p.node, reply: reply{Done: true, Progress: 1}}
 		f.keepUnsettled(p)
 		if beginsLate {
 			p.fails(fmt.Sprintf("The indexer has none of its alerts before %s.", minute(held.first)))
@@ -132,7 +138,9 @@ func (f *fallback) noteLeftOut() {
 	for _, name := range slices.Sorted(maps.Keys(f.census.nodes)) {
 		held := f.census.nodes[name]
 		isAccounted := f.partOf(name) != nil || isLost(f.Lost, name, f.since, f.until)
-		if !isAccounted && !isBefore(held.last, f.former) && !held.last.Before(f.since) && isBefore(f.former, f.until) && isBefore(held.first, f.until) {
+		isInPeriod := !held.last.Before(f.since) && isBefore(held.first, f.until)
+		exceedsLimit := !isBefore(held.last, f.former) && isBefore(f.former, f.until)
+		if !isAccounted && isInPeriod && exceedsLimit {
 			names = append(names, name)
 		}
 	}

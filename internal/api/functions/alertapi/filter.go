@@ -292,7 +292,14 @@ func (s *scanner) hit(row int) hit {
 func (s *scanner) position(row int) Position {
 	offset := s.extent.Start + int64(s.block.Offset(row))
 	if b := s.fetched; b != nil {
-		return Position{Day: b.index.File.Day, Number: b.index.File.Number, Offset: offset, Archive: s.dir.Archives, Run: b.index.Run, block: b.Block}
+		return Position{
+			Day:     b.index.File.Day,
+			Number:  b.index.File.Number,
+			Offset:  offset,
+			Archive: s.dir.Archives,
+			Run:     b.index.Run,
+			block:   b.Block,
+		}
 	}
 	return Position{Day: s.file.ID.Day, Number: s.file.ID.Number, Offset: offset, Archive: s.dir.Archives}
 }

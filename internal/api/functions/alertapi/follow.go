@@ -96,7 +96,8 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 	}
 	known, unknown := c.listNodes(ctx, who)
 	nodes := known.Nodes
-	replies, errs := make([]followReply, len(nodes)), make([]error, len(nodes))
+	replies := make([]followReply, len(nodes))
+	errs := make([]error, len(nodes))
 	var wg sync.WaitGroup
 	for i, n := range nodes {
 		if _, ok := places.Nodes[n.Name]; !ok {
@@ -117,13 +118,18 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 	if unknown != nil {
 		feed.Gaps = append(feed.Gaps, Gap{Reason: unknown.Error()})
 	}
+
 	missed := places.missed(known.Losses, feed.Gaps)
 	if cursor != "" {
 		known.Losses = missed
 	}
-	gaps, notes := describeLosses(lossesIn(known.Losses, q.Text, places.Start, time.Time{}), howToAccept)
-	feed.Gaps, feed.Notes = append(feed.Gaps, gaps...), notes
-	if known.Bucket != nil && (len(gaps) > 0 || cursor == "" && (!atEnd || len(feed.Gaps) > 0)) {
+	losses := lossesIn(known.Losses, q.Text, places.Start, time.Time{})
+	gaps, notes := describeLosses(losses, howToAccept)
+	feed.Gaps = append(feed.Gaps, gaps...)
+	feed.Notes = notes
+	beginsInPast := cursor == "" && !atEnd
+	beginsWithGaps := cursor == "" && len(feed.Gaps) > 0
+	if known.Bucket != nil && (len(gaps) > 0 || beginsInPast || beginsWithGaps) {
 		feed.Notes = append(feed.Notes, "Following reads only the nodes’ files. A search also reads the bucket.")
 	}
 	if !places.HasFormers && slices.ContainsFunc(replies, func(r followReply) bool { return r.HasFormers }) {
@@ -175,7 +181,13 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 	selected.level = r.Level
 	reader := readers.Get().(*alertindex.Reader)
 	defer readers.Put(reader)
-	f := &follower{request: r, scan: s.newScan(selected, nil), scanner: newScanner(selected, reader), room: maxReplyText, deadline: time.Now().Add(pollTime)}
+	f := &follower{
+		request:  r,
+		scan:     s.newScan(selected, nil),
+		scanner:  newScanner(selected, reader),
+		room:     maxReplyText,
+		deadline: time.Now().Add(pollTime),
+	}
 	f.Next = r.From.At
 	s.checkOutput(&f.scan.problems, selected.dir)
 	files := f.scan.listing.Files
@@ -187,7 +199,8 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 	case r.AtEnd:
 		files = files[max(len(files)-1, 0):]
 	case f.Next == Position{}:
-		if oldest, pruned := s.checkDays(f.scan, &f.scan.problems, nil); pruned && !selected.since.IsZero() && selected.since.Before(oldest) {
+		oldest, pruned := s.checkDays(f.scan, &f.scan.problems, nil)
+		if pruned && !selected.since.IsZero() && selected.since.Before(oldest) {
 			f.scan.report(prunedFormat, minute(oldest))
 		}
 	case f.Next.Offset > 0 && !slices.Contains(files, f.Next.file()): // the node deletes a file that stays empty

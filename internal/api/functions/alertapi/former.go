@@ -16,11 +16,13 @@ import (
 const maxFormerHolders = 100
 
 // formersNote is needed because a node can't tell a former holder from a rename that it hasn't seen.
-const formersNote = "Some alerts of this period have an agent’s id but another name: the agent was renamed, or another agent had its id. " +
+const formersNote = "Some alerts of this period have an agent’s id but another name: " +
+	"the agent was renamed, or another agent had its id. " +
 	"They match no group, and only users who may read all agents see them."
 
 // bucketFormersNote is always given, because finding such alerts would fetch the index of the whole period.
-const bucketFormersNote = "If alerts in the bucket have an agent’s id but another name, they match no group, and only users who may read all agents see them."
+const bucketFormersNote = "If alerts in the bucket have an agent’s id but another name, they match no group, " +
+	"and only users who may read all agents see them."
 
 // isFormer reports whether an alert is from a former holder of its agent's id.
 func (s *Store) isFormer(id agent.ID, name string) bool {
@@ -34,7 +36,8 @@ func (s *scanner) isFromFormer(row int) bool {
 		s.formers = append(s.formers, alertquery.Maybe)
 	}
 	if s.formers[source] == alertquery.Maybe {
-		s.formers[source] = alertquery.Known(s.isFormer(s.block.Agent(source), string(s.block.Name(source))))
+		isFormer := s.isFormer(s.block.Agent(source), string(s.block.Name(source)))
+		s.formers[source] = alertquery.Known(isFormer)
 	}
 	return s.formers[source] == alertquery.Yes
 }
@@ -91,8 +94,13 @@ func (j *job) findOlderFormers(ctx context.Context) {
 		return
 	}
 	older := &filter{
-		dir: f.dir, query: &alertquery.Expr{Op: alertquery.Or}, since: f.since, until: time.UnixMilli(floor),
-		visible: f.visible, members: f.members, isFormer: f.isFormer,
+		dir:      f.dir,
+		query:    &alertquery.Expr{Op: alertquery.Or},
+		since:    f.since,
+		until:    time.UnixMilli(floor),
+		visible:  f.visible,
+		members:  f.members,
+		isFormer: f.isFormer,
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -123,7 +131,8 @@ func (s *indexerSearch) withoutFormers(ids []string) object {
 		}
 	}
 	if len(surplus) > 0 {
-		s.report("The indexer’s alerts of %d agents are left out, because other agents had their ids in this period. Choose a shorter one.", len(surplus))
+		s.report("The indexer’s alerts of %d agents are left out, because other agents had their ids in this period. "+
+			"Choose a shorter one.", len(surplus))
 		clauses = append(clauses, oneOf(alertquery.AgentID, surplus, ""))
 	}
 	if len(clauses) == 0 {

@@ -85,7 +85,8 @@ func TestFormerHolder(t *testing.T) {
 	w := newWorld(t, "master")
 	w.nodes[0].write(daysAgo(0), passOnID(w))
 	wantFormerHidden(t, w)
-	if a, err := w.nodes[0].alert(t.Context(), user(t, onlyAgent1).Permissions, place{Position: at(daysAgo(0), 0)}); a != nil || err != nil {
+	a, err := w.nodes[0].alert(t.Context(), user(t, onlyAgent1).Permissions, place{Position: at(daysAgo(0), 0)})
+	if a != nil || err != nil {
 		t.Errorf("got %+v, %v", a, err)
 	}
 }

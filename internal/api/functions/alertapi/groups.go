@@ -186,7 +186,8 @@ func sortRanks(list []rank) {
 		if a.score != b.score {
 			return b.score - a.score
 		}
-		return cmp.Or(cmp.Compare(b.last, a.last), cmp.Compare(a.key.Rule, b.key.Rule), cmp.Compare(a.key.Agent, b.key.Agent), cmp.Compare(a.key.Host, b.key.Host))
+		return cmp.Or(cmp.Compare(b.last, a.last),
+			cmp.Compare(a.key.Rule, b.key.Rule), cmp.Compare(a.key.Agent, b.key.Agent), cmp.Compare(a.key.Host, b.key.Host))
 	}
 	for i, r := range list {
 		list[i].score = min(r.level, isNew-1) | when(r.level >= High, isHigh) | when(r.isRare, isRare) | when(r.isNew, isNew)
@@ -231,7 +232,12 @@ type nodeGroup struct {
 }
 
 func (c *groupCounter) report(r *request, wanted []groupKey, past *history) nodeGroups {
-	out := nodeGroups{Forgotten: c.hasForgotten, Rules: maps.Clone(c.rules), KnowsPast: past != nil, HasPast: past != nil && len(past.pairs) > 0}
+	out := nodeGroups{
+		Forgotten: c.hasForgotten,
+		Rules:     maps.Clone(c.rules),
+		KnowsPast: past != nil,
+		HasPast:   past != nil && len(past.pairs) > 0,
+	}
 	listed := map[groupKey]bool{}
 	list := func(key groupKey) {
 		g := nodeGroup{Group{Rule: int(key.Rule), Agent: key.Agent, Host: key.Host}, past.has(key)}

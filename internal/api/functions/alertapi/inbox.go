@@ -50,7 +50,8 @@ func (c *Cluster) searchInbox(ctx context.Context, who User, q Query, view inbox
 	case q.State == "":
 		return c.search(ctx, who, q, inbox.Version{})
 	case view.Failure != "" && q.needsMarks():
-		found, _ := merge(&request{Query: q}, []part{{node: Node{Name: c.cfg.Node}, err: sentence(view.Failure)}}, sentence(view.Failure))
+		parts := []part{{node: Node{Name: c.cfg.Node}, err: sentence(view.Failure)}}
+		found, _ := merge(&request{Query: q}, parts, sentence(view.Failure))
 		return found
 	case view.Failure != "":
 		q.State = ""
@@ -88,8 +89,13 @@ func (c *Cluster) addStandings(ctx context.Context, who User, q *Query, groups [
 		cover := inbox.Cover{Spans: g.Seen.Spans, Lowest: g.Seen.Lowest, Highest: g.Level, Query: query}
 		cover.Groups = slices.DeleteFunc(slices.Clone(named), func(name string) bool { return !slices.Contains(g.Latest.Groups, name) })
 		sights[i] = inbox.Sight{
-			Key: inbox.Key(g.key()), Cover: cover, Description: g.Title(), AgentName: g.Latest.AgentName,
-			Open: g.Count - g.Seen.Closed, Closed: g.Seen.Closed, Uncovered: g.Seen.uncovered,
+			Key:         inbox.Key(g.key()),
+			Cover:       cover,
+			Description: g.Title(),
+			AgentName:   g.Latest.AgentName,
+			Open:        g.Count - g.Seen.Closed,
+			Closed:      g.Seen.Closed,
+			Uncovered:   g.Seen.uncovered,
 		}
 	}
 	r := inboxRequest(inbox.DescribeFunction)
@@ -140,7 +146,8 @@ func (r *request) checkMarks(found reply, err error) (reply, error) {
 func (c *Cluster) OldestAlert(ctx context.Context) time.Time {
 	who := User{Name: "(inbox)", Permissions: rbac.All()}
 	known, err := c.listNodes(ctx, who)
-	if err != nil || slices.ContainsFunc(known.Nodes, func(n Node) bool { return !n.Connected }) { // the bucket or indexer may lack its oldest alerts
+	isAbsent := func(n Node) bool { return !n.Connected }
+	if err != nil || slices.ContainsFunc(known.Nodes, isAbsent) { // the bucket or indexer may lack its oldest alerts
 		return time.Time{}
 	}
 	found, err := c.Finish(ctx, who, Query{}, nil)

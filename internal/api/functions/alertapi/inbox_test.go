@@ -27,7 +27,11 @@ func (w *world) useInbox() {
 	check.Must(w.t, err)
 	w.t.Cleanup(func() { home.Close() })
 	book := inbox.NewBook(inbox.Config{
-		Home: home, Visible: w.nodes[0].VisibleTo, IsFormer: w.nodes[0].cfg.IsFormer, RetentionDays: func() int { return 0 }, Log: slog.New(slog.DiscardHandler),
+		Home:          home,
+		Visible:       w.nodes[0].VisibleTo,
+		IsFormer:      w.nodes[0].cfg.IsFormer,
+		RetentionDays: func() int { return 0 },
+		Log:           slog.New(slog.DiscardHandler),
 	})
 	var running sync.WaitGroup
 	running.Go(func() { book.Run(w.t.Context()) })
@@ -61,7 +65,8 @@ func (w *world) act(action inbox.Action, groups []Group) []*inbox.Entry {
 func (w *world) wantState(state inbox.State, sorted string) *Result {
 	w.t.Helper()
 	r := w.ask(admin, Query{State: state, Since: "100d", Rows: 100, Groups: 100})
-	if got := strings.Join(slices.Sorted(slices.Values(names(r))), " "); got != sorted || r.Counts.Total() != len(r.Rows) {
+	got := strings.Join(slices.Sorted(slices.Values(names(r))), " ")
+	if got != sorted || r.Counts.Total() != len(r.Rows) {
 		w.t.Errorf("%s are %q, counted as %d; want %q\n%v %v", state, got, r.Counts.Total(), sorted, r.Gaps, r.Notes)
 	}
 	return r
@@ -233,7 +238,8 @@ func BenchmarkInbox(b *testing.B) {
 		measure("without-inbox", "")
 		measure("none-closed", inbox.Open)
 		for rule := range groups / agents {
-			w.act(inbox.Close, w.ask(admin, Query{State: inbox.Open, Text: fmt.Sprint("rule:", 1+rule), Since: "7d", Until: "1h", Groups: agents}).Groups)
+			q := Query{State: inbox.Open, Text: fmt.Sprint("rule:", 1+rule), Since: "7d", Until: "1h", Groups: agents}
+			w.act(inbox.Close, w.ask(admin, q).Groups)
 		}
 		measure("100000-closed", inbox.Open)
 	}

@@ -160,7 +160,8 @@ const cancelParameter = "cancel_after_time_interval"
 // but a proxy may hide that.
 func (in *indices) post(ctx context.Context, body object, a *searchAnswer) error {
 	send := func(parameter string) error {
-		return in.client.Do(ctx, http.MethodPost, in.path(fmt.Sprintf("_search?%s=%dms", parameter, in.timeout.Milliseconds())), body, a)
+		path := in.path(fmt.Sprintf("_search?%s=%dms", parameter, in.timeout.Milliseconds()))
+		return in.client.Do(ctx, http.MethodPost, path, body, a)
 	}
 	if !in.lacksCancel.Load() {
 		err := send(cancelParameter)

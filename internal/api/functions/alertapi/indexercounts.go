@@ -99,13 +99,15 @@ func (s *indexerSearch) valuesOf(name string, options object) (values, missing o
 	}
 	open := allOf()
 	if closed := s.guards.closedFor(name); closed != nil {
-		open, missing = not(closed), anyOf(missing, closed)
+		open = not(closed)
+		missing = anyOf(missing, closed)
 	}
 	return object{"filter": open, "aggs": object{"values": values}}, missing
 }
 
 func (s *indexerSearch) valueOf(bucket tree) nodeValue {
-	v := nodeValue{Value: Value{Value: string(appendValue(nil, []byte(bucket.text("key")))), Count: bucket.count()}}
+	text := appendValue(nil, []byte(bucket.text("key")))
+	v := nodeValue{Value: Value{Value: string(text), Count: bucket.count()}}
 	for _, label := range bucket.buckets("label") {
 		v.Label = shorten([]byte(label.text("key")), maxDescription)
 	}

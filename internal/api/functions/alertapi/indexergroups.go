@@ -40,7 +40,9 @@ func ofGroups(groups []*Group) object {
 	}
 	rules := make([]object, 0, len(agents))
 	for rule, ids := range agents {
-		rules = append(rules, allOf(oneOf(alertquery.RuleID, []string{strconv.Itoa(rule)}, "0"), oneOf(alertquery.AgentID, ids, agent.Manager.String())))
+		ofRule := oneOf(alertquery.RuleID, []string{strconv.Itoa(rule)}, "0")
+		ofAgents := oneOf(alertquery.AgentID, ids, agent.Manager.String())
+		rules = append(rules, allOf(ofRule, ofAgents))
 	}
 	return allOf(anyOf(rules...), oneOf(alertquery.AgentDevice, append(hosts, ""), ""))
 }
@@ -110,7 +112,8 @@ func (s *indexerSearch) describeGroups(ctx context.Context, groups []*Group) err
 	buckets := map[*Group]tree{}
 	maps.Copy(aggs, s.seenAggs())
 	var places []Row
-	_, err := s.eachBucket(ctx, allOf(s.matches(), ofGroups(groups)), groupFields, aggs, 4*groupsPerRead, maxCountedGroups, func(b tree) {
+	match := allOf(s.matches(), ofGroups(groups))
+	_, err := s.eachBucket(ctx, match, groupFields, aggs, 4*groupsPerRead, maxCountedGroups, func(b tree) {
 		g := byKey[groupKeyOf(b)]
 		if g == nil {
 			return
@@ -133,7 +136,8 @@ func (s *indexerSearch) describeGroups(ctx context.Context, groups []*Group) err
 	slices.SortFunc(places, byTime)
 	rows, err := s.read(ctx, places, false)
 	for _, row := range rows {
-		if g := byKey[groupKey{int32(row.Rule), row.Agent, hostOf(row.Agent, []byte(row.AgentName))}]; g != nil {
+		key := groupKey{int32(row.Rule), row.Agent, hostOf(row.Agent, []byte(row.AgentName))}
+		if g := byKey[key]; g != nil {
 			g.Latest = row
 			g.Caption = s.captionOf(g, buckets[g])
 		}

@@ -119,7 +119,8 @@ func (s *indexerSearch) read(ctx context.Context, places []Row, withJSON bool) (
 	}
 	var reader lineReader
 	for _, place := range places {
-		row, ok := reader.row(s.clearance.show(restore(sources[place.Position.Document])), place.Position, withJSON)
+		line := s.clearance.show(restore(sources[place.Position.Document]))
+		row, ok := reader.row(line, place.Position, withJSON)
 		if !ok || s.visible != nil && !s.visible(row.Agent) {
 			s.report("Some of the indexer’s matches are counted but not shown, because they have changed or aren’t alerts.")
 			continue
@@ -187,7 +188,8 @@ func (in *indices) alert(ctx context.Context, who User, node string, at Position
 	}
 	var a *Alert
 	for _, h := range found.Hits.Hits {
-		a = new(lineReader).alert(in.Store.clearanceFor(visible).show(restore(h.Source)), at)
+		line := in.Store.clearanceFor(visible).show(restore(h.Source))
+		a = new(lineReader).alert(line, at)
 	}
 	if a == nil || visible != nil && (!visible(a.Agent) || in.Store.isFormer(a.Agent, a.AgentName)) {
 		if failures := p.all(); len(failures) > 0 {

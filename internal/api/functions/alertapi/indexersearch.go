@@ -68,7 +68,16 @@ func (in *indices) newSearch(ctx context.Context, who User, r *request, supplied
 			return nil, err
 		}
 	}
-	t := translator{fields: s.types, node: in.Store.cfg.Node, agents: agents, ids: passing, members: selected.members, notes: &s.notes, guards: s.guards}
+
+	t := translator{
+		fields:  s.types,
+		node:    in.Store.cfg.Node,
+		agents:  agents,
+		ids:     passing,
+		members: selected.members,
+		notes:   &s.notes,
+		guards:  s.guards,
+	}
 	query, err := t.translate(selected.query)
 	s.match = allOf(scope, query)
 	if s.visible != nil {
@@ -115,7 +124,8 @@ func (in *indices) ofNodes(before map[string]time.Time) []object {
 // agentIDs lists the agents that have documents. The database can't, because it forgets removed agents.
 func (s *indexerSearch) agentIDs(ctx context.Context, scope object) (ids []string, err error) {
 	s.formers = map[string][]string{}
-	isCut, err := s.eachBucket(ctx, scope, []string{alertquery.AgentID, alertquery.AgentName}, object{}, bucketsPerPage, maxAgents, func(b tree) {
+	fields := []string{alertquery.AgentID, alertquery.AgentName}
+	isCut, err := s.eachBucket(ctx, scope, fields, object{}, bucketsPerPage, maxAgents, func(b tree) {
 		ids = append(ids, cmp.Or(b.at("key").text(alertquery.AgentID), agent.Manager.String()))
 		s.noteHolder(ids[len(ids)-1], b.at("key").text(alertquery.AgentName))
 	})

@@ -143,8 +143,10 @@ func closingsIn(f *filter) (byQuery map[string]closings, isCut bool) {
 			if byQuery[query].example == nil {
 				byQuery[query] = closings{m.Cover, scriptGroups{}}
 			}
-			groups, name := byQuery[query].groups, scriptKey(key)
-			groups[name] = append(append(groups[name], reopened...), spans...)
+			groups := byQuery[query].groups
+			name := scriptKey(key)
+			groups[name] = append(groups[name], reopened...)
+			groups[name] = append(groups[name], spans...)
 		}
 	})
 	return byQuery, room < 0
@@ -153,7 +155,10 @@ func closingsIn(f *filter) (byQuery map[string]closings, isCut bool) {
 func scriptSpans(m inbox.Mark, first, last int64) (spans []scriptSpan) {
 	for _, s := range m.Spans {
 		if s.First <= last && first <= s.Last {
-			spans = append(spans, scriptSpan{s.Node, s.First, s.Last, m.Lowest, m.Highest, m.Closes})
+			spans = append(spans, scriptSpan{
+				Node: s.Node, First: s.First, Last: s.Last,
+				Lowest: m.Lowest, Highest: m.Highest, Verdict: m.Closes,
+			})
 		}
 	}
 	return spans
@@ -180,8 +185,9 @@ func (s *indexerSearch) seenAggs() object {
 	if s.closed == nil {
 		return nil
 	}
+	byNode := object{"field": nodeName, "missing": s.Store.cfg.Node, "size": maxIndexedNodes}
 	return object{
-		"nodes":  object{"terms": object{"field": nodeName, "missing": s.Store.cfg.Node, "size": maxIndexedNodes}, "aggs": holdingAggs},
+		"nodes":  object{"terms": byNode, "aggs": holdingAggs},
 		"lowest": object{"min": object{"field": alertquery.RuleLevel}},
 		"closed": object{"filter": s.closed},
 	}
@@ -193,7 +199,8 @@ func seenIn(bucket tree, g *Group) Seen {
 	for _, node := range bucket.buckets("nodes") {
 		held := holdingOf(node)
 		last := min(held.last.UnixMilli(), g.Last.UnixMilli())
-		seen.Spans = append(seen.Spans, inbox.Span{Node: node.text("key"), To: inbox.LastFile, First: held.first.UnixMilli(), Last: last})
+		span := inbox.Span{Node: node.text("key"), To: inbox.LastFile, First: held.first.UnixMilli(), Last: last}
+		seen.Spans = append(seen.Spans, span)
 	}
 	slices.SortFunc(seen.Spans, func(a, b inbox.Span) int { return cmp.Compare(a.Node, b.Node) })
 	return seen

@@ -84,7 +84,8 @@ func (j *job) run(ctx context.Context) {
 		j.searchFiles(ctx)
 	}
 	var first reply
-	j.describe(ctx, j.tally.fill(&first, &wanted{}, j.past), true) // takes too long for a request if a file has no index
+	rows := j.tally.fill(&first, &wanted{}, j.past)
+	j.describe(ctx, rows, true) // takes too long for a request if a file has no index
 	j.captions = j.compareMembers(ctx, first.Groups.List)
 	j.mu.Lock()
 	j.took = time.Since(j.started)
@@ -192,9 +193,11 @@ func (j *job) reply(ctx context.Context, w wanted) *reply {
 	j.mu.Lock()
 	r.HasMarks = j.scan.filter.marks != nil
 	j.mu.Unlock()
-	r.Problems, r.Deleted = j.scan.all(), j.deleted.all()
+	r.Problems = j.scan.all()
+	r.Deleted = j.deleted.all()
 	if j.bucket != nil && r.Done {
-		r.Bucket, r.Oldest = j.bucket.result(), j.bucket.oldest
+		r.Bucket = j.bucket.result()
+		r.Oldest = j.bucket.oldest
 	}
 	j.leaveOutUnread(r)
 	r.HasFormers = j.scan.filter.hasFormers.Load()

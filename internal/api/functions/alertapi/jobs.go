@@ -73,7 +73,8 @@ func (s *Store) search(ctx context.Context, user string, p rbac.Permissions, r *
 // join returns the job for a request, or nil if too many others are running.
 func (s *Store) join(ctx context.Context, user string, p rbac.Permissions, r *request) (*job, error) {
 	own := *r
-	own.Wanted, own.WantsHeld = wanted{}, false
+	own.Wanted = wanted{}
+	own.WantsHeld = false
 	own.Inbox = inbox.Version{} // or a slow search would begin again whenever somebody closes a group
 	text, err := json.Marshal([]any{p.JSON(), own, r.before})
 	if err != nil {

@@ -61,7 +61,9 @@ func (l Loss) isOpen() bool { return !l.Accepted }
 // lossesIn returns the losses that can have had matches of a valid query.
 func lossesIn(all []Loss, text string, since, until time.Time) []Loss {
 	query, _ := alertquery.Parse(text)
-	return slices.DeleteFunc(slices.Clone(all), func(l Loss) bool { return !l.overlaps(since, until) || !mayMatchOn(query, l.Node) })
+	return slices.DeleteFunc(slices.Clone(all), func(l Loss) bool {
+		return !l.overlaps(since, until) || !mayMatchOn(query, l.Node)
+	})
 }
 
 const howToAccept = " An operator can accept this with 'testudo alerts gaps accept NODE'."
@@ -91,7 +93,8 @@ func (r *round) merge() (*Result, wanted) {
 	}
 	advice := howToAccept
 	if r.fromBucket != nil && r.fromBucket.err != nil { // describe has added a gap for each node with a loss
-		losses, advice = r.unsavedAtLastCheck(losses), ""
+		losses = r.unsavedAtLastCheck(losses)
+		advice = ""
 	}
 	gaps, notes := describeLosses(losses, advice)
 	found.Gaps = append(found.Gaps, gaps...)
@@ -102,5 +105,7 @@ func (r *round) merge() (*Result, wanted) {
 
 // isLost reports whether one of the losses is of a node's stored alerts between since and until.
 func isLost(losses []Loss, node string, since, until time.Time) bool {
-	return slices.ContainsFunc(losses, func(l Loss) bool { return l.Node == node && l.Cause != Unanalysed && l.overlaps(since, until) })
+	return slices.ContainsFunc(losses, func(l Loss) bool {
+		return l.Node == node && l.Cause != Unanalysed && l.overlaps(since, until)
+	})
 }

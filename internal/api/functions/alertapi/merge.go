@@ -42,11 +42,13 @@ func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
 			p.nameRows()
 		}
 		if !mayMatchOn(query, p.node.Name) { // its deleted files can't have had a match
-			p.Pruned, p.Deleted = false, nil
+			p.Pruned = false
+			p.Deleted = nil
 		}
 		out.add(p, r.Lost)
 		if r.State != "" && !p.HasMarks && p.Counts.Total()+len(p.Rows) > 0 {
-			out.Notes = append(out.Notes, cmp.Or(p.node.Name, "The reader of the bucket")+noMarks+" So its alerts count as open, and can’t be closed.")
+			name := cmp.Or(p.node.Name, "The reader of the bucket")
+			out.Notes = append(out.Notes, name+noMarks+" So its alerts count as open, and can’t be closed.")
 		}
 		groups = append(groups, p.Groups)
 		for field, top := range p.Top[:min(len(p.Top), len(tops))] {

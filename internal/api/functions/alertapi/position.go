@@ -87,8 +87,9 @@ func (p Position) String() string {
 }
 
 var (
-	errPosition  = errors.New("not the position of an alert")
-	positionForm = lazyregexp.New(`^(a?)(\d{1,8})-(?:(\d{1,9})-(\d{1,18})(?:-b(\d{1,18}))?(?:-c([0-9a-f]{6}))?|x([\w-]{2,683}))$`) // an id has at most 512 bytes
+	errPosition = errors.New("not the position of an alert")
+	// A document's id has at most 512 bytes.
+	positionForm = lazyregexp.New(`^(a?)(\d{1,8})-(?:(\d{1,9})-(\d{1,18})(?:-b(\d{1,18}))?(?:-c([0-9a-f]{6}))?|x([\w-]{2,683}))$`)
 )
 
 // ParsePosition is the inverse of Position.String.
@@ -97,9 +98,20 @@ func ParsePosition(text string) (Position, error) {
 	if m == nil {
 		return Position{}, errPosition
 	}
-	number := func(digits string) int64 { n, _ := strconv.ParseInt(digits, 10, 64); return n } // the pattern admits only digits
-	id, _ := base64.RawURLEncoding.DecodeString(m[7])                                          // String shows a failure
-	p := Position{Day: int(number(m[2])), Number: int(number(m[3])), Offset: number(m[4]), Run: number(m[5]), Check: m[6], Archive: m[1] != "", Document: string(id)}
+	number := func(digits string) int64 {
+		n, _ := strconv.ParseInt(digits, 10, 64) // the pattern admits only digits
+		return n
+	}
+	id, _ := base64.RawURLEncoding.DecodeString(m[7]) // String shows a failure
+	p := Position{
+		Day:      int(number(m[2])),
+		Number:   int(number(m[3])),
+		Offset:   number(m[4]),
+		Run:      number(m[5]),
+		Check:    m[6],
+		Archive:  m[1] != "",
+		Document: string(id),
+	}
 	if p.String() != text {
 		return Position{}, errPosition
 	}

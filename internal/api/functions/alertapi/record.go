@@ -53,11 +53,24 @@ const (
 // hints lists the fields from which a row's hint is taken, the most informative first. A
 // value that already appears in the description is skipped.
 var hints = []struct{ field, prefix string }{
-	{"data.sigma.group", ""}, {"syscheck.path", ""}, {"data.command", ""}, {"data.url", ""}, {sourceField, sourcePrefix}, {"data.dstuser", "user "},
+	{"data.sigma.group", ""},
+	{"syscheck.path", ""},
+	{"data.command", ""},
+	{"data.url", ""},
+	{sourceField, sourcePrefix},
+	{"data.dstuser", "user "},
 	// The log of a Windows event begins with its provider, which is the same for most alerts.
-	{winData + "commandLine", ""}, {winData + "scriptBlockText", ""}, {winData + "targetObject", ""}, {winData + "targetFilename", ""},
-	{winData + "imageLoaded", ""}, {winData + "queryName", ""}, {winData + "image", ""}, {winData + "sourceImage", ""},
-	{winData + "ipAddress", sourcePrefix}, {winData + "targetUserName", "user "}, {"data.win.system.message", ""},
+	{winData + "commandLine", ""},
+	{winData + "scriptBlockText", ""},
+	{winData + "targetObject", ""},
+	{winData + "targetFilename", ""},
+	{winData + "imageLoaded", ""},
+	{winData + "queryName", ""},
+	{winData + "image", ""},
+	{winData + "sourceImage", ""},
+	{winData + "ipAddress", sourcePrefix},
+	{winData + "targetUserName", "user "},
+	{"data.win.system.message", ""},
 	{"full_log", ""},
 }
 

@@ -61,8 +61,9 @@ func (r *request) setAxes(first, last time.Time) {
 }
 
 func (r *request) validate() error {
-	isValid := !r.Now.IsZero() && r.Chart.isValid(MaxBars) && r.GroupAxis.isValid(GroupBars) && (r.Groups == 0 || r.GroupAxis.Count > 0) &&
-		len(r.Lost) <= maxWanted && len(r.Wanted.Groups) <= maxWanted && len(r.Wanted.Values) <= len(r.Top)
+	hasAxes := r.Chart.isValid(MaxBars) && r.GroupAxis.isValid(GroupBars) && (r.Groups == 0 || r.GroupAxis.Count > 0)
+	isBounded := len(r.Lost) <= maxWanted && len(r.Wanted.Groups) <= maxWanted && len(r.Wanted.Values) <= len(r.Top)
+	isValid := !r.Now.IsZero() && hasAxes && isBounded
 	for _, values := range r.Wanted.Values {
 		isValid = isValid && len(values) <= maxWanted
 	}

@@ -69,7 +69,8 @@ func (s *scanner) selectState(want inbox.State) error {
 
 func (s *scanner) isClosed(row int, g *inbox.Group) (isClosed bool, err error) {
 	_, level := s.block.Rule(s.block.Kind(row))
-	isClosed = g.IsClosed(s.inboxAlert(row, s.block.Time(row), level), func(c *inbox.Cover) bool {
+	alert := s.inboxAlert(row, s.block.Time(row), level)
+	isClosed = g.IsClosed(alert, func(c *inbox.Cover) bool {
 		err = s.readText()
 		return err == nil && s.matchesCover(row, c)
 	})
@@ -89,7 +90,8 @@ func (s *scanner) inboxAlert(row int, ms int64, level int) *inbox.Alert {
 func (s *scanner) matchesCover(row int, c *inbox.Cover) bool {
 	m := s.states.matcherOf(c.Query)
 	source := s.block.Source(row)
-	id, name := s.block.Agent(source), s.block.Name(source)
+	id := s.block.Agent(source)
+	name := s.block.Name(source)
 	m.Rows(1, func(test int, rows []alertquery.Truth) {
 		switch t := &m.Tests[test]; {
 		case t.Op == alertquery.OnNode:
@@ -189,7 +191,8 @@ func (s *Seen) leaveOut(node string, p period) {
 			continue
 		}
 		before, after := span, span
-		before.Last, after.First = p.First-1, p.Last+1
+		before.Last = p.First - 1
+		after.First = p.Last + 1
 		if span.First < p.First {
 			kept = append(kept, before)
 		}

@@ -126,7 +126,8 @@ func (s *Store) readRows(ctx context.Context, p *problems, c clearance, hits []*
 		}
 		err := r.each(ctx, s.dir(at.Archive), at.file(), offsets, isPatient, func(i int, line []byte) {
 			// The user's permissions were checked against the index, so check that it was right.
-			if row, ok := r.row(c.show(line), hits[i].Position, withJSON); ok && row.Agent == hits[i].Agent && row.Time.Equal(hits[i].Time) {
+			row, ok := r.row(c.show(line), hits[i].Position, withJSON)
+			if ok && row.Agent == hits[i].Agent && row.Time.Equal(hits[i].Time) {
 				rows[row.Position] = &row
 			}
 		})

@@ -95,7 +95,8 @@ func (t *tally) isBeforePage(s *scanner, row int) bool {
 	if t.cursor == nil || s.block.Time(row) < t.cursor.Time.UnixMilli() {
 		return false
 	}
-	return compareRows(&Row{Time: time.UnixMilli(s.block.Time(row)), Node: s.node, Position: s.position(row)}, t.cursor) <= 0
+	own := &Row{Time: time.UnixMilli(s.block.Time(row)), Node: s.node, Position: s.position(row)}
+	return compareRows(own, t.cursor) <= 0
 }
 
 func (t *tally) keep(h hit) {

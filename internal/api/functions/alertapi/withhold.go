@@ -49,7 +49,9 @@ func isEchoed(field string) bool { return field == logField || strings.HasPrefix
 
 // mayQuoteOthers is a quick test that most alerts fail.
 func mayQuoteOthers(line []byte) bool {
-	return bytes.Contains(line, []byte("previous_")) || bytes.Contains(line, []byte("measure")) || bytes.Contains(line, []byte(echoWord))
+	return bytes.Contains(line, []byte("previous_")) ||
+		bytes.Contains(line, []byte("measure")) ||
+		bytes.Contains(line, []byte(echoWord))
 }
 
 // quotes holds the parts of an alert that can come from other agents.
@@ -83,7 +85,8 @@ func readQuotes(text []byte) (q quotes, isWhole bool) {
 		}
 		return true
 	})
-	if isDiff := string(earlier) == "Previous output:\n"+q.previousLog; !isDiff && len(earlier) > 0 {
+	isDiff := string(earlier) == "Previous output:\n"+q.previousLog
+	if !isDiff && len(earlier) > 0 {
 		q.earlier = strings.Split(string(earlier), "\n")
 	}
 	return q, isWhole
@@ -127,7 +130,8 @@ func (c clearance) hidesEcho(text string) bool {
 		return false
 	}
 	sender := event.NewOrigin(q.agent, agent.HashName(q.name))
-	return !c.accepts(sender) || (q.earlier != nil || q.hasMeasure) && c.hidesOrigin(&q)
+	countsEvents := q.earlier != nil || q.hasMeasure
+	return !c.accepts(sender) || countsEvents && c.hidesOrigin(&q)
 }
 
 // reduce returns an alert without the data of hidden agents, and the fields that it has changed.
@@ -140,6 +144,7 @@ func (c clearance) reduce(line []byte) (reduced []byte, fields []string) {
 		line = replaceField(line, field, value)
 		fields = append(fields, field)
 	}
+
 	var earlier, origins []string
 	for i, text := range q.earlier {
 		if len(q.origins) >= len(q.earlier) && !c.hides(q.origins[i]) && !c.hidesEcho(text) {
@@ -152,6 +157,7 @@ func (c clearance) reduce(line []byte) (reduced []byte, fields []string) {
 		earlierJSON = jsontext.AppendRaw(nil, strings.Join(earlier, "\n"))
 		originsJSON = jsontext.AppendArray(nil, origins, jsontext.AppendRaw[string])
 	}
+
 	if len(earlier) < len(q.earlier) {
 		replace(earlierField, earlierJSON)
 	}
@@ -199,7 +205,9 @@ func replaceField(object []byte, path string, value []byte) []byte {
 		if len(out) > 1 {
 			out = append(out, ',')
 		}
-		out = append(append(jsontext.AppendRaw(out, name), ':'), member...)
+		out = jsontext.AppendRaw(out, name)
+		out = append(out, ':')
+		out = append(out, member...)
 	}
 	if in.End() != nil {
 		return nil

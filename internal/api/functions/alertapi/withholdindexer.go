@@ -75,7 +75,8 @@ func (s *indexerSearch) setGuards(ctx context.Context, scope object) error {
 		return err
 	}
 	echoes := anyOf(exists(echoAgent), s.echoesInLog())
-	quoting := anyOf(exists(earlierField), exists(originsField), exists(measureField), exists(alertAsText), allOf(exists(dataAsText), exists("rule.sigma.title")))
+	reducedSigma := allOf(exists(dataAsText), exists("rule.sigma.title"))
+	quoting := anyOf(exists(earlierField), exists(originsField), exists(measureField), exists(alertAsText), reducedSigma)
 	closed := anyOf(echoes, allOf(quoting, not(cleared)))
 	hasQuotes := func(field string) bool {
 		return isCorrelated(field) || field == dataAsText || strings.HasPrefix(field, alertAsText)
@@ -83,7 +84,8 @@ func (s *indexerSearch) setGuards(ctx context.Context, scope object) error {
 	s.guards = guards{{hasQuotes, closed}, {isEchoed, echoes}}
 	found, err := s.aggregate(ctx, &s.problems, scope, object{"closed": object{"filter": closed}})
 	if found.at("closed").count() > 0 {
-		s.notes.report("Some alerts in the indexer may quote agents that you may not read. The fields with such quotes aren’t searched or counted.")
+		s.notes.report("Some alerts in the indexer may quote agents that you may not read. " +
+			"The fields with such quotes aren’t searched or counted.")
 	}
 	return err
 }
@@ -102,7 +104,8 @@ func (s *indexerSearch) ofVisibleOrigins(ctx context.Context, scope object) (obj
 		return anyOf(), nil
 	}
 	visible := map[string]bool{}
-	_, err := s.eachBucket(ctx, allOf(scope, exists(originsField)), []string{originsField}, object{}, bucketsPerPage, maxAgents, func(b tree) {
+	match := allOf(scope, exists(originsField))
+	_, err := s.eachBucket(ctx, match, []string{originsField}, object{}, bucketsPerPage, maxAgents, func(b tree) {
 		if origin := b.at("key").text(originsField); !s.clearance.hides(origin) {
 			visible[origin] = true
 		}

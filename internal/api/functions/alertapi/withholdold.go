@@ -15,7 +15,8 @@ import (
 // quotingAlerts selects the alerts that can hold data of other agents.
 const quotingAlerts = "(" + earlierField + ":* or " + measureField + ":* or " + echoAgent + ":* or " + logField + ":" + echoWord + ")"
 
-const olderNodeProblem = "It runs an earlier Testudo, which can’t withhold other agents’ data, so its alerts that quote other events aren’t searched. Upgrade it."
+const olderNodeProblem = "It runs an earlier Testudo, which can’t withhold other agents’ data, " +
+	"so its alerts that quote other events aren’t searched. Upgrade it."
 
 func (u User) isLimited() bool { return !u.Permissions.AllowsAll(agentRead, "agent:id") }
 
@@ -45,7 +46,8 @@ func (c *Cluster) findOn(ctx context.Context, who User, n Node, r request) (repl
 		return found, err
 	}
 	if r.readsQuotes() {
-		excluded, err := find(&request{Query: Query{Text: quotingAlerts, Archives: r.Archives, Since: r.Since, Until: r.Until, Now: r.Now, Rows: 1}})
+		probe := Query{Text: quotingAlerts, Archives: r.Archives, Since: r.Since, Until: r.Until, Now: r.Now, Rows: 1}
+		excluded, err := find(&request{Query: probe})
 		if err != nil {
 			return reply{}, err
 		}

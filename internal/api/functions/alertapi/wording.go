@@ -64,7 +64,8 @@ func joinWords(words []string) string {
 			words[i] = omission
 		}
 	}
-	return strings.Join(slices.CompactFunc(words, func(a, b string) bool { return a == omission && b == omission }), " ")
+	areOmissions := func(a, b string) bool { return a == omission && b == omission }
+	return strings.Join(slices.CompactFunc(words, areOmissions), " ")
 }
 
 // generalise returns a row's description without the values of its event, so that it also fits the
@@ -74,7 +75,8 @@ func (s *Store) generalise(row *Row) string {
 		return text
 	}
 	text := row.Description
-	for _, value := range slices.SortedFunc(slices.Values(row.quoted), func(a, b string) int { return len(b) - len(a) }) {
+	longestFirst := func(a, b string) int { return len(b) - len(a) }
+	for _, value := range slices.SortedFunc(slices.Values(row.quoted), longestFirst) {
 		text = omit(text, value)
 	}
 	return omitAddresses(text)
@@ -128,12 +130,13 @@ func omit(text, value string) string {
 }
 
 func omitAddresses(text string) string {
-	return joinWords(wordsOf(addressLike.ReplaceAllStringFunc(text, func(found string) string {
+	text = addressLike.ReplaceAllStringFunc(text, func(found string) string {
 		if _, err := netip.ParseAddr(found); err != nil {
 			return found
 		}
 		return omission
-	})))
+	})
+	return joinWords(wordsOf(text))
 }
 
 // asExample marks one alert's description as an example of count alerts, and removes its addresses.

@@ -124,9 +124,18 @@ func (r *Request) answer(found *alertapi.Result) *Answer {
 	for i := range found.Groups {
 		g := &found.Groups[i]
 		a.Groups[i] = Group{
-			Rule: g.Rule, Description: g.Title(), AgentID: g.Agent.String(), AgentName: g.Latest.AgentName,
-			Level: g.Level, Count: g.Count, First: g.First, Last: g.Last, Rare: g.Rare, New: g.New, Latest: referenceOf(&g.Latest),
-			Inbox: g.Standing,
+			Rule:        g.Rule,
+			Description: g.Title(),
+			AgentID:     g.Agent.String(),
+			AgentName:   g.Latest.AgentName,
+			Level:       g.Level,
+			Count:       g.Count,
+			First:       g.First,
+			Last:        g.Last,
+			Rare:        g.Rare,
+			New:         g.New,
+			Latest:      referenceOf(&g.Latest),
+			Inbox:       g.Standing,
 		}
 	}
 	return a

@@ -43,9 +43,13 @@ func (s *Service) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 // OfStore returns a Service that searches only the files of one node, which needn't be running.
 // whyAlone says why other nodes are missing; it is empty if there are none.
 func OfStore(store *alertapi.Store, node, whyAlone string, losses ...alertapi.Loss) *Service {
-	own := alertapi.Functions{Store: store, Nodes: func() []alertapi.Node { return []alertapi.Node{{Name: node, Connected: true, Testudo: true}} }}
-	own.Losses = func(context.Context) []alertapi.Loss { return losses }
-	s := &Service{cluster: alertapi.NewCluster(alertapi.ClusterConfig{Node: node, Calls: directCalls(own.Functions())}), node: node}
+	own := alertapi.Functions{
+		Store:  store,
+		Nodes:  func() []alertapi.Node { return []alertapi.Node{{Name: node, Connected: true, Testudo: true}} },
+		Losses: func(context.Context) []alertapi.Loss { return losses },
+	}
+	cluster := alertapi.NewCluster(alertapi.ClusterConfig{Node: node, Calls: directCalls(own.Functions())})
+	s := &Service{cluster: cluster, node: node}
 	if whyAlone != "" {
 		s.unasked = []alertapi.Gap{{Reason: whyAlone}}
 	}

@@ -150,7 +150,8 @@ func (r *Request) sealCursor(content string) string {
 	if r.Operation == Follow { // it has no effect after the first request
 		since = ""
 	}
-	return fmt.Sprintf("%08x.%s", crc32.ChecksumIEEE(fmt.Appendf(nil, "%q %q %q %q %t %q%s", r.Operation, r.Query, since, r.Until, r.Archives, content, r.State)), content)
+	search := fmt.Appendf(nil, "%q %q %q %q %t %q%s", r.Operation, r.Query, since, r.Until, r.Archives, content, r.State)
+	return fmt.Sprintf("%08x.%s", crc32.ChecksumIEEE(search), content)
 }
 
 // openCursor returns the content of r.Cursor, which is empty if r has none.

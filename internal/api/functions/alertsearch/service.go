@@ -84,7 +84,9 @@ func (s *Service) follow(ctx context.Context, who alertapi.User, r *Request, q a
 		cursor = feed.Cursor
 		if len(feed.Rows) > 0 || !time.Now().Before(end) {
 			a := newAnswer(append(absent, skipped...), notes)
-			a.Items, a.Cursor, a.More = itemsOf(feed.Rows), r.sealCursor(cursor), feed.More
+			a.Items = itemsOf(feed.Rows)
+			a.Cursor = r.sealCursor(cursor)
+			a.More = feed.More
 			return s.withUnasked(a), nil
 		}
 		if !feed.More && !lifecycle.Sleep(ctx, followEvery) {
