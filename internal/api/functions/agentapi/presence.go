@@ -22,7 +22,10 @@ func (a *API) PresenceOf(ctx context.Context, ids []agent.ID) (map[agent.ID]Pres
 		return nil, nil
 	}
 	found := map[agent.ID]Presence{}
-	s := query.Statement{SQL: "SELECT id, name, node_name, connection_status, last_keepalive FROM agent WHERE id IN (" + joinIDs(ids) + ") ORDER BY id", Columns: 5}
+	s := query.Statement{
+		SQL:     "SELECT id, name, node_name, connection_status, last_keepalive FROM agent WHERE id IN (" + joinIDs(ids) + ") ORDER BY id",
+		Columns: 5,
+	}
 	err := a.cfg.Database.Rows(ctx, s, func(r Row) error {
 		found[agent.ID(r.Int64(0))] = readPresence(r)
 		return nil

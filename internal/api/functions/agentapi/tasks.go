@@ -88,7 +88,8 @@ func (a *API) limitTasks(ctx context.Context, p rbac.Permissions, w *query.Where
 		return err
 	}
 	var ids []int64
-	err = pagedSource{a.cfg.Tasks}.Rows(ctx, query.Statement{SQL: "SELECT DISTINCT AGENT_ID FROM TASKS ORDER BY AGENT_ID", Columns: 1}, func(r Row) error {
+	s := query.Statement{SQL: "SELECT DISTINCT AGENT_ID FROM TASKS ORDER BY AGENT_ID", Columns: 1}
+	err = pagedSource{a.cfg.Tasks}.Rows(ctx, s, func(r Row) error {
 		if visible(agent.ID(r.Int64(0))) {
 			ids = append(ids, r.Int64(0))
 		}

@@ -55,7 +55,10 @@ func (a *API) GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]stri
 	if a.cfg.Database == nil || len(ids) == 0 {
 		return groups, nil
 	}
-	s := query.Statement{SQL: "SELECT id, `group` FROM agent WHERE `group` <> '' AND id IN (" + joinIDs(ids) + ") ORDER BY id", Columns: 2}
+	s := query.Statement{
+		SQL:     "SELECT id, `group` FROM agent WHERE `group` <> '' AND id IN (" + joinIDs(ids) + ") ORDER BY id",
+		Columns: 2,
+	}
 	err := a.cfg.Database.Rows(ctx, s, func(r Row) error {
 		groups[agent.ID(r.Int64(0))] = strings.Split(string(r.AppendText(nil, 1)), ",")
 		return nil

@@ -13,10 +13,11 @@ import (
 // The names that agents up to 4.14 know. A later agent may know more, so another name is only a warning.
 var (
 	agentAttributes = strings.Fields(`name os overwrite profile`)
-	agentSections   = strings.Fields(`active-response agent-upgrade anti_tampering client client_buffer fluent-forward gcp-bucket gcp-pubsub
-		github labels localfile logging ms-graph office365 rootcheck sca socket syscheck wodle`)
-	agentLogFormats = strings.Fields(`apache audit command djb-multilog eventchannel eventlog full_command generic iis journald json macos
-		mssql_log multi-line multi-line-regex mysql_log nmapg ossecalert postgresql_log snort-fast snort-full squid syslog syslog-pipe`)
+	agentSections   = strings.Fields(`active-response agent-upgrade anti_tampering client client_buffer fluent-forward
+		gcp-bucket gcp-pubsub github labels localfile logging ms-graph office365 rootcheck sca socket syscheck wodle`)
+	agentLogFormats = strings.Fields(`apache audit command djb-multilog eventchannel eventlog full_command generic iis
+		journald json macos mssql_log multi-line multi-line-regex mysql_log nmapg ossecalert postgresql_log
+		snort-fast snort-full squid syslog syslog-pipe`)
 )
 
 // agentConfWarnings returns the mistakes in an agent.conf that only the agents would notice. It checks

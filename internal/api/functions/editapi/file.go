@@ -80,7 +80,8 @@ func parsePath(text string) (file, error) {
 		return file{groups, text, path.Base(dir)}, nil
 	}
 	return file{}, fault.New(fault.NotEditable,
-		"the path must be like etc/rules/NAME.xml, etc/rules/NAME.yml, etc/decoders/NAME.xml, etc/lists/NAME or etc/shared/GROUP/agent.conf")
+		"the path must be like etc/rules/NAME.xml, etc/rules/NAME.yml, etc/decoders/NAME.xml, "+
+			"etc/lists/NAME or etc/shared/GROUP/agent.conf")
 }
 
 func isBelow(file, dir string) bool { return strings.HasPrefix(file, dir+"/") }
@@ -114,7 +115,8 @@ func (a *API) whyManaged(f file) string {
 	case isBelow(f.path, layout.DownloadedListsDir):
 		return "the master refreshes it from a URL; change it at its source, or under 'lists' in " + layout.Settings
 	case isBelow(f.path, layout.SigmaDir):
-		return "it belongs to an imported Sigma release, which the next import replaces; a copy in " + layout.RulesDir + " takes its place"
+		return "it belongs to an imported Sigma release, which the next import replaces; " +
+			"a copy in " + layout.RulesDir + " takes its place"
 	}
 	return ""
 }
@@ -168,7 +170,8 @@ func checkPlain(text string) error {
 			return fmt.Errorf("line %d isn't UTF-8 text; convert the file to UTF-8", textfile.LineAt(text, i))
 		}
 		if r == '\r' && !strings.HasPrefix(text[i:], "\r\n") {
-			return fmt.Errorf("line %d has a carriage return without a line feed, which a text field would change", textfile.LineAt(text, i))
+			line := textfile.LineAt(text, i)
+			return fmt.Errorf("line %d has a carriage return without a line feed, which a text field would change", line)
 		}
 	}
 	return nil

@@ -113,7 +113,9 @@ func (a *API) silenceFilter(ctx context.Context, c *dapi.Call) (func(*Silence) b
 		}
 		return x.Field == exception.AgentName // a removed agent, whose groups are unknown
 	}
-	return func(s *Silence) bool { return s.Problem == "" && !slices.ContainsFunc(s.Conditions, namesHiddenAgent) }, nil
+	return func(s *Silence) bool {
+		return s.Problem == "" && !slices.ContainsFunc(s.Conditions, namesHiddenAgent)
+	}, nil
 }
 
 // checkAgents returns an error if the file is a silence that names an agent that the user may not read.

@@ -112,7 +112,8 @@ func (a *API) exceptionFor(ctx context.Context, c *dapi.Call, reference string) 
 		return nil, err
 	}
 	if chain := cause.Chain; chain != nil {
-		if err := ruleFile(path.Base(chain[len(chain)-1].File)).require(c, rules.read); err != nil {
+		f := ruleFile(path.Base(chain[len(chain)-1].File))
+		if err := f.require(c, rules.read); err != nil {
 			return nil, err
 		}
 	}
@@ -128,7 +129,8 @@ func choose(values []exception.Value, fields []string) (chosen []exception.Value
 			chosen = append(chosen, v)
 		}
 		if fields == nil && v.Telling && !v.Suggested {
-			return nil, fmt.Errorf("a silence would cover every value of %s, because %s; to accept that, name the fields", v.Key, v.Unusable)
+			return nil, fmt.Errorf("a silence would cover every value of %s, because %s; to accept that, name the fields",
+				v.Key, v.Unusable)
 		}
 	}
 	for _, field := range fields {

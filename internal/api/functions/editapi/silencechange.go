@@ -23,7 +23,8 @@ func ParseExpiry(text string, now time.Time) (time.Time, error) {
 	}
 	at, ok := query.ParseExpiry(text, now)
 	if !ok {
-		return at, fmt.Errorf("the expiry %.40q is neither a duration such as 7d, a date as YYYY-MM-DD, a time in RFC 3339, nor %s", text, Never)
+		return at, fmt.Errorf("the expiry %.40q is neither a duration such as 7d, a date as YYYY-MM-DD, "+
+			"a time in RFC 3339, nor %s", text, Never)
 	}
 	if at.Unix() <= now.Unix() || at.Unix() > now.AddDate(100, 0, 0).Unix() {
 		return at, errors.New("the expiry must be in the future, and within 100 years")
@@ -115,5 +116,6 @@ func (a *API) Expired() (expired []Silence, next time.Time, _ error) {
 // DeleteExpired deletes a silence that Expired has returned. It fails with fault.FileChanged if a user
 // has prolonged or undone it meanwhile.
 func (a *API) DeleteExpired(s *Silence) error {
-	return a.cfg.Ruleset.DeleteText(new(dapi.Call), s.Path, a.unchanged(ruleFile(path.Base(s.Path)), s.Version))
+	f := ruleFile(path.Base(s.Path))
+	return a.cfg.Ruleset.DeleteText(new(dapi.Call), s.Path, a.unchanged(f, s.Version))
 }

@@ -52,7 +52,9 @@ func (a *API) getText(ctx context.Context, c *dapi.Call, args pathArgs) (result.
 	case pathErr != nil && (!t.Exists || f.kind == groups):
 		return nil, pathErr
 	case textErr != nil:
-		t.Text, t.Version, t.ReadOnly = "", "", textErr.Error()
+		t.Text = ""
+		t.Version = ""
+		t.ReadOnly = textErr.Error()
 	case pathErr != nil:
 		t.ReadOnly = "the API doesn't accept its name or directory; change it on the master's disk"
 	case f.require(c, f.create) != nil:
@@ -62,7 +64,8 @@ func (a *API) getText(ctx context.Context, c *dapi.Call, args pathArgs) (result.
 	}
 	t.ReadOnly = cmp.Or(a.whyManaged(f), t.ReadOnly, workerNotice(c))
 	if f.kind == groups && !c.MaySeeGroupSecrets(f.name) {
-		t.Text, t.Version = redact.XML(t.Text), "" // the version would let a reader test guesses of a credential
+		t.Text = redact.XML(t.Text)
+		t.Version = "" // the version would let a reader test guesses of a credential
 	}
 	isDeletable := t.Exists && t.Version != "" && f.kind != groups
 	t.MayDelete = isDeletable && a.checkChange(c, f, f.replace) == nil

@@ -98,8 +98,12 @@ type acceptArgs struct {
 
 func (a *API) accept(ctx context.Context, c *dapi.Call, args acceptArgs) (result.Result, error) {
 	x := accepted.Acceptance{
-		CVE: args.CVE, Package: args.Package, Agent: args.Agent, Group: args.Group, Reason: args.Reason,
-		Author: cmp.Or(c.User, args.Author, localUser),
+		CVE:     args.CVE,
+		Package: args.Package,
+		Agent:   args.Agent,
+		Group:   args.Group,
+		Reason:  args.Reason,
+		Author:  cmp.Or(c.User, args.Author, localUser),
 	}
 	err := a.checkChange(ctx, c, &x)
 	if err != nil {
@@ -131,7 +135,8 @@ func (a *API) checkQuota(c *dapi.Call, author string) error {
 	list, _ := a.cfg.Accepted.List() // Add reports a broken file
 	own := slices.DeleteFunc(list.All(), func(x accepted.Acceptance) bool { return x.Author != author })
 	if len(own) >= maxOwnAcceptances {
-		return fault.New(fault.InvalidAcceptance, fmt.Sprintf("you have %d acceptances already, including expired ones; revoke some", len(own)))
+		text := fmt.Sprintf("you have %d acceptances already, including expired ones; revoke some", len(own))
+		return fault.New(fault.InvalidAcceptance, text)
 	}
 	return nil
 }
@@ -213,6 +218,12 @@ func (a *API) noteChange(c *dapi.Call, function, title, author string, x *accept
 	c.Wrote(accepted.Path)
 	if c.User == "" && author == "" {
 		object := fmt.Sprintf("id=%s cve=%s package=%s agent=%s group=%s", x.ID, x.CVE, x.Package, x.Agent, x.Group)
-		a.cfg.Audit.Record(audit.Entry{User: localUser, Action: Module + "." + function, Object: object, Change: audit.Routine.Titled(title), Outcome: audit.Success})
+		a.cfg.Audit.Record(audit.Entry{
+			User:    localUser,
+			Action:  Module + "." + function,
+			Object:  object,
+			Change:  audit.Routine.Titled(title),
+			Outcome: audit.Success,
+		})
 	}
 }

@@ -48,7 +48,8 @@ type API struct {
 
 // New returns an API. It reads nothing before the first question.
 func New(cfg Config) *API {
-	return &API{cfg, admit.NewSlots[string](admit.SlotsConfig{Total: maxRunning, PerClient: maxRunning - 1})}
+	turns := admit.NewSlots[string](admit.SlotsConfig{Total: maxRunning, PerClient: maxRunning - 1})
+	return &API{cfg, turns}
 }
 
 // subject describes the facts that a question needs.

@@ -59,7 +59,7 @@ func (l *lacks) add(c cause, a Agent, namesAll bool) {
 func (l *lacks) sorted() []Lack {
 	list := make([]Lack, 0, len(l.byCause))
 	for c, lack := range l.byCause {
-		list = append(list, Lack{c.reason, c.isPartial, lack.Count, lack.Agents})
+		list = append(list, Lack{Reason: c.reason, IsPartial: c.isPartial, Count: lack.Count, Agents: lack.Agents})
 	}
 	slices.SortFunc(list, func(a, b Lack) int {
 		return cmp.Or(oneIf(a.IsPartial)-oneIf(b.IsPartial), b.Count-a.Count, strings.Compare(a.Reason, b.Reason))
@@ -75,7 +75,8 @@ func (c *Coverage) merge(later *Coverage) {
 		c.note(note)
 	}
 	for _, f := range later.Feeds {
-		switch i := slices.IndexFunc(c.Feeds, func(known Feed) bool { return known.Name == f.Name }); {
+		i := slices.IndexFunc(c.Feeds, func(known Feed) bool { return known.Name == f.Name })
+		switch {
 		case i < 0:
 			c.Feeds = append(c.Feeds, f)
 		case !c.Feeds[i].Published.Equal(f.Published):
@@ -102,8 +103,9 @@ func (c *Coverage) mergeLack(later Lack) {
 		}
 	}
 	added := slices.DeleteFunc(later.Agents, func(a Agent) bool { return isNamed[a.ID] })
+	isCut := at >= 0 && c.Lacks[at].Count > len(c.Lacks[at].Agents)
 	switch {
-	case len(added) == 0, at >= 0 && c.Lacks[at].Count > len(c.Lacks[at].Agents): // a cut list may count them already
+	case len(added) == 0, isCut: // a cut list may count them already
 		return
 	case at < 0:
 		c.Lacks = append(c.Lacks, Lack{later.Reason, later.IsPartial, len(added), added})
@@ -165,7 +167,11 @@ func summariseFeeds(feeds []Feed) string {
 
 // pluralOpenings has the plural of each opening of a reason whose subject is the agent.
 var pluralOpenings = map[string]string{
-	"it has ": "they have ", "it hasn't ": "they haven't ", "it isn't ": "they aren't ", "it doesn't ": "they don't ", "its ": "their ",
+	"it has ":     "they have ",
+	"it hasn't ":  "they haven't ",
+	"it isn't ":   "they aren't ",
+	"it doesn't ": "they don't ",
+	"its ":        "their ",
 }
 
 // Why returns the reason, in the plural if it is about several agents.

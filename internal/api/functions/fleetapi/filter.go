@@ -142,7 +142,8 @@ func accepts(wanted, value string) bool { return wanted == "" || strings.EqualFo
 
 // mentions reports whether one of the names contains Match.
 func (f *filter) mentions(names ...string) bool {
-	return f.Match == "" || slices.ContainsFunc(names, func(name string) bool { return strings.Contains(strings.ToLower(name), f.Match) })
+	hasMatch := func(name string) bool { return strings.Contains(strings.ToLower(name), f.Match) }
+	return f.Match == "" || slices.ContainsFunc(names, hasMatch)
 }
 
 func (f *filter) acceptsPackage(p *hostfacts.Package) bool {

@@ -85,9 +85,15 @@ func listCVEs(ctx context.Context, in *inquiry) (*Answer[CVE], error) {
 	for id, o := range byCVE {
 		f := o.worst
 		rows = append(rows, CVE{
-			ID: id, Severity: f.Severity.String(), Score: f.CVE.Score, IsExploited: f.IsExploited,
-			Agents: in.scan.agentsOf(o.digests), Updates: distinct(o.updates),
-			Title: f.CVE.Title, Published: f.CVE.Published, Reference: f.Reference(),
+			ID:          id,
+			Severity:    f.Severity.String(),
+			Score:       f.CVE.Score,
+			IsExploited: f.IsExploited,
+			Agents:      in.scan.agentsOf(o.digests),
+			Updates:     distinct(o.updates),
+			Title:       f.CVE.Title,
+			Published:   f.CVE.Published,
+			Reference:   f.Reference(),
 		})
 	}
 	return pageOf(in, rows), nil
@@ -149,11 +155,26 @@ func (h *host) findings() []Finding {
 		for _, f := range d.findings {
 			acceptance := h.scope.Of(d.Affected, f)
 			rows = append(rows, Finding{
-				Agent: h.Agent, System: h.system,
-				Package: d.Package.Name, Version: d.Package.Version, Architecture: architectures, Vendor: d.Package.Vendor,
-				Update: d.Update, CVE: f.CVE.ID, Fixed: f.Fixed, KB: f.KB, Status: statusOf(f, acceptance),
-				Severity: f.Severity.String(), Score: f.CVE.Score, IsExploited: f.IsExploited, NeedsPro: f.NeedsPro, NeedsReboot: f.NeedsReboot,
-				Record: f.CVE.Record, Title: f.CVE.Title, FeedPublished: d.feed.Published, Acceptance: acceptance,
+				Agent:         h.Agent,
+				System:        h.system,
+				Package:       d.Package.Name,
+				Version:       d.Package.Version,
+				Architecture:  architectures,
+				Vendor:        d.Package.Vendor,
+				Update:        d.Update,
+				CVE:           f.CVE.ID,
+				Fixed:         f.Fixed,
+				KB:            f.KB,
+				Status:        statusOf(f, acceptance),
+				Severity:      f.Severity.String(),
+				Score:         f.CVE.Score,
+				IsExploited:   f.IsExploited,
+				NeedsPro:      f.NeedsPro,
+				NeedsReboot:   f.NeedsReboot,
+				Record:        f.CVE.Record,
+				Title:         f.CVE.Title,
+				FeedPublished: d.feed.Published,
+				Acceptance:    acceptance,
 			})
 		}
 	}

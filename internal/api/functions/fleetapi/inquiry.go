@@ -214,13 +214,13 @@ func (in *inquiry) count(h *host) {
 	isNodeAbsent := h.Gap == hostfacts.NodeAbsent || h.record != nil && in.isOutOfReach(h.record)
 	c.IsImpaired = c.IsImpaired || isNodeAbsent || h.Gap == hostfacts.Unreadable
 	if h.whyLacking != "" {
-		in.lacks.add(cause{h.whyLacking, false}, h.Agent, in.NamesAll)
+		in.lacks.add(cause{reason: h.whyLacking}, h.Agent, in.NamesAll)
 		return
 	}
 	h.number = c.Covered
 	c.Covered++
 	for _, note := range h.notes {
-		in.lacks.add(cause{note, true}, h.Agent, in.NamesAll)
+		in.lacks.add(cause{reason: note, isPartial: true}, h.Agent, in.NamesAll)
 	}
 }
 

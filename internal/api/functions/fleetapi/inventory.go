@@ -185,7 +185,8 @@ func listSystemAgents(ctx context.Context, in *inquiry) (*Answer[AgentSystem], e
 }
 
 func (f *filter) selectsCheck(c hostfacts.Check) bool {
-	return (f.Check == 0 || f.Check == c.ID) && accepts(f.Policy, c.Policy) && f.mentions(c.Title, c.Policy, strconv.Itoa(c.ID))
+	isNamed := (f.Check == 0 || f.Check == c.ID) && accepts(f.Policy, c.Policy)
+	return isNamed && f.mentions(c.Title, c.Policy, strconv.Itoa(c.ID))
 }
 
 func listChecks(ctx context.Context, in *inquiry) (*Answer[Check], error) {

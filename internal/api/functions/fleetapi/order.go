@@ -78,7 +78,11 @@ func (r Update) rank(other Update) int {
 }
 
 func (r CVE) rank(other CVE) int {
-	return cmp.Or(urgency(other.IsExploited, other.Severity)-urgency(r.IsExploited, r.Severity), other.Agents-r.Agents, cmp.Compare(other.Score, r.Score))
+	return cmp.Or(
+		urgency(other.IsExploited, other.Severity)-urgency(r.IsExploited, r.Severity),
+		other.Agents-r.Agents,
+		cmp.Compare(other.Score, r.Score),
+	)
 }
 
 func (r Exposure) rank(other Exposure) int {

@@ -78,6 +78,7 @@ func pageOf[R Row](in *inquiry, rows []R) *Answer[R] {
 	if isRanked {
 		slices.SortStableFunc(list, func(a, b keyed[R]) int { return rank(*a.row, *b.row) })
 	}
+
 	var start int
 	switch {
 	case in.cursor == nil:
@@ -85,11 +86,13 @@ func pageOf[R Row](in *inquiry, rows []R) *Answer[R] {
 	case isRanked:
 		start = min(in.cursor.Rows, len(list))
 		if sumOf(list[:start]) != in.cursor.Sum {
-			in.coverage.note("The ranking has changed since the previous page, so rows may be missing or repeated. An unranked list avoids that.")
+			in.coverage.note("The ranking has changed since the previous page, so rows may be missing or repeated. " +
+				"An unranked list avoids that.")
 		}
 	default:
 		start = firstAfter(list, in.cursor.Key)
 	}
+
 	end := min(start+in.Limit, len(list))
 	a := &Answer[R]{Items: make([]R, 0, end-start), Total: len(list)}
 	for _, k := range list[start:end] {

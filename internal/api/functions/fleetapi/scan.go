@@ -66,11 +66,19 @@ func newScan(in *inquiry) (*scan, error) {
 	}
 	list, err := in.cfg.Accepted.List()
 	if err != nil { // the error may quote an acceptance that the user may not see
-		in.coverage.note("The file of acceptances is broken, so its latest changes don't apply. Correct " + accepted.Path + " on the master.")
+		in.coverage.note("The file of acceptances is broken, so its latest changes don't apply. " +
+			"Correct " + accepted.Path + " on the master.")
 	}
 	return &scan{
-		in: in, matcher: state.Matcher, accepted: list, subjects: subjectsOf(list), feeds: map[feed.Name]*feed.Info{},
-		plain: map[*finding.Affected]*digest{}, builds: map[build]*tally{}, cves: map[string]int{}, unfixedExploited: map[string]bool{},
+		in:               in,
+		matcher:          state.Matcher,
+		accepted:         list,
+		subjects:         subjectsOf(list),
+		feeds:            map[feed.Name]*feed.Info{},
+		plain:            map[*finding.Affected]*digest{},
+		builds:           map[build]*tally{},
+		cves:             map[string]int{},
+		unfixedExploited: map[string]bool{},
 	}, nil
 }
 
@@ -226,7 +234,8 @@ func (s *scan) riskOf(digests []*digest) Risk {
 // describe adds the counts, and the feeds of the scanned agents with their limits.
 func (s *scan) describe(c *Coverage) {
 	c.Counts = &s.counts
-	switch exploited, err := s.matcher.Feeds().Release(feed.Name(feed.Exploited)); {
+	exploited, err := s.matcher.Feeds().Release(feed.Name(feed.Exploited))
+	switch {
 	case err != nil:
 		c.note("The list of known exploited CVEs is damaged, so no finding is marked as exploited. Download or import it again.")
 	case exploited == nil:
@@ -253,10 +262,12 @@ func (s *scan) describe(c *Coverage) {
 // noteOmissions warns where a short or empty list would look like good news.
 func (s *scan) noteOmissions(c *Coverage) {
 	if n := len(s.unfixedExploited); n > 0 && s.in.Status == Fixable {
-		c.note("There is no fix yet for " + screen.Plural(n, "known exploited CVE") + " on these agents. See the findings with the status unfixed.")
+		c.note("There is no fix yet for " + screen.Plural(n, "known exploited CVE") + " on these agents. " +
+			"See the findings with the status unfixed.")
 	}
 	if s.hasOtherPackages {
-		c.note("The update " + s.in.Package + " has findings in packages with other names. To see them, select the update instead of the package.")
+		c.note("The update " + s.in.Package + " has findings in packages with other names. " +
+			"To see them, select the update instead of the package.")
 	}
 	if s.in.CVE != "" && s.counts == (Counts{}) && c.Covered > 0 {
 		c.note("No finding of any status matches " + s.in.CVE + ". The feeds may not know this CVE yet.")

@@ -71,7 +71,13 @@ func (b *Book) act(ctx context.Context, c *dapi.Call, r Request) (*Outcome, erro
 	b.writing.Lock()
 	defer b.writing.Unlock()
 	now := time.Now().UTC()
-	done := &act{Serial: b.log.nextSerial(now), Time: now.Truncate(time.Millisecond), User: cmp.Or(c.User, r.Author, "(local)"), Action: r.Action, Text: r.Text}
+	done := &act{
+		Serial: b.log.nextSerial(now),
+		Time:   now.Truncate(time.Millisecond),
+		User:   cmp.Or(c.User, r.Author, "(local)"),
+		Action: r.Action,
+		Text:   r.Text,
+	}
 	noted := &act{Serial: done.Serial + 1, Time: done.Time, User: done.User, Action: Note, Text: r.Text}
 	out := &Outcome{Changed: []*Entry{}, Skipped: []string{}}
 	for i := range tickets {
@@ -84,7 +90,8 @@ func (b *Book) act(ctx context.Context, c *dapi.Call, r Request) (*Outcome, erro
 			out.Changed = append(out.Changed, entry{done, &t.Sight}.public())
 			continue
 		}
-		out.Skipped = append(out.Skipped, fmt.Sprintf("Rule %d on %s: %s.", t.Rule, cmp.Or(t.AgentName, t.Agent.String()), obstacle))
+		name := cmp.Or(t.AgentName, t.Agent.String())
+		out.Skipped = append(out.Skipped, fmt.Sprintf("Rule %d on %s: %s.", t.Rule, name, obstacle))
 		if r.Text != "" {
 			noted.Groups = append(noted.Groups, t.Sight)
 		}
@@ -129,10 +136,12 @@ func (b *Book) unseal(texts []string) (tickets []ticket, _ error) {
 func (t thread) obstacle(a *act, seen *ticket, keepsOwner bool) string {
 	latest, ok := t.last(Take, Release, Close, Reopen)
 	isOvertaken := ok && latest.Serial > seen.Serial
-	isRepeated := isOvertaken && latest.Action == a.Action && latest.Query == seen.Query && slices.Equal(latest.Spans, seen.Spans)
+	isSameSight := isOvertaken && latest.Query == seen.Query && slices.Equal(latest.Spans, seen.Spans)
+	isRepeated := isSameSight && latest.Action == a.Action
 	isClaimed := isOvertaken && latest.User != a.User && (latest.Action == Take || latest.Action == Close)
 	reopening, ok := t.last(Reopen)
 	isReopenedByOther := ok && reopening.Serial > seen.Serial && reopening.User != a.User
+
 	switch {
 	case a.Action == Close && isReopenedByOther: // the ticket may span alerts that were hidden then
 		return reopening.User + " reopened it in the meantime"

@@ -107,9 +107,11 @@ func (b *Book) load(ctx context.Context) bool {
 	}
 	if err != nil {
 		b.cfg.Health.Raise(inboxUnreadable, fmt.Sprintf("All alerts count as open, and nobody can close any: %v.", err),
-			"Remove the cause; the master tries again every 10 s. If "+ledger.StorePath(ledger.Inbox)+" is damaged, take it from a backup, or move it away to begin with an empty inbox.")
+			"Remove the cause; the master tries again every 10 s. If "+ledger.StorePath(ledger.Inbox)+" is damaged, "+
+				"take it from a backup, or move it away to begin with an empty inbox.")
 		return false
 	}
+
 	b.cfg.Health.Clear(inboxUnreadable)
 	store.SaveChangesSeparately()
 	b.isHeadSaved.Store(h.Secret != nil)

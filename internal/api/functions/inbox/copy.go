@@ -38,16 +38,19 @@ func (b *Book) changesAfter(ctx context.Context, payload []byte) ([]byte, error)
 		return nil, err
 	}
 	b.mu.RLock()
-	epoch, entries := b.log.epoch, b.log.entries
+	epoch := b.log.epoch
+	entries := b.log.entries
 	b.mu.RUnlock()
 	if have.Epoch != epoch || have.Entries < 0 {
 		have = Version{Epoch: epoch}
 	}
 	p := page{Version: have}
-	for size := 0; size < pageBytes && p.Version.Entries < len(entries); p.Version.Entries++ {
+	size := 0
+	for size < pageBytes && p.Version.Entries < len(entries) {
 		e := entries[p.Version.Entries]
 		size += e.size / len(e.Groups)
 		p.Changes = append(p.Changes, e.change())
+		p.Version.Entries++
 	}
 	p.More = p.Version.Entries < len(entries)
 	return json.Marshal(p)
@@ -88,7 +91,8 @@ func (c *Copy) Marks(ctx context.Context, since Version) (*Marks, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	for isBehind := c.version.Epoch != since.Epoch || c.version.Entries < since.Entries; isBehind; {
+	isBehind := c.version.Epoch != since.Epoch || c.version.Entries < since.Entries
+	for isBehind {
 		var err error
 		if isBehind, err = c.fetchPage(ctx); err != nil {
 			return nil, fmt.Errorf("fetch the inbox from the master: %w", err)

@@ -85,7 +85,9 @@ type Span struct {
 }
 
 // SpanOf returns the span of one alert.
-func SpanOf(a *Alert) Span { return Span{a.Node, a.File, a.File, a.Offset, a.Time, a.Time} }
+func SpanOf(a *Alert) Span {
+	return Span{Node: a.Node, From: a.File, To: a.File, End: a.Offset, First: a.Time, Last: a.Time}
+}
 
 // Extend makes s include another alert of its node.
 func (s *Span) Extend(a *Alert) {

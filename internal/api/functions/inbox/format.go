@@ -105,9 +105,13 @@ func (h *head) seal(t *ticket) string {
 
 func (h *head) unseal(u *unpacker, text string) (t ticket, size int, err error) {
 	sealed, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(text, TicketPrefix))
-	if err != nil || len(sealed) < sealBytes || !hmac.Equal(sealed[:sealBytes], h.sum(sealed[sealBytes:])) {
+	if err != nil || len(sealed) < sealBytes {
 		return t, 0, errTicket
 	}
-	size, err = unpack(u, sealed[sealBytes:], &t)
+	sum, packed := sealed[:sealBytes], sealed[sealBytes:]
+	if !hmac.Equal(sum, h.sum(packed)) {
+		return t, 0, errTicket
+	}
+	size, err = unpack(u, packed, &t)
 	return t, size, err
 }

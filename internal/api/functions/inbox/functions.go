@@ -37,7 +37,8 @@ func define[A, R any](b *Book, name string, run func(context.Context, *dapi.Call
 	}
 	return dapi.Typed(f, func(ctx context.Context, c *dapi.Call, args A) (result.Result, error) {
 		if b == nil {
-			return nil, fault.New(fault.NoInbox, "this node can't ask the master, because "+cmp.Or(c.WhyAlone, "the request isn't for the master"))
+			why := cmp.Or(c.WhyAlone, "the request isn't for the master")
+			return nil, fault.New(fault.NoInbox, "this node can't ask the master, because "+why)
 		}
 		if err := b.ready(ctx); err != nil {
 			return nil, err

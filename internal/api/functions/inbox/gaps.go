@@ -89,7 +89,8 @@ func Restored(key string, value []byte) []byte {
 	if _, err := unpack(new(unpacker), value, &h); err != nil {
 		return value // the next master reports the damage
 	}
-	value, _ = pack(new(h.withGap(h.gapSinceSaved(Restore))))
+	h = h.withGap(h.gapSinceSaved(Restore))
+	value, _ = pack(&h)
 	return value
 }
 
@@ -103,7 +104,8 @@ var restoreFile = statefile.File[restoreNote]{Name: layout.InboxRestore, Version
 
 // RestoreNote returns the content of layout.InboxRestore for a backup that was made at a time.
 func RestoreNote(made time.Time) []byte {
-	text, _ := restoreFile.Encode(restoreNote{restoreFile.Version, Gap{Restore, made.UTC(), time.Now().UTC()}}) // can't fail
+	gap := Gap{Restore, made.UTC(), time.Now().UTC()}
+	text, _ := restoreFile.Encode(restoreNote{restoreFile.Version, gap}) // can't fail
 	return text
 }
 
@@ -117,7 +119,8 @@ func (b *Book) withNewGaps(h head) head {
 		return h.withGap(note.Gap)
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
-		b.cfg.Log.Warn("Can't read when the inbox was restored, so its history may not name that gap; delete the file.", slog.Any("error", err))
+		b.cfg.Log.Warn("Can't read when the inbox was restored, so its history may not name that gap; delete the file.",
+			slog.Any("error", err))
 	}
 	return h
 }

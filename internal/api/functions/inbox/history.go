@@ -52,8 +52,10 @@ func (b *Book) history(ctx context.Context, c *dapi.Call, q HistoryQuery) (*Hist
 	if err != nil {
 		return nil, err
 	}
+
 	b.mu.RLock()
-	entries, gaps := b.log.entries, b.head.Gaps
+	entries := b.log.entries
+	gaps := b.head.Gaps
 	b.mu.RUnlock()
 	h := &History{Items: []*Entry{}}
 	h.Gaps = slices.DeleteFunc(slices.Clone(gaps), func(g Gap) bool { return !g.overlaps(since, until) })
@@ -75,6 +77,9 @@ func (q *HistoryQuery) matcher() func(entry) bool {
 	id, err := agent.ParseID(q.Agent)
 	return func(e entry) bool {
 		isOfAgent := q.Agent == "" || err == nil && e.Agent == id || e.AgentName == q.Agent
-		return isOfAgent && (q.Rule == 0 || int(e.Rule) == q.Rule) && (q.Action == "" || e.Action == q.Action) && (q.User == "" || e.User == q.User)
+		isOfRule := q.Rule == 0 || int(e.Rule) == q.Rule
+		isOfAction := q.Action == "" || e.Action == q.Action
+		isOfUser := q.User == "" || e.User == q.User
+		return isOfAgent && isOfRule && isOfAction && isOfUser
 	}
 }

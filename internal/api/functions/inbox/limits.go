@@ -36,7 +36,8 @@ func (b *Book) checkQuota(next *act) error {
 		}
 	}
 	if used > b.limits.dailyBytes {
-		return fault.New(fault.InvalidAct, "you have used your share of the inbox for 24 hours; go on later, or ask a user who may read all agents")
+		return fault.New(fault.InvalidAct,
+			"you have used your share of the inbox for 24 hours; go on later, or ask a user who may read all agents")
 	}
 	return nil
 }
@@ -44,7 +45,8 @@ func (b *Book) checkQuota(next *act) error {
 // makeRoom drops the oldest acts of a full book. It frees a twentieth, because the workers then
 // fetch all marks again. The caller holds b.writing.
 func (b *Book) makeRoom(ctx context.Context) error {
-	entries, size := len(b.log.entries), b.log.size
+	entries := len(b.log.entries)
+	size := b.log.size
 	if entries < b.limits.entries && size < b.limits.bytes {
 		return nil
 	}
@@ -60,7 +62,8 @@ func (b *Book) makeRoom(ctx context.Context) error {
 	if err := b.drop(ctx, oldest, Full); err != nil {
 		return err
 	}
-	b.cfg.Log.Warn("The inbox is full, and has dropped its oldest entries; their alerts count as open again. A shorter retention of alerts avoids that.",
+	b.cfg.Log.Warn("The inbox is full, and has dropped its oldest entries; their alerts count as open again. "+
+		"A shorter retention of alerts avoids that.",
 		slog.Time("until", oldest[len(oldest)-1].Time))
 	return nil
 }
@@ -93,7 +96,8 @@ func (b *Book) prune(ctx context.Context) error {
 func expiredActs(acts []*act, end time.Time) (expired []*act) {
 	isTaken := map[Key]bool{} // by an act that stays
 	for _, a := range acts {
-		endsTake := (a.Action == Close || a.Action == Release) && slices.ContainsFunc(a.Groups, func(s Sight) bool { return isTaken[s.Key] })
+		hasOwner := func(s Sight) bool { return isTaken[s.Key] }
+		endsTake := (a.Action == Close || a.Action == Release) && slices.ContainsFunc(a.Groups, hasOwner)
 		switch {
 		case a.newest().Before(end) && !endsTake:
 			expired = append(expired, a)
@@ -122,6 +126,7 @@ func (b *Book) drop(ctx context.Context, acts []*act, cause Cause) error {
 	next := newLog(kept)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.head, b.log = h, next
+	b.head = h
+	b.log = next
 	return nil
 }

@@ -44,9 +44,18 @@ func (e entry) public() *Entry {
 	}
 	first, last := e.Period()
 	return &Entry{
-		Time: e.Time, User: e.User, Action: e.Action, Text: e.Text,
-		Rule: int(e.Rule), Description: e.Description, AgentID: e.Agent.String(), AgentName: e.AgentName, Level: e.Highest,
-		Count: count, First: time.UnixMilli(first).UTC(), Last: time.UnixMilli(last).UTC(),
+		Time:        e.Time,
+		User:        e.User,
+		Action:      e.Action,
+		Text:        e.Text,
+		Rule:        int(e.Rule),
+		Description: e.Description,
+		AgentID:     e.Agent.String(),
+		AgentName:   e.AgentName,
+		Level:       e.Highest,
+		Count:       count,
+		First:       time.UnixMilli(first).UTC(),
+		Last:        time.UnixMilli(last).UTC(),
 	}
 }
 

@@ -87,7 +87,7 @@ func (m *Marks) apply(c change) {
 	if c.Cover != nil {
 		_, last := c.Cover.Period()
 		g.newest = max(g.newest, last)
-		g.marks = append(g.marks, Mark{c.Cover, c.Action == Close, g.newest})
+		g.marks = append(g.marks, Mark{Cover: c.Cover, Closes: c.Action == Close, newest: g.newest})
 	}
 	if c.Key.Host != "" {
 		m.devices[c.Key] = &g

@@ -38,6 +38,7 @@ func (b *Book) describe(ctx context.Context, c *dapi.Call, args describeArgs) ([
 	if err != nil {
 		return nil, err
 	}
+
 	b.saveHead(ctx)
 	b.mu.RLock()
 	defer b.mu.RUnlock()
@@ -77,7 +78,8 @@ func (b *Book) isFormer(s *Sight) bool { return b.cfg.IsFormer(s.Agent, agent.Ha
 func (t thread) standing(seen *Sight) *Standing {
 	s := &Standing{State: Open, TakenBy: t.owner(), Open: seen.Open, Reopened: t.isReopened(seen)}
 	if seen.Open == 0 {
-		s.State, s.TakenBy = Closed, ""
+		s.State = Closed
+		s.TakenBy = ""
 	} else if s.TakenBy != "" {
 		s.State = Taken
 	}

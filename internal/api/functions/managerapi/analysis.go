@@ -86,7 +86,8 @@ func (a *API) askLogtest(ctx context.Context, command string, parameters map[str
 		return nil, err
 	}
 	if len(request) > maxLogtestBytes {
-		return nil, fault.New(fault.LogtestRefused, fmt.Sprintf("the request has %d bytes; shorten the event to less than 64 KiB", len(request)))
+		text := fmt.Sprintf("the request has %d bytes; shorten the event to less than 64 KiB", len(request))
+		return nil, fault.New(fault.LogtestRefused, text)
 	}
 	answer, err := a.ask(ctx, layout.LogtestSocket, request)
 	if errors.Is(err, errNoSocket) {

@@ -68,6 +68,7 @@ func (a *API) openFindings(ctx context.Context, s *agentapi.Selection, r *result
 	if state.Matcher == nil {
 		return a.openWazuhsFindings(ctx, id)
 	}
+
 	if a.cfg.Stays != nil {
 		waiting, cancel := context.WithTimeout(ctx, handoverWait)
 		defer cancel()
@@ -84,6 +85,7 @@ func (a *API) openFindings(ctx context.Context, s *agentapi.Selection, r *result
 	if err := a.addStanding(r, id, entry, &report); err != nil {
 		return nil, err
 	}
+
 	conn, err := sqlitedb.OpenMemory()
 	if err != nil {
 		return nil, err
@@ -155,7 +157,8 @@ func (a *API) fillTables(c *sqlitedb.Conn, id agent.ID, report *finding.Report) 
 	}
 	now := a.cfg.Now()
 	history := a.cfg.Scans.Scanner()
-	if err := sqlitedb.Exec(c, "INSERT INTO vuln_metadata VALUES (?1, ?1)", cmp.Or(history.LastScan(id), now).Unix()); err != nil {
+	lastScan := cmp.Or(history.LastScan(id), now).Unix()
+	if err := sqlitedb.Exec(c, "INSERT INTO vuln_metadata VALUES (?1, ?1)", lastScan); err != nil {
 		return err
 	}
 	scope := a.cfg.Scans.Scope(id)
@@ -179,7 +182,8 @@ func insertFinding(c *sqlitedb.Conn, p *hostfacts.Package, f *finding.Finding, d
 	if f.Severity == feed.Unrated {
 		severity = "Untriaged"
 	}
-	cvss2, cvss3 := 0.0, math.Round(float64(f.CVE.Score)*10)/10
+	cvss2 := 0.0
+	cvss3 := math.Round(float64(f.CVE.Score)*10) / 10
 	if strings.HasPrefix(f.CVE.ScoreVersion, "2") {
 		cvss2, cvss3 = cvss3, 0
 	}

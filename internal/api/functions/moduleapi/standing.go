@@ -44,7 +44,8 @@ func reader[A arguments](a *API, module, name string, parts agenttable.Parts, ru
 		inDoubt, asOf := a.standings(ctx, s, args.narrow(parts))
 		r, err := run(ctx, s, args)
 		if len(inDoubt) > 0 && len(s.IDs) == 1 && errors.Is(err, errNoDatabase) {
-			r, err = &result.Affected{NoneMsg: "No information was returned"}, nil
+			r = &result.Affected{NoneMsg: "No information was returned"}
+			err = nil
 		}
 		if err != nil {
 			return nil, err
@@ -100,7 +101,8 @@ func (a *API) collected(ctx context.Context, id agent.ID, parts agenttable.Parts
 
 // unreachable returns the answer for agents whose node didn't reply.
 func unreachable(s *agentapi.Selection) *result.Affected {
-	r, err := new(result.Affected), fault.New(fault.DataUnreachable, whyUnreachable)
+	r := new(result.Affected)
+	err := fault.New(fault.DataUnreachable, whyUnreachable)
 	for _, id := range s.Enrolled(r) {
 		r.Fail(err, fault.TextID(id.String()))
 	}

@@ -49,7 +49,8 @@ func (a *API) PutText(_ context.Context, c *dapi.Call, file, text string, confir
 	if err != nil {
 		return err
 	}
-	return a.storeFile(c, t.kind, &uploadArgs{Name: singleString(t.name), Directory: t.dir, Content: text, Overwrite: true, confirm: confirm})
+	args := &uploadArgs{Name: singleString(t.name), Directory: t.dir, Content: text, Overwrite: true, confirm: confirm}
+	return a.storeFile(c, t.kind, args)
 }
 
 // DeleteText is like PutText, but deletes the file.
