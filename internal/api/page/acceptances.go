@@ -54,7 +54,11 @@ func (h *Handler) acceptances(r *request) (content, error) {
 	p := &acceptancesPage{pager: newPager(r), MayAccept: fleetapi.MayAccept(r.who.Permissions), Done: r.URL.Query().Get("done")}
 	p.Total = len(all)
 	for _, a := range all[min(p.offset(), len(all)):min(p.offset()+perPage, len(all))] {
-		p.Rows = append(p.Rows, acceptanceRow{a, !a.Expires.After(time.Now()), p.MayAccept && h.mayRevoke(r, a)})
+		p.Rows = append(p.Rows, acceptanceRow{
+			Acceptance: a,
+			HasExpired: !a.Expires.After(time.Now()),
+			MayRevoke:  p.MayAccept && h.mayRevoke(r, a),
+		})
 	}
 	return content{template: "acceptances", title: "Acceptances", data: p, still: true, redirect: p.overrun()}, nil
 }
@@ -106,12 +110,13 @@ func (h *Handler) accept(r *request) (content, error) {
 		return form, nil
 	}
 	err := h.saveAcceptance(r)
+	mistakes := []fault.Code{0, fault.InvalidAcceptance, fault.UnknownAgent, fault.GroupAbsent} // 0 violates the contract
 	switch f, _ := fault.As(err); {
 	case f == nil:
 		return content{redirect: acceptancesPath + "?done=accepted"}, err
 	case f.Code == fault.PermissionDenied:
 		p.Problem = "You may not accept the findings of all these agents. Name one of your agents or groups."
-	case slices.Contains([]fault.Code{0, fault.InvalidAcceptance, fault.UnknownAgent, fault.GroupAbsent}, f.Code): // 0 violates the contract
+	case slices.Contains(mistakes, f.Code):
 		p.Problem = sentence(f.Message())
 	default: // it may have been saved, as before a timeout
 		return content{}, err

@@ -48,7 +48,8 @@ var (
 // unreported says that the agent has sent no data. what is a plural noun, such as "packages".
 func (v *agentView) unreported(s dataSource, what string) *problem {
 	if v.InDoubt {
-		return &problem{http.StatusOK, "This node has no " + what + " of " + v.Agent.Name + " yet.", "That doesn’t mean that the agent has none."}
+		return &problem{http.StatusOK, "This node has no " + what + " of " + v.Agent.Name + " yet.",
+			"That doesn’t mean that the agent has none."}
 	}
 	if v.Agent.Status == "never_connected" {
 		s.advice = "It has never connected."
@@ -63,11 +64,14 @@ func (h *Handler) readData(r *request, v *agentView, s dataSource, what, target 
 	err := h.get(r, target, &found)
 	failed := found.Data.Failed
 	if len(failed) == 1 && fault.Code(failed[0].Error.Code) == fault.DataInDoubt {
-		v.InDoubt, v.AsOf, failed = true, found.Data.AsOf[v.Agent.ID], nil
+		v.InDoubt = true
+		v.AsOf = found.Data.AsOf[v.Agent.ID]
+		failed = nil
 	}
 	if err == nil && len(failed) > 0 {
 		if fault.Code(failed[0].Error.Code) != fault.PermissionDenied {
-			return nil, 0, &problem{http.StatusServiceUnavailable, "The " + what + " of " + v.Agent.Name + " can’t be read.", sentence(failed[0].Error.Message)}
+			return nil, 0, &problem{http.StatusServiceUnavailable, "The " + what + " of " + v.Agent.Name + " can’t be read.",
+				sentence(failed[0].Error.Message)}
 		}
 		err = fault.New(fault.PermissionDenied, nil)
 	}

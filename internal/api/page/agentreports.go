@@ -73,7 +73,11 @@ func (h *Handler) agentReport(r *request) (content, error) {
 	if err != nil {
 		return content{}, err
 	}
-	p := &reportPage{agentView: agentView{Agent: a, Tab: name, Heading: capitalise(kind.Many) + " of " + a.Name}, pager: newPager(r, "q"), reportKind: kind}
+	p := &reportPage{
+		agentView:  agentView{Agent: a, Tab: name, Heading: capitalise(kind.Many) + " of " + a.Name},
+		pager:      newPager(r, "q"),
+		reportKind: kind,
+	}
 	target := strings.Replace(kind.target, "ID", a.ID, 1) + "?" + pageQuery(&p.pager, kind.sort).Encode()
 	var items []dataItem
 	if items, p.Total, err = h.readData(r, &p.agentView, kind.dataSource, kind.Many, target); err != nil {

@@ -97,7 +97,8 @@ func valuesOf(values map[string][]string, field string) (found []string) {
 // searchAround fills in the list beside the alert and the related alerts. The searches run at
 // the same time, so that slow ones delay the page by two seconds at most.
 func (h *Handler) searchAround(r *request, f *alertFilter, p *alertPage) error {
-	a, q := &p.Alert.Row, f.query()
+	a := &p.Alert.Row
+	q := f.query()
 	if !p.IsUpdate || !f.now.IsZero() {
 		q.Now = cmp.Or(f.now, time.Now().UTC().Truncate(time.Millisecond))
 		p.Related = []*timeline{newTimeline(a, "On "+agentName(a), agentCondition(a))}
@@ -107,7 +108,8 @@ func (h *Handler) searchAround(r *request, f *alertFilter, p *alertPage) error {
 		}
 	}
 	var wg sync.WaitGroup
-	results, errs := make([]*alertapi.Result, len(p.Related)), make([]error, len(p.Related))
+	results := make([]*alertapi.Result, len(p.Related))
+	errs := make([]error, len(p.Related))
 	find := func(ctx context.Context, around alertapi.Query) (*alertapi.Result, error) {
 		around.Now = q.Now
 		return h.cfg.Alerts.Search(ctx, r.searcher(), around)

@@ -40,7 +40,8 @@ var exportFormats = map[string]exportFormat{
 		"application/x-ndjson", "",
 		func(w *bufio.Writer, a *alertapi.Row) { _, _ = w.WriteString(screen.Escape(a.JSON) + "\n") },
 		func(w *bufio.Writer, text string) {
-			_, _ = w.WriteString(screen.Escape(string(must(json.Marshal(map[string]string{"error": text})))) + "\n")
+			line := must(json.Marshal(map[string]string{"error": text}))
+			_, _ = w.WriteString(screen.Escape(string(line)) + "\n")
 		},
 	},
 }
@@ -52,7 +53,8 @@ func (l *alertList) Export(format string) string {
 	if len(l.Gaps)+len(l.Notes) > 0 {
 		incomplete = "1"
 	}
-	return l.Filter.link(exportPath, "format", format, "incomplete", incomplete, "state", strings.TrimSpace(l.StateWord()), "view", "", "field", "")
+	state := strings.TrimSpace(l.StateWord())
+	return l.Filter.link(exportPath, "format", format, "incomplete", incomplete, "state", state, "view", "", "field", "")
 }
 
 // exportAlerts sends all alerts that the request's filter selects, the newest first.
@@ -65,7 +67,12 @@ func (h *Handler) exportAlerts(r *request) (content, error) {
 		f.State = ""
 	}
 	suffix := r.URL.Query().Get("format")
-	e := &export{format: exportFormats[suffix], noun: f.Noun(), query: f.selection(), acceptsGaps: r.URL.Query().Get("incomplete") == "1"}
+	e := &export{
+		format:      exportFormats[suffix],
+		noun:        f.Noun(),
+		query:       f.selection(),
+		acceptsGaps: r.URL.Query().Get("incomplete") == "1",
+	}
 	if e.format.alert == nil {
 		return content{}, badFilter("The format must be csv or jsonl.")
 	}
@@ -157,7 +164,13 @@ func (e *export) next() (*alertapi.Result, error) {
 var csvFields = []string{"agent.name", "rule.description", "mitre", "srcip", "user", "location", "full_log"}
 
 func csvCells(a *alertapi.Row) []string {
-	cells := []string{a.Time.UTC().Format("2006-01-02T15:04:05.000Z"), strconv.Itoa(a.Level), strconv.Itoa(a.Rule), a.Agent.String(), sheet.Text(a.Node)}
+	cells := []string{
+		a.Time.UTC().Format("2006-01-02T15:04:05.000Z"),
+		strconv.Itoa(a.Level),
+		strconv.Itoa(a.Rule),
+		a.Agent.String(),
+		sheet.Text(a.Node),
+	}
 	values := alertValues(a.JSON)
 	values[alertquery.AgentName] = []string{a.AgentName} // a device goes by its own name
 	for _, field := range csvFields {

@@ -103,7 +103,8 @@ func (f *alertFilter) narrowed(view, condition string) string {
 	if f.Level > 0 {
 		level = strconv.Itoa(f.Level)
 	}
-	if to := f.With("query", alertquery.All(f.Text, condition), "level", level, "state", string(f.State), "view", view); fits(to, alertsPerPage) {
+	to := f.With("query", alertquery.All(f.Text, condition), "level", level, "state", string(f.State), "view", view)
+	if fits(to, alertsPerPage) {
 		return to
 	}
 	return ""

@@ -51,7 +51,10 @@ func (h *Handler) cluster(r *request) (*cluster, error) {
 // readableReports returns the reports and findings about the nodes that the user may see.
 func (r *request) readableReports(all []why.Report) (reports []why.Report) {
 	isHidden := func(f why.Finding) bool {
-		return f.Node != "" && !r.mayReadNode(f.Node) || f.Node == "" && f.Kind != ""
+		if f.Node == "" {
+			return f.Kind != ""
+		}
+		return !r.mayReadNode(f.Node)
 	}
 	for _, report := range all {
 		if r.mayReadNode(cmp.Or(report.Node, report.ToldBy)) {
@@ -99,7 +102,9 @@ func (c *cluster) names(state why.State) (names []string) {
 
 // isBehind reports whether a connected worker has lacked files for too long.
 func (c *cluster) isBehind(n *survey.Node) bool {
-	return slices.ContainsFunc(c.health.Problems, func(p why.Problem) bool { return p.Name == why.FilesBehind.Name && p.Node == n.Name })
+	return slices.ContainsFunc(c.health.Problems, func(p why.Problem) bool {
+		return p.Name == why.FilesBehind.Name && p.Node == n.Name
+	})
 }
 
 func (c *cluster) isSilent(n *survey.Node) bool { return c.health.Nodes[n.Name] == why.IsSilent }

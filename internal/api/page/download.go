@@ -20,7 +20,8 @@ func (h *Handler) boundedExport(send func(http.ResponseWriter) error) content {
 	return content{download: func(w http.ResponseWriter) error {
 		defer h.exports.Add(-1)
 		if h.exports.Add(1) > maxExports {
-			return &problem{http.StatusTooManyRequests, "Too many exports are running on this node.", "Try again when one has ended, or use another node."}
+			return &problem{http.StatusTooManyRequests, "Too many exports are running on this node.",
+				"Try again when one has ended, or use another node."}
 		}
 		return send(w)
 	}}

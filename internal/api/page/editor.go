@@ -38,7 +38,12 @@ type draft struct {
 }
 
 func draftIn(r *http.Request) draft {
-	return draft{Action: r.URL.RequestURI(), Text: r.PostForm.Get("text"), Version: r.PostForm.Get("version"), Base: r.PostForm.Get("base")}
+	return draft{
+		Action:  r.URL.RequestURI(),
+		Text:    r.PostForm.Get("text"),
+		Version: r.PostForm.Get("version"),
+		Base:    r.PostForm.Get("base"),
+	}
 }
 
 // editorPage is the data of editor.html.
@@ -96,7 +101,8 @@ func (h *Handler) edit(r *request, file string, p *editorPage) (c content, err e
 		p.File, err = h.readText(r, file)
 		p.showConflict()
 	} else if f, ok := fault.As(err); ok && f.Class == fault.ClassBadRequest {
-		p.Problem, err = sentence(f.Message()), nil
+		p.Problem = sentence(f.Message())
+		err = nil
 	}
 	return c, err
 }
@@ -174,7 +180,8 @@ func (h *Handler) review(r *request, p *editorPage, text string) error {
 		return fault.New(fault.EmptyFile, nil)
 	}
 	var answer struct{ Data []editapi.Mistake }
-	if err := h.cfg.API.Do(r.Context(), r.who, http.MethodPost, "/files/check?path="+url.QueryEscape(p.File.Path), []byte(text), &answer); err != nil {
+	target := "/files/check?path=" + url.QueryEscape(p.File.Path)
+	if err := h.cfg.API.Do(r.Context(), r.who, http.MethodPost, target, []byte(text), &answer); err != nil {
 		return err
 	}
 	lines := strings.Split(strings.TrimSuffix(textfile.UnixLines(text), "\n"), "\n")
@@ -184,7 +191,8 @@ func (h *Handler) review(r *request, p *editorPage, text string) error {
 		p.Mistakes = append(p.Mistakes, textMistake{m, excerpt(lines, m.Line)})
 	}
 	if slices.ContainsFunc(answer.Data, func(m editapi.Mistake) bool { return m.Refuses }) {
-		p.Done, p.Problem = "", "Correct the mistake below, and check again."
+		p.Done = ""
+		p.Problem = "Correct the mistake below, and check again."
 		return nil
 	}
 	if text != p.File.Text {

@@ -39,7 +39,8 @@ func excerpt(lines []string, number int) (around []diffLine) {
 // difference returns the changed lines, with three lines of context.
 func difference(before, after string) (lines []diffLine) {
 	const headerLines = 3
-	unified := slices.Collect(strings.Lines(string(diff.Diff("", []byte(before), "", []byte(after)))))
+	patch := diff.Diff("", []byte(before), "", []byte(after))
+	unified := slices.Collect(strings.Lines(string(patch)))
 	var oldNumber, newNumber int
 	isApart := false
 	for _, line := range unified[min(len(unified), headerLines):] {

@@ -23,10 +23,13 @@ const (
 )
 
 var (
-	errTooManyDrafts = &problem{http.StatusTooManyRequests, "This node is busy with other large forms.", "Reload the page in a moment to send yours again."}
-	errSessionEnded  = &problem{http.StatusUnauthorized, "Nothing was saved, because your session has ended.", ""}
-	errDraftNotKept  = &problem{http.StatusUnauthorized, errSessionEnded.Title, "Log in again in a new tab. Then reload this page to send your text again."}
-	errEarlierDraft  = &problem{http.StatusForbidden, "Nothing was changed, because the form was from an earlier session.", "If this text is yours, check it again."}
+	errTooManyDrafts = &problem{http.StatusTooManyRequests, "This node is busy with other large forms.",
+		"Reload the page in a moment to send yours again."}
+	errSessionEnded = &problem{http.StatusUnauthorized, "Nothing was saved, because your session has ended.", ""}
+	errDraftNotKept = &problem{http.StatusUnauthorized, errSessionEnded.Title,
+		"Log in again in a new tab. Then reload this page to send your text again."}
+	errEarlierDraft = &problem{http.StatusForbidden, "Nothing was changed, because the form was from an earlier session.",
+		"If this text is yours, check it again."}
 )
 
 // LargestForm returns the size of the largest body that the page may read from r, in bytes.
@@ -90,7 +93,7 @@ func (h *Handler) showKept(w http.ResponseWriter, r *request, v view, p *problem
 		h.render(w, r, v, p.Status, keptInboxForm(r, p))
 		return
 	}
-	data := keptPage{p, draftIn(r.Request), errors.Is(p, errSessionEnded)}
+	data := keptPage{problem: p, Form: draftIn(r.Request), NeedsLogin: errors.Is(p, errSessionEnded)}
 	h.render(w, r, v, p.Status, content{template: "kept", title: p.Title, data: data, still: true})
 }
 

@@ -37,7 +37,8 @@ func withLineEndsOf(stored, typed string) string {
 		switch own := ends[text]; {
 		case end == "":
 		case len(own) > 0:
-			end, ends[text] = own[0], own[1:]
+			end = own[0]
+			ends[text] = own[1:]
 		default:
 			end = usual
 		}

@@ -22,7 +22,9 @@ var newFileKinds = []newFileKind{
 
 // creatableKinds returns the kinds of files that the user may create.
 func (r *request) creatableKinds() []newFileKind {
-	return slices.DeleteFunc(slices.Clone(newFileKinds), func(k newFileKind) bool { return !r.who.Permissions.Allows(k.action, "*:*:*") })
+	return slices.DeleteFunc(slices.Clone(newFileKinds), func(k newFileKind) bool {
+		return !r.who.Permissions.Allows(k.action, "*:*:*")
+	})
 }
 
 // newFileName matches the names, without their ending, that all operations of the API take.

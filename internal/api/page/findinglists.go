@@ -12,24 +12,43 @@ import (
 // findingLists are the tabs of the view Vulnerabilities.
 var findingLists = map[string]*fleetList{
 	"updates": {
-		"update", "updates", "known exploited first, then by severity", "CVE or package",
-		[]fleetColumn{{"Update", ""}, {"Severity", "rating"}, {"Agents", "n"}, {"CVEs", "n"}, {"System", ""}, {"Upgrade to", ""}},
-		sourceOf(fleetapi.Updates, updateCells),
+		One:    "update",
+		Many:   "updates",
+		Order:  "known exploited first, then by severity",
+		Search: "CVE or package",
+		Columns: []fleetColumn{
+			{"Update", ""}, {"Severity", "rating"}, {"Agents", "n"}, {"CVEs", "n"}, {"System", ""}, {"Upgrade to", ""},
+		},
+		source: sourceOf(fleetapi.Updates, updateCells),
 	},
 	"cves": {
-		"CVE", "CVEs", "known exploited first, then by severity", "CVE or package",
-		[]fleetColumn{{"CVE", ""}, {"Severity", "rating"}, {"Agents", "n"}, {"Updates", "text"}, {"Description", "text"}},
-		sourceOf(fleetapi.CVEs, cveCells),
+		One:     "CVE",
+		Many:    "CVEs",
+		Order:   "known exploited first, then by severity",
+		Search:  "CVE or package",
+		Columns: []fleetColumn{{"CVE", ""}, {"Severity", "rating"}, {"Agents", "n"}, {"Updates", "text"}, {"Description", "text"}},
+		source:  sourceOf(fleetapi.CVEs, cveCells),
 	},
 	"agents": {
-		"agent", "agents", "the most exposed first; + marks a partial scan", "Agent’s name, or a whole CVE",
-		[]fleetColumn{{"Agent", ""}, {"Severity", "rating"}, {"CVEs", "n"}, {"Critical", "n"}, {"High", "n"}, {"System", "text"}},
-		sourceOf(fleetapi.Exposed, exposureCells),
+		One:    "agent",
+		Many:   "agents",
+		Order:  "the most exposed first; + marks a partial scan",
+		Search: "Agent’s name, or a whole CVE",
+		Columns: []fleetColumn{
+			{"Agent", ""}, {"Severity", "rating"}, {"CVEs", "n"}, {"Critical", "n"}, {"High", "n"}, {"System", "text"},
+		},
+		source: sourceOf(fleetapi.Exposed, exposureCells),
 	},
 	"findings": {
-		"finding", "findings", "sorted by agent and package", "CVE or package",
-		[]fleetColumn{{"CVE", ""}, {"Severity", "rating"}, {"Agent", ""}, {"Package", "text"}, {"Installed", ""}, {"Upgrade to", ""}, {"Status", "text"}},
-		sourceOf(fleetapi.Findings, findingCells),
+		One:    "finding",
+		Many:   "findings",
+		Order:  "sorted by agent and package",
+		Search: "CVE or package",
+		Columns: []fleetColumn{
+			{"CVE", ""}, {"Severity", "rating"}, {"Agent", ""}, {"Package", "text"},
+			{"Installed", ""}, {"Upgrade to", ""}, {"Status", "text"},
+		},
+		source: sourceOf(fleetapi.Findings, findingCells),
 	},
 }
 
@@ -54,15 +73,23 @@ func updateCells(p *fleetPage, u fleetapi.Update) []fleetCell {
 		reboot = "Then reboot."
 	}
 	return []fleetCell{
-		name, riskCell(&u.Risk), numberCell(u.Agents, agents), numberCell(u.CVEs, cves), {Text: u.System}, fixCell(u.Fixed, u.KB, u.NeedsPro, reboot),
+		name,
+		riskCell(&u.Risk),
+		numberCell(u.Agents, agents),
+		numberCell(u.CVEs, cves),
+		{Text: u.System},
+		fixCell(u.Fixed, u.KB, u.NeedsPro, reboot),
 	}
 }
 
 func cveCells(p *fleetPage, c fleetapi.CVE) []fleetCell {
 	agents := p.to(p.listOfAgents(), "cve", c.ID)
 	return []fleetCell{
-		{Text: c.ID, Path: agents, Class: "name"}, ratingCell(c.Severity, c.Score, c.IsExploited), numberCell(c.Agents, agents),
-		{Text: firstFew(c.Updates), Path: p.to("updates", "cve", c.ID)}, {Text: c.Title},
+		{Text: c.ID, Path: agents, Class: "name"},
+		ratingCell(c.Severity, c.Score, c.IsExploited),
+		numberCell(c.Agents, agents),
+		{Text: firstFew(c.Updates), Path: p.to("updates", "cve", c.ID)},
+		{Text: c.Title},
 	}
 }
 
@@ -75,9 +102,15 @@ func (p *fleetPage) listOfAgents() string {
 }
 
 func exposureCells(p *fleetPage, e fleetapi.Exposure) []fleetCell {
-	name := agentCell(e.Agent, address("vulnerabilities", filled(p.Query, "cve", "update"), "status", string(p.query.Status)))
+	view := address("vulnerabilities", filled(p.Query, "cve", "update"), "status", string(p.query.Status))
+	name := agentCell(e.Agent, view)
 	if e.Risk == nil {
-		return []fleetCell{name, {Text: "Not scanned", Class: "state off"}, {}, {}, {}, {Text: e.System, Note: sentence(e.NotScanned)}}
+		return []fleetCell{
+			name,
+			{Text: "Not scanned", Class: "state off"},
+			{}, {}, {}, // no counts
+			{Text: e.System, Note: sentence(e.NotScanned)},
+		}
 	}
 	system := fleetCell{Text: e.System}
 	if len(e.Versions) > 0 {
@@ -104,8 +137,13 @@ func findingCells(p *fleetPage, f fleetapi.Finding) []fleetCell {
 		reboot = onlyReboot
 	}
 	return []fleetCell{
-		{Text: f.CVE, Path: p.to(p.listOfAgents(), "cve", f.CVE), Class: "name"}, ratingCell(f.Severity, f.Score, f.IsExploited),
-		agentCell(f.Agent, "vulnerabilities"), {Text: f.Package, Note: f.Vendor}, {Text: f.Version}, fixCell(f.Fixed, f.KB, f.NeedsPro, reboot), status,
+		{Text: f.CVE, Path: p.to(p.listOfAgents(), "cve", f.CVE), Class: "name"},
+		ratingCell(f.Severity, f.Score, f.IsExploited),
+		agentCell(f.Agent, "vulnerabilities"),
+		{Text: f.Package, Note: f.Vendor},
+		{Text: f.Version},
+		fixCell(f.Fixed, f.KB, f.NeedsPro, reboot),
+		status,
 	}
 }
 

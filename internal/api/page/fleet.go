@@ -19,55 +19,77 @@ type fleetTopic struct {
 
 var fleetTopics = map[string]*fleetTopic{
 	"packages": {
-		[]string{"package", "version"},
-		fleetList{
-			"package version", "package versions", "sorted by name", "Package",
-			[]fleetColumn{{"Package", ""}, {"Agents", "n"}, {"Version", ""}, {"Format", ""}},
-			sourceOf(fleetapi.Packages, packageCells),
+		filters: []string{"package", "version"},
+		counts: fleetList{
+			One:     "package version",
+			Many:    "package versions",
+			Order:   "sorted by name",
+			Search:  "Package",
+			Columns: []fleetColumn{{"Package", ""}, {"Agents", "n"}, {"Version", ""}, {"Format", ""}},
+			source:  sourceOf(fleetapi.Packages, packageCells),
 		},
-		fleetList{
-			"installation", "installations", "sorted by agent", "",
-			[]fleetColumn{{"Agent", ""}, {"Package", ""}, {"Version", ""}, {"Architecture", ""}, {"Format", ""}, {"Vendor", "text"}},
-			sourceOf(fleetapi.PackageAgents, installationCells),
+		agents: fleetList{
+			One:   "installation",
+			Many:  "installations",
+			Order: "sorted by agent",
+			Columns: []fleetColumn{
+				{"Agent", ""}, {"Package", ""}, {"Version", ""}, {"Architecture", ""}, {"Format", ""}, {"Vendor", "text"},
+			},
+			source: sourceOf(fleetapi.PackageAgents, installationCells),
 		},
 	},
 	"ports": {
-		[]string{"port", "protocol", "process"},
-		fleetList{
-			"listener", "listeners", "sorted by port", "Port or process",
-			[]fleetColumn{{"Port", ""}, {"Agents", "n"}, {"Process", ""}, {"Not only on loopback", "n"}},
-			sourceOf(fleetapi.Ports, portCells),
+		filters: []string{"port", "protocol", "process"},
+		counts: fleetList{
+			One:     "listener",
+			Many:    "listeners",
+			Order:   "sorted by port",
+			Search:  "Port or process",
+			Columns: []fleetColumn{{"Port", ""}, {"Agents", "n"}, {"Process", ""}, {"Not only on loopback", "n"}},
+			source:  sourceOf(fleetapi.Ports, portCells),
 		},
-		fleetList{
-			"socket", "sockets", "sorted by agent", "",
-			[]fleetColumn{{"Agent", ""}, {"Port", ""}, {"Address", ""}, {"Process", ""}},
-			sourceOf(fleetapi.PortAgents, socketCells),
+		agents: fleetList{
+			One:     "socket",
+			Many:    "sockets",
+			Order:   "sorted by agent",
+			Columns: []fleetColumn{{"Agent", ""}, {"Port", ""}, {"Address", ""}, {"Process", ""}},
+			source:  sourceOf(fleetapi.PortAgents, socketCells),
 		},
 	},
 	"systems": {
-		[]string{"system"},
-		fleetList{
-			"system", "systems", "the commonest first", "System",
-			[]fleetColumn{{"System", ""}, {"Agents", "n"}},
-			sourceOf(fleetapi.Systems, systemCells),
+		filters: []string{"system"},
+		counts: fleetList{
+			One:     "system",
+			Many:    "systems",
+			Order:   "the commonest first",
+			Search:  "System",
+			Columns: []fleetColumn{{"System", ""}, {"Agents", "n"}},
+			source:  sourceOf(fleetapi.Systems, systemCells),
 		},
-		fleetList{
-			"agent", "agents", "sorted by ID", "",
-			[]fleetColumn{{"Agent", ""}, {"System", ""}, {"Version", ""}, {"Kernel", ""}, {"Architecture", ""}},
-			sourceOf(fleetapi.SystemAgents, hostCells),
+		agents: fleetList{
+			One:     "agent",
+			Many:    "agents",
+			Order:   "sorted by ID",
+			Columns: []fleetColumn{{"Agent", ""}, {"System", ""}, {"Version", ""}, {"Kernel", ""}, {"Architecture", ""}},
+			source:  sourceOf(fleetapi.SystemAgents, hostCells),
 		},
 	},
 	"checks": {
-		[]string{"policy", "check"},
-		fleetList{
-			"failed check", "failed checks", "the commonest first", "Check or policy",
-			[]fleetColumn{{"Check", ""}, {"Fails on", "n"}, {"Passes on", "n"}},
-			sourceOf(fleetapi.Checks, checkCells),
+		filters: []string{"policy", "check"},
+		counts: fleetList{
+			One:     "failed check",
+			Many:    "failed checks",
+			Order:   "the commonest first",
+			Search:  "Check or policy",
+			Columns: []fleetColumn{{"Check", ""}, {"Fails on", "n"}, {"Passes on", "n"}},
+			source:  sourceOf(fleetapi.Checks, checkCells),
 		},
-		fleetList{
-			"failure", "failures", "sorted by agent. Open one to see the remedy", "",
-			[]fleetColumn{{"Agent", ""}, {"Check", "text"}},
-			sourceOf(fleetapi.CheckAgents, failureCells),
+		agents: fleetList{
+			One:     "failure",
+			Many:    "failures",
+			Order:   "sorted by agent. Open one to see the remedy",
+			Columns: []fleetColumn{{"Agent", ""}, {"Check", "text"}},
+			source:  sourceOf(fleetapi.CheckAgents, failureCells),
 		},
 	},
 }
@@ -91,10 +113,12 @@ func (h *Handler) fleet(r *request) (content, error) {
 	if err := p.readFleetFilters(); err != nil {
 		return content{}, err
 	}
-	if port, err := strconv.ParseUint(p.Text(), 10, 16); err == nil && name == "ports" && port > 0 { // 22 must not find 2222
+	port, err := strconv.ParseUint(p.Text(), 10, 16)
+	if name == "ports" && err == nil && port > 0 { // 22 must not find 2222
 		p.query.Port = int(port)
 		p.query.Match = ""
 	}
+
 	p.Heading = "Fleet"
 	if subject := p.describeFilters(topic.filters); subject != "" {
 		p.Heading = capitalise(subject)
@@ -135,7 +159,10 @@ func (p *fleetPage) describeFilters(filters []string) string {
 func packageCells(p *fleetPage, row fleetapi.Package) []fleetCell {
 	agents := p.to("agents", "package", row.Name, "version", row.Version)
 	return []fleetCell{
-		{Text: row.Name, Path: p.to("agents", "package", row.Name)}, numberCell(row.Agents, agents), {Text: row.Version}, {Text: row.Format},
+		{Text: row.Name, Path: p.to("agents", "package", row.Name)},
+		numberCell(row.Agents, agents),
+		{Text: row.Version},
+		{Text: row.Format},
 	}
 }
 
@@ -156,7 +183,12 @@ func portCells(p *fleetPage, row fleetapi.Port) []fleetCell {
 }
 
 func socketCells(_ *fleetPage, row fleetapi.AgentPort) []fleetCell {
-	return []fleetCell{agentCell(row.Agent, "ports"), {Text: strconv.Itoa(row.Number) + "/" + row.Protocol}, {Text: row.Address}, {Text: row.Process}}
+	return []fleetCell{
+		agentCell(row.Agent, "ports"),
+		{Text: strconv.Itoa(row.Number) + "/" + row.Protocol},
+		{Text: row.Address},
+		{Text: row.Process},
+	}
 }
 
 func systemCells(p *fleetPage, row fleetapi.System) []fleetCell {
@@ -164,7 +196,13 @@ func systemCells(p *fleetPage, row fleetapi.System) []fleetCell {
 }
 
 func hostCells(_ *fleetPage, row fleetapi.AgentSystem) []fleetCell {
-	return []fleetCell{agentCell(row.Agent, "system"), {Text: row.System}, {Text: row.Version}, {Text: row.Kernel}, {Text: row.Architecture}}
+	return []fleetCell{
+		agentCell(row.Agent, "system"),
+		{Text: row.System},
+		{Text: row.Version},
+		{Text: row.Kernel},
+		{Text: row.Architecture},
+	}
 }
 
 func checkCells(p *fleetPage, row fleetapi.Check) []fleetCell {
@@ -176,5 +214,6 @@ func checkCells(p *fleetPage, row fleetapi.Check) []fleetCell {
 }
 
 func failureCells(_ *fleetPage, row fleetapi.AgentCheck) []fleetCell {
-	return []fleetCell{agentCell(row.Agent, "policies/"+url.PathEscape(row.Policy)+"?q="+url.QueryEscape(row.Title)), {Text: row.Title}}
+	view := "policies/" + url.PathEscape(row.Policy) + "?q=" + url.QueryEscape(row.Title)
+	return []fleetCell{agentCell(row.Agent, view), {Text: row.Title}}
 }

@@ -88,8 +88,12 @@ func (h *Handler) fleetCaller(r *request) fleetapi.Caller {
 			return nil, err
 		}
 		answer := h.cfg.Calls.Call(ctx, &dapi.Request{
-			Function: dapi.Callable(fleetapi.Module, function), Args: members, Type: dapi.LocalMaster,
-			User: r.who.User, Permissions: r.who.Permissions, Timeout: loadTimeout,
+			Function:    dapi.Callable(fleetapi.Module, function),
+			Args:        members,
+			Type:        dapi.LocalMaster,
+			User:        r.who.User,
+			Permissions: r.who.Permissions,
+			Timeout:     loadTimeout,
 		})
 		defer answer.Done()
 		if answer.Err != nil {

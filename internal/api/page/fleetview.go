@@ -65,19 +65,24 @@ func (h *Handler) showFleet(r *request, p *fleetPage) (content, error) {
 	case fault.Has(err, fault.NoScanner):
 		f, _ := fault.As(err)
 		why, _ := f.Extra.(string)
-		p.Absent = &problem{Title: "Scanning is off, so the vulnerabilities are unknown.", Text: sentence(cmp.Or(why, f.Code.Advice()))}
+		p.Absent = &problem{
+			Title: "Scanning is off, so the vulnerabilities are unknown.",
+			Text:  sentence(cmp.Or(why, f.Code.Advice())),
+		}
 	case fault.Has(err, fault.PermissionDenied):
 		return content{}, h.explain(err) // showProblem audits only a problem
 	case err != nil:
 		return content{}, err
 	}
-	if groups := anyOf(p.query.Group, h.groupNames(r)); p.Agent == nil && len(groups) > 1 {
+	groups := anyOf(p.query.Group, h.groupNames(r))
+	if p.Agent == nil && len(groups) > 1 {
 		p.Groups = groups
 	}
 	c := content{template: "fleet", title: p.Heading, data: p, still: !p.IsPending}
 	switch {
 	case p.IsPending:
-		p.Pace = pace{Next: r.URL.RequestURI(), Wait: max(pendingWait, 5*time.Since(start)).Round(time.Second)}
+		wait := max(pendingWait, 5*time.Since(start)).Round(time.Second)
+		p.Pace = pace{Next: r.URL.RequestURI(), Wait: wait}
 	case !r.isUpdate(): // the script takes a redirection for the end of the session
 		c.redirect = p.overrun()
 	}
@@ -161,7 +166,13 @@ func (p *fleetPage) Emptiness() problem {
 	case p.Covered == 0:
 		return problem{Title: "Nothing is known", Text: "That doesn’t mean that there are no " + p.Many + "."}
 	case p.Counts != nil && *p.Counts != fleetapi.Counts{} && p.query.Status != fleetapi.AnyStatus:
-		return problem{Title: "No " + string(p.query.Status) + " finding matches", Text: "There are findings of another kind. Choose them above."}
+		return problem{
+			Title: "No " + string(p.query.Status) + " finding matches",
+			Text:  "There are findings of another kind. Choose them above.",
+		}
 	}
-	return problem{Title: "Nothing matches", Text: "This holds only for the " + count(p.Covered, "agent", "agents") + " that the list covers."}
+	return problem{
+		Title: "Nothing matches",
+		Text:  "This holds only for the " + count(p.Covered, "agent", "agents") + " that the list covers.",
+	}
 }

@@ -75,9 +75,15 @@ func (h *Handler) members(r *request, isAdding bool) (content, error) {
 	if err := h.checkGroup(r, group); err != nil {
 		return content{}, err
 	}
-	p := &membersPage{Name: group, Tabs: r.groupTabs(group), IsAdding: isAdding, IsPartial: !r.who.Permissions.AllowsAll(agentRead, "agent:id")}
+	p := &membersPage{
+		Name:      group,
+		Tabs:      r.groupTabs(group),
+		IsAdding:  isAdding,
+		IsPartial: !r.who.Permissions.AllowsAll(agentRead, "agent:id"),
+	}
 	p.pager = newPager(r, "q")
 	p.Action = p.With("page", strconv.Itoa(p.Page))
+
 	changed, _ := strconv.Atoi(r.URL.Query().Get("changed")) // 0 shows no notice
 	if r.Method == http.MethodPost {
 		var err error
@@ -93,6 +99,7 @@ func (h *Handler) members(r *request, isAdding bool) (content, error) {
 	} else if changed > 0 {
 		p.Done = count(changed, "agent has", "agents have") + " left the group."
 	}
+
 	err := h.findMembers(r, p)
 	if err == nil && p.overrun() != "" {
 		p.Page = p.Pages()
@@ -127,7 +134,11 @@ func (h *Handler) findMembers(r *request, p *membersPage) error {
 		return err
 	}
 	for _, a := range p.Agents {
-		row := memberRow{agentItem: a, IsMember: slices.Contains(a.Groups, p.Name), IsTicked: slices.Contains(r.PostForm["agent"], a.ID)}
+		row := memberRow{
+			agentItem: a,
+			IsMember:  slices.Contains(a.Groups, p.Name),
+			IsTicked:  slices.Contains(r.PostForm["agent"], a.ID),
+		}
 		isCandidate := row.IsMember != p.IsAdding
 		row.MayChange = isCandidate && r.mayAssign(p.Name) && a.allows(r.who.Permissions, modifyGroup)
 		row.Groups = slices.DeleteFunc(a.Groups, func(g string) bool { return g == p.Name || !r.mayReadGroup(g) })
@@ -158,7 +169,8 @@ func (h *Handler) changeMembers(r *request, p *membersPage) (changed int, _ erro
 	for _, failed := range answer.Data.Failed {
 		var refused []string
 		_ = json.Unmarshal(failed.IDs, &refused) // agents' IDs are texts
-		p.Refusals = append(p.Refusals, plural(len(refused), "Agent ", "Agents ")+strings.Join(refused, ", ")+": "+sentence(failed.Error.Message))
+		agents := plural(len(refused), "Agent ", "Agents ") + strings.Join(refused, ", ")
+		p.Refusals = append(p.Refusals, agents+": "+sentence(failed.Error.Message))
 	}
 	return len(answer.Data.Items), err
 }

@@ -152,7 +152,8 @@ func (h *Handler) createGroup(r *request) (content, error) {
 	case f == nil || f.Class != fault.ClassBadRequest:
 		return content{redirect: groupViewPath(name)}, err
 	case f.Code == 0: // the name doesn't match the API's schema
-		return h.listGroups(r, groupsData{NewName: name, Problem: "A name has up to 128 letters, digits, dots, _ and -, and isn’t “all”."})
+		const advice = "A name has up to 128 letters, digits, dots, _ and -, and isn’t “all”."
+		return h.listGroups(r, groupsData{NewName: name, Problem: advice})
 	default:
 		return h.listGroups(r, groupsData{NewName: name, Problem: sentence(f.Message())})
 	}

@@ -97,7 +97,8 @@ func (h *Handler) olderOpen(r *request, l *alertList) *link {
 		return unknown
 	}
 	q := alertapi.Query{Text: f.Text, Level: f.Level, State: inbox.Open, Since: inbox.LookBack, Until: f.Since, Rows: 1}
-	found, err := h.olderAlerts.get(r.Context(), fmt.Sprint(r.permissionsKey(), l.Inbox, q), func(ctx context.Context) (*alertapi.Result, error) {
+	key := fmt.Sprint(r.permissionsKey(), l.Inbox, q)
+	found, err := h.olderAlerts.get(r.Context(), key, func(ctx context.Context) (*alertapi.Result, error) {
 		ctx, cancel := context.WithTimeout(ctx, olderTime)
 		defer cancel()
 		return h.cfg.Alerts.Search(ctx, r.searcher(), q)
@@ -135,6 +136,7 @@ func (h *Handler) threadOf(r *request, view *alertFilter, a *alertapi.Row) *grou
 		return t
 	}
 	t.History.Gaps = slices.DeleteFunc(t.History.Gaps, func(g inbox.Gap) bool { return !g.Affects(a.Time) })
+
 	f := *view
 	f.State = inbox.All
 	f.Level = min(f.Level, a.Level)
@@ -151,6 +153,7 @@ func (h *Handler) threadOf(r *request, view *alertFilter, a *alertapi.Row) *grou
 		t.Failure = "To see or change its state, use the list of groups."
 		return t
 	}
+
 	t.alertList = &alertList{Result: found, Filter: &f}
 	t.Group = &found.Groups[0]
 	t.Form = newInboxForm(r, view.Open(a), view.Here())

@@ -52,8 +52,12 @@ func isInboxForm(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, pr
 func postedInboxForm(r *request) *inboxForm {
 	posted := r.PostForm
 	form := &inboxForm{
-		CSRF: r.session.CSRF, Back: returnAddress(cmp.Or(posted.Get("back"), alertsPath)), AfterClose: posted.Get("closed"),
-		Reason: posted.Get("reason"), Text: strings.TrimSpace(posted.Get("text")), Tickets: posted["ticket"],
+		CSRF:       r.session.CSRF,
+		Back:       returnAddress(cmp.Or(posted.Get("back"), alertsPath)),
+		AfterClose: posted.Get("closed"),
+		Reason:     posted.Get("reason"),
+		Text:       strings.TrimSpace(posted.Get("text")),
+		Tickets:    posted["ticket"],
 	}
 	if posted.Has("only") { // the button of one row
 		form.Tickets = posted["only"]
@@ -63,7 +67,12 @@ func postedInboxForm(r *request) *inboxForm {
 
 // keptInboxForm shows a problem above the posted form, which can be sent again.
 func keptInboxForm(r *request, p *problem) content {
-	reply := &inboxReply{Form: postedInboxForm(r), Action: inbox.Action(r.PathValue("action")), Failure: p, NeedsLogin: errors.Is(p, errSessionEnded)}
+	reply := &inboxReply{
+		Form:       postedInboxForm(r),
+		Action:     inbox.Action(r.PathValue("action")),
+		Failure:    p,
+		NeedsLogin: errors.Is(p, errSessionEnded),
+	}
 	return content{template: "inbox", title: p.Title, data: reply, still: true}
 }
 
@@ -73,9 +82,11 @@ func (h *Handler) triage(r *request) (content, error) {
 		return notFound(r)
 	}
 	form := postedInboxForm(r)
-	text, next := form.Text, form.Back
+	text := form.Text
+	next := form.Back
 	if action == inbox.Close {
-		text = strings.Join(slices.DeleteFunc([]string{form.Reason, text}, func(part string) bool { return part == "" }), ": ")
+		parts := slices.DeleteFunc([]string{form.Reason, text}, func(part string) bool { return part == "" })
+		text = strings.Join(parts, ": ")
 		next = returnAddress(cmp.Or(form.AfterClose, next))
 	}
 	body := must(json.Marshal(inbox.Request{Action: action, Tickets: append([]string{}, form.Tickets...), Text: text}))
@@ -88,7 +99,8 @@ func (h *Handler) triage(r *request) (content, error) {
 		return content{template: "inbox", title: "Not every group was changed", data: reply, still: true}, nil
 	}
 	to := must(url.ParseRequestURI(next)) // returnAddress has parsed it
-	return content{redirect: address(to.EscapedPath(), to.Query(), "did", string(action)+"."+strconv.Itoa(len(answer.Data.Changed)))}, nil
+	did := string(action) + "." + strconv.Itoa(len(answer.Data.Changed))
+	return content{redirect: address(to.EscapedPath(), to.Query(), "did", did)}, nil
 }
 
 // confirmation returns the sentence for the parameter "did" of triage, or "".

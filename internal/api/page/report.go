@@ -63,7 +63,8 @@ func (h *Handler) periodReport(r *request) (content, error) {
 	return h.boundedExport(func(w http.ResponseWriter) error {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		p.collect(r.Context(), h.reportCluster(r, keepAlive(w)), scope)
-		if err := templates()[c.template].ExecuteTemplate(w, "layout", h.frame(r, view{section: "Report"}, c)); err != nil {
+		data := h.frame(r, view{section: "Report"}, c)
+		if err := templates()[c.template].ExecuteTemplate(w, "layout", data); err != nil {
 			h.logFailure(cmp.Or(r.Context().Err(), err))
 			panic(http.ErrAbortHandler) // half a report must not look whole
 		}
@@ -109,7 +110,12 @@ func (h *Handler) reportCluster(r *request, progress func(float64)) report.Clust
 			return alertsearch.New(h.cfg.Alerts).Run(ctx, r.searcher(), q)
 		},
 		History: func(ctx context.Context, q inbox.HistoryQuery) (*inbox.History, error) {
-			query := url.Values{"since": {q.Since}, "until": {q.Until}, "offset": {strconv.Itoa(q.Offset)}, "limit": {strconv.Itoa(q.Limit)}}
+			query := url.Values{
+				"since":  {q.Since},
+				"until":  {q.Until},
+				"offset": {strconv.Itoa(q.Offset)},
+				"limit":  {strconv.Itoa(q.Limit)},
+			}
 			if q.Group != "" {
 				query.Set("group", q.Group)
 			}
@@ -123,7 +129,8 @@ func (h *Handler) reportCluster(r *request, progress func(float64)) report.Clust
 		},
 		Agents: func(ctx context.Context, q string, limit int) ([]report.Agent, error) {
 			var answer affected[report.Agent]
-			err := get(ctx, "/agents", url.Values{"q": {q}, "limit": {strconv.Itoa(limit)}, "sort": {"id"}, "select": {report.AgentFields}}, &answer)
+			query := url.Values{"q": {q}, "limit": {strconv.Itoa(limit)}, "sort": {"id"}, "select": {report.AgentFields}}
+			err := get(ctx, "/agents", query, &answer)
 			return answer.Data.Items, err
 		},
 		Fleet:    h.fleetCaller(r),

@@ -97,7 +97,8 @@ func (h *Handler) finishSignOn(w http.ResponseWriter, r *http.Request) {
 
 // refuseSignOn shows the login form with the reason for a failed sign-on.
 func (h *Handler) refuseSignOn(w http.ResponseWriter, r *http.Request, next string, err error) {
-	form, status := loginForm{Next: next}, http.StatusServiceUnavailable
+	form := loginForm{Next: next}
+	status := http.StatusServiceUnavailable
 	refusal, isRefused := errors.AsType[*auth.Refusal](err)
 	switch {
 	case isRefused:

@@ -98,7 +98,11 @@ func (h *Handler) silence(r *request) (content, error) {
 		return c, nil
 	}
 	chosen := p.read(r, x)
-	note := exception.Note{Reason: cmp.Or(p.Reason, "YOUR REASON"), Author: r.who.User, Terms: ruleset.Terms{Created: time.Now()}}
+	note := exception.Note{
+		Reason: cmp.Or(p.Reason, "YOUR REASON"),
+		Author: r.who.User,
+		Terms:  ruleset.Terms{Created: time.Now()},
+	}
 	note.Expires, err = editapi.ParseExpiry(p.Expires, note.Created)
 	if err == nil {
 		p.Draft, err = x.Draft(chosen, note, x.NextID(0))

@@ -15,8 +15,13 @@ const silencesPath = rulesPath + "/silences"
 
 // expiryOptions are the lifetimes that the forms offer for a silence.
 var expiryOptions = []option{
-	{Value: "1h", Name: "In an hour"}, {Value: "8h", Name: "In 8 hours"}, {Value: "1d", Name: "In a day"}, {Value: "7d", Name: "In 7 days"},
-	{Value: "30d", Name: "In 30 days"}, {Value: "90d", Name: "In 90 days"}, {Value: editapi.Never, Name: "Never"},
+	{Value: "1h", Name: "In an hour"},
+	{Value: "8h", Name: "In 8 hours"},
+	{Value: "1d", Name: "In a day"},
+	{Value: "7d", Name: "In 7 days"},
+	{Value: "30d", Name: "In 30 days"},
+	{Value: "90d", Name: "In 90 days"},
+	{Value: editapi.Never, Name: "Never"},
 }
 
 // silencesPage is the data of silences.html.
@@ -50,12 +55,14 @@ func (h *Handler) silences(r *request) (content, error) {
 		}
 		p.Problem = "Nothing was changed, because that silence has ended or changed meanwhile. This is the present list."
 	}
+
 	var answer struct{ Data editapi.Silences }
 	if err := h.get(r, "/silences", &answer); err != nil {
 		return content{}, err
 	}
 	all := answer.Data.Items
-	p.Total, p.Note = len(all), answer.Data.Note
+	p.Total = len(all)
+	p.Note = answer.Data.Note
 	for _, s := range all[min(p.offset(), len(all)):min(p.offset()+perPage, len(all))] {
 		row := silenceRow{Silence: s, Description: h.ruleDescription(r, s.Rule)}
 		row.MayUndo = p.Note == "" && s.ReadOnly == "" && may.Allows("rules:delete", "rule:file:"+path.Base(s.Path))

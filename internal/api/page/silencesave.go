@@ -64,13 +64,18 @@ func (h *Handler) savedOutcome(r *request, set *ruleset.Ruleset, c *explain.Caus
 		slices.ContainsFunc(set.Sigma.Rules, func(s *sigma.Rule) bool { return slices.ContainsFunc(s.Filters, isSaved) })
 	switch {
 	case isLoaded && (c.Instead != nil || !c.Matches):
-		o.Title, o.Text = "Such an event no longer raises this alert.", h.cfg.Node+" has loaded the exception, and has tested the alert’s event against it."
+		o.Title = "Such an event no longer raises this alert."
+		o.Text = h.cfg.Node + " has loaded the exception, and has tested the alert’s event against it."
 	case isLoaded:
-		o.Title, o.Text = "The exception is in use, but doesn’t cover this alert.", "The rule or its decoder may have changed meanwhile."
+		o.Title = "The exception is in use, but doesn’t cover this alert."
+		o.Text = "The rule or its decoder may have changed meanwhile."
 	case h.hasRuleFile(r, name):
-		o.Title, o.Text = "The exception is saved.", h.cfg.Node+" hasn’t loaded it yet. That takes a few seconds; if it takes longer, Rules says why."
+		o.Title = "The exception is saved."
+		o.Text = h.cfg.Node + " hasn’t loaded it yet. That takes a few seconds; if it takes longer, Rules says why."
 	default:
-		o.Title, o.Text, o.File = "There is no such exception.", "It may have expired or been undone, or ossec.conf may exclude its file.", ""
+		o.Title = "There is no such exception."
+		o.Text = "It may have expired or been undone, or ossec.conf may exclude its file."
+		o.File = ""
 	}
 	return o, isLoaded
 }

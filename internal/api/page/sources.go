@@ -40,7 +40,8 @@ func (h *Handler) sources(r *request) (content, error) {
 	if err := h.get(r, address("/sources", query, "match", p.Text()), &answer); err != nil {
 		return content{}, err
 	}
-	p.List, p.Total = answer.Data, answer.Data.Total
+	p.List = answer.Data
+	p.Total = answer.Data.Total
 	return content{template: "sources", title: "Sources", data: p, still: true, redirect: p.overrun()}, nil
 }
 

@@ -105,7 +105,8 @@ func (c *cluster) task(p why.Problem) task {
 }
 
 func plainTask(p why.Problem) task {
-	t := task{Tone: warn, Title: cmp.Or(p.Title, "A node needs attention"), Text: []string{sentence(p.Text)}} // older nodes send no titles
+	title := cmp.Or(p.Title, "A node needs attention") // older nodes send no titles
+	t := task{Tone: warn, Title: title, Text: []string{sentence(p.Text)}}
 	if p.Severity == why.Critical {
 		t.Tone = bad
 	}
@@ -135,7 +136,10 @@ func (c *cluster) downTask(p why.Problem, n *survey.Node, details *link) task {
 		{"If they run, ask the node why it isn’t connected. On " + n.Name + ":", "testudo doctor"},
 	}}
 	if p.Election {
-		t.Steps = append(t.Steps, step{"If it has left for good and used the shared key, first remove it from the election:", "testudo ctl masters remove " + n.Name})
+		t.Steps = append(t.Steps, step{
+			"If it has left for good and used the shared key, first remove it from the election:",
+			"testudo ctl masters remove " + n.Name,
+		})
 	}
 	t.Steps = append(t.Steps, step{"If it has left for good, run this on " + c.MasterName() + ":", "testudo ctl forget " + n.Name})
 	return t

@@ -39,12 +39,17 @@ type timeline struct {
 // newTimeline returns a timeline that is ready to search.
 func newTimeline(a *alertapi.Row, title, condition string) *timeline {
 	at := a.Time.Truncate(time.Second)
-	query := url.Values{"query": {condition}, "since": {instant(at.Add(-timelineSpan))}, "until": {instant(at.Add(timelineSpan))}}
+	query := url.Values{
+		"query": {condition},
+		"since": {instant(at.Add(-timelineSpan))},
+		"until": {instant(at.Add(timelineSpan))},
+	}
 	if a.Position.Archive {
 		query.Set("archives", "1")
 	}
 	sum := &alertapi.Result{Done: true, Progress: 1}
-	return &timeline{alertList: &alertList{Result: sum, Filter: must(parseAlertFilter(query)), Opened: a}, Title: title}
+	list := &alertList{Result: sum, Filter: must(parseAlertFilter(query)), Opened: a}
+	return &timeline{alertList: list, Title: title}
 }
 
 // instant formats t as a bound of a period, which can't be before 1970.
@@ -78,6 +83,7 @@ func (l *timeline) search(ctx context.Context, find func(context.Context, alerta
 	if err := cmp.Or(errs[:]...); err != nil {
 		return err
 	}
+
 	for _, part := range found {
 		l.include(part)
 	}
@@ -113,7 +119,8 @@ func splitFrequent(q alertapi.Query, groups []alertapi.Group) (frequent []alerta
 		total += g.Count
 	}
 	conditions := []string{q.Text}
-	for i, rule := range slices.SortedFunc(maps.Keys(counts), func(a, b int) int { return cmp.Or(counts[b]-counts[a], a-b) }) {
+	commonestFirst := func(a, b int) int { return cmp.Or(counts[b]-counts[a], a-b) }
+	for i, rule := range slices.SortedFunc(maps.Keys(counts), commonestFirst) {
 		if total <= maxLaterAlerts {
 			break
 		}
@@ -172,5 +179,6 @@ func (l *timeline) Offset(s *timelineStep, t time.Time) string {
 // StepAlerts returns the URL of the list of the alerts that have a step's rule, agent and times.
 func (l *timeline) StepAlerts(s *timelineStep) string {
 	query := alertquery.All(l.Filter.Text, ruleCondition(s.Rule), agentCondition(&s.Latest))
-	return l.Filter.With("view", listView, "query", query, "since", instant(s.First), "until", instant(s.Last.Add(time.Millisecond)))
+	until := instant(s.Last.Add(time.Millisecond))
+	return l.Filter.With("view", listView, "query", query, "since", instant(s.First), "until", until)
 }

@@ -56,7 +56,7 @@ func arrangeSteps(opened *alertapi.Row, groups []alertapi.Group, rows []alertapi
 	steps[0].add(opened)
 	for _, g := range groups {
 		at := sideOf(&g.Latest, opened)
-		steps = append(steps, &timelineStep{g, at, at == sideAfter})
+		steps = append(steps, &timelineStep{Group: g, side: at, IsFolded: at == sideAfter})
 	}
 	type ruleSide struct {
 		rule int
@@ -88,7 +88,9 @@ func arrangeSteps(opened *alertapi.Row, groups []alertapi.Group, rows []alertapi
 		}
 		alike[key].add(&a)
 	}
-	slices.SortStableFunc(steps, func(a, b *timelineStep) int { return cmp.Or(cmp.Compare(a.side, b.side), a.First.Compare(b.First)) })
+	slices.SortStableFunc(steps, func(a, b *timelineStep) int {
+		return cmp.Or(cmp.Compare(a.side, b.side), a.First.Compare(b.First))
+	})
 	return steps
 }
 

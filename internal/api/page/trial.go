@@ -67,11 +67,14 @@ func (h *Handler) tryLogs(r *request) (content, error) {
 			"Its analysis isn’t running, or <rule_test> is disabled in its ossec.conf."}
 	}
 	hidden := r.hiddenSilences(set)
-	hidesFilter := set.Sigma != nil && slices.ContainsFunc(set.Sigma.Filters, func(f sigma.Filter) bool { return !r.mayReadRules(f.File) })
+	isHidden := func(f sigma.Filter) bool { return !r.mayReadRules(f.File) }
+	hidesFilter := set.Sigma != nil && slices.ContainsFunc(set.Sigma.Filters, isHidden)
+	readsRuleset := may.AllowsAll(rulesRead, "rule:file") && may.AllowsAll("decoders:read", "decoder:file")
 	p := &trialPage{
-		Logs: r.PostFormValue("logs"), Rule: strings.TrimSpace(r.FormValue("rule")),
+		Logs:      r.PostFormValue("logs"),
+		Rule:      strings.TrimSpace(r.FormValue("rule")),
 		Location:  cmp.Or(strings.TrimSpace(r.FormValue("location")), logtest.DefaultLocation),
-		Explained: may.AllowsAll(rulesRead, "rule:file") && may.AllowsAll("decoders:read", "decoder:file") && len(hidden) == 0 && !hidesFilter,
+		Explained: readsRuleset && len(hidden) == 0 && !hidesFilter,
 	}
 	var err error
 	if r.Method == http.MethodPost {
@@ -117,7 +120,8 @@ func (p *trialPage) run(r *request, session *logtest.Client) error {
 			return err
 		}
 		t := newTrialResult(log, answer)
-		p.Results, p.Alerts = append(p.Results, t), p.Alerts+t.Alerts
+		p.Results = append(p.Results, t)
+		p.Alerts += t.Alerts
 		if t.Failure != "" {
 			p.Failures++
 		}

@@ -98,7 +98,8 @@ func (p *fleetPage) addFindingTabs() {
 func (p *fleetPage) offerAcceptance(r *request) {
 	q := &p.query
 	form := url.Values{"cve": {q.CVE}, "package": {q.Update}, "group": {q.Group}, "agent": q.Agents}
-	mayAccept := fleetapi.MayAccept(r.who.Permissions) && (p.Agent == nil || p.Agent.allows(r.who.Permissions, fleetapi.AcceptAction))
+	may := r.who.Permissions
+	mayAccept := fleetapi.MayAccept(may) && (p.Agent == nil || p.Agent.allows(may, fleetapi.AcceptAction))
 	hasSubject := cmp.Or(q.CVE, q.Update) != "" && p.Total > 0 && q.Status != fleetapi.Accepted
 	switch {
 	case mayAccept && hasSubject:

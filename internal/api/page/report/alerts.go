@@ -23,9 +23,10 @@ const (
 
 	silenceQuery = healthCondition + "source-silent*"
 	dropQuery    = healthCondition + "agent-dropped-lines"
-	lossQuery    = healthCondition + "(node-down or no-master or agents-events-lost or agents-fell-silent or agents-not-accepted or " +
-		"agents-port-closed or agents-refused or agent-data-* or alerts-lost or analysis-alerts-not-written or analysis-not-started or " +
-		"master-raises-no-alerts or journald-unreadable or localfile-unreadable or sender-batch-refused or spool-* or syslog-lost-*)"
+	lossQuery    = healthCondition + "(node-down or no-master or agents-events-lost or agents-fell-silent or " +
+		"agents-not-accepted or agents-port-closed or agents-refused or agent-data-* or alerts-lost or " +
+		"analysis-alerts-not-written or analysis-not-started or master-raises-no-alerts or " +
+		"journald-unreadable or localfile-unreadable or sender-batch-refused or spool-* or syslog-lost-*)"
 	outageQuery = "rule:(203 or 204 or 504 or 506)" // an agent's buffer is full, or the agent has disconnected or stopped
 )
 
@@ -95,7 +96,12 @@ func (c *collector) search(ctx context.Context, l *Limits, r alertsearch.Request
 
 func (c *collector) addAlerts(ctx context.Context) {
 	s := &c.Alerts
-	a := c.search(ctx, &s.Limits, alertsearch.Request{Operation: alertsearch.Top, Query: c.inGroup(""), Fields: []string{alertquery.RuleLevel}, Limit: maxLevels})
+	a := c.search(ctx, &s.Limits, alertsearch.Request{
+		Operation: alertsearch.Top,
+		Query:     c.inGroup(""),
+		Fields:    []string{alertquery.RuleLevel},
+		Limit:     maxLevels,
+	})
 	if a == nil {
 		return
 	}
@@ -113,7 +119,8 @@ func (c *collector) addAlerts(ctx context.Context) {
 }
 
 func (c *collector) addGroups(ctx context.Context, t *Table[alertsearch.Group], query string, limit int) {
-	if a := c.search(ctx, &t.Limits, alertsearch.Request{Operation: alertsearch.Groups, Query: c.inGroup(query), Limit: limit}); a != nil {
+	r := alertsearch.Request{Operation: alertsearch.Groups, Query: c.inGroup(query), Limit: limit}
+	if a := c.search(ctx, &t.Limits, r); a != nil {
 		t.Rows = a.Groups
 		t.IsCut = a.More
 	}
@@ -145,7 +152,8 @@ func (c *collector) addIncidents(ctx context.Context) {
 	c.addList(ctx, &c.Silences, c.inGroup(silenceQuery))
 	c.addList(ctx, &c.Losses, "("+c.inGroup(dropQuery)+") or ("+lossQuery+")")
 	if c.hidesNodes {
-		c.Losses.Gaps = append(c.Losses.Gaps, "The nodes’ own outages and losses are left out: they need the permission agent:read for agent 000.")
+		c.Losses.Gaps = append(c.Losses.Gaps,
+			"The nodes’ own outages and losses are left out: they need the permission agent:read for agent 000.")
 	}
 	if c.members == nil { // so it is unknown whether the user may read agent 000
 		c.Losses.Gaps = append(c.Losses.Gaps, c.Absent.Failure)
@@ -154,7 +162,8 @@ func (c *collector) addIncidents(ctx context.Context) {
 }
 
 func (c *collector) addList(ctx context.Context, t *Table[alertsearch.Item], query string) {
-	if a := c.search(ctx, &t.Limits, alertsearch.Request{Operation: alertsearch.List, Query: query, Limit: maxRows}); a != nil {
+	r := alertsearch.Request{Operation: alertsearch.List, Query: query, Limit: maxRows}
+	if a := c.search(ctx, &t.Limits, r); a != nil {
 		t.Rows = a.Items
 		t.IsCut = a.Cursor != ""
 	}

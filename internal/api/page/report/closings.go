@@ -71,7 +71,8 @@ func (c *collector) addClosings(ctx context.Context) {
 		return
 	}
 	if within.Total > len(within.Items) {
-		s.Gaps = append(s.Gaps, fmt.Sprintf("Only the latest %d of %d actions were read. Choose a shorter period.", len(within.Items), within.Total))
+		s.Gaps = append(s.Gaps, fmt.Sprintf("Only the latest %d of %d actions were read. Choose a shorter period.",
+			len(within.Items), within.Total))
 	}
 	for _, gap := range within.Gaps {
 		s.Gaps = append(s.Gaps, gap.String())
@@ -81,12 +82,14 @@ func (c *collector) addClosings(ctx context.Context) {
 	if len(s.Rows) == 0 {
 		return
 	}
+
 	var earlier []*inbox.Entry
 	if !c.Since.IsZero() {
 		earlier = c.surrounding(ctx, "before", time.Time{}, c.Since)
 	}
 	entries := map[threadKey][]*inbox.Entry{}
-	for _, e := range slices.Backward(slices.Concat(c.surrounding(ctx, "after", c.Until, time.Time{}), within.Items, earlier)) {
+	later := c.surrounding(ctx, "after", c.Until, time.Time{})
+	for _, e := range slices.Backward(slices.Concat(later, within.Items, earlier)) {
 		key := keyOf(e)
 		entries[key] = append(entries[key], e)
 		if e.Action == inbox.Close && e.Time.Before(c.Since) { // these entries led to an earlier closing
@@ -105,7 +108,13 @@ func (c *collector) addClosings(ctx context.Context) {
 func (c *collector) history(ctx context.Context, since, until time.Time, limit int) (*inbox.History, error) {
 	var items []*inbox.Entry
 	for {
-		h, err := c.ask.History(ctx, inbox.HistoryQuery{Since: bound(since), Until: bound(until), Group: c.Group, Offset: len(items), Limit: inbox.MaxHistory})
+		h, err := c.ask.History(ctx, inbox.HistoryQuery{
+			Since:  bound(since),
+			Until:  bound(until),
+			Group:  c.Group,
+			Offset: len(items),
+			Limit:  inbox.MaxHistory,
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -144,7 +153,9 @@ func closersOf(entries []*inbox.Entry) []Closer {
 			byUser[e.User] = Closer{e.User, sum.Closings + 1, sum.Alerts + e.Count}
 		}
 	}
-	return slices.SortedFunc(maps.Values(byUser), func(a, b Closer) int { return cmp.Or(b.Closings-a.Closings, cmp.Compare(a.User, b.User)) })
+	return slices.SortedFunc(maps.Values(byUser), func(a, b Closer) int {
+		return cmp.Or(b.Closings-a.Closings, cmp.Compare(a.User, b.User))
+	})
 }
 
 // threadsOf returns a Thread, still without entries, for each closed group. The entries come newest first.
@@ -187,7 +198,11 @@ func (c *collector) addStates(ctx context.Context, threads []*Thread) {
 	}
 	var l Limits
 	a := c.search(ctx, &l, alertsearch.Request{
-		Operation: alertsearch.Groups, Query: strings.Join(conditions, " or "), Since: bound(since), State: inbox.Open, Limit: alertapi.MaxGroups,
+		Operation: alertsearch.Groups,
+		Query:     strings.Join(conditions, " or "),
+		Since:     bound(since),
+		State:     inbox.Open,
+		Limit:     alertapi.MaxGroups,
 	})
 	if a == nil {
 		c.Closings.Gaps = appendNew(c.Closings.Gaps, "The groups’ present states are unknown. "+l.Failure)

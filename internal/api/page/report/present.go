@@ -141,7 +141,8 @@ func (c *collector) addSilentSources(ctx context.Context) {
 	for _, gap := range list.Gaps {
 		t.Gaps = append(t.Gaps, "Sources of "+gap.Node+" may be missing: "+gap.Reason+".")
 	}
-	t.keep(slices.DeleteFunc(list.Sources, func(s source.Item) bool {
+	silent := slices.DeleteFunc(list.Sources, func(s source.Item) bool {
 		return s.State != source.Silent || c.Group != "" && !c.members[s.AgentID] // the word also matches names
-	}), maxRows)
+	})
+	t.keep(silent, maxRows)
 }
