@@ -75,7 +75,12 @@ func Open(cfg Config) (*Log, error) {
 	cfg.Log = logging.OrDiscard(cfg.Log)
 	var options logging.Options
 	if !cfg.WithoutFile {
-		options = logging.Options{Path: filepath.Join(cfg.Home, layout.AuditLog), Archive: filepath.Join(cfg.Home, ArchiveDir), Mode: 0o640, Report: cfg.Log}
+		options = logging.Options{
+			Path:    filepath.Join(cfg.Home, layout.AuditLog),
+			Archive: filepath.Join(cfg.Home, ArchiveDir),
+			Mode:    0o640,
+			Report:  cfg.Log,
+		}
 	}
 	root, err := home.Open(cfg.Home)
 	if err != nil {
@@ -166,8 +171,10 @@ func (l *Log) finish(s *slot, entry line, limit int64) {
 	defer s.release()
 	if err := l.queue(s, entry, limit); err != nil {
 		l.unqueued.Add(int64(max(entry.Omitted, 1)))
-		l.cfg.Health.Raise(dropped, "Logins and changes raise no alerts: "+err.Error()+".", "Check the free disk space and the analysis. Look for them in "+layout.AuditLog+".")
-		l.queueFailures.Fail(l.cfg.Log, slog.LevelError, "Logins and changes raise no alerts, and are only in "+layout.AuditLog+". Check the disk and the analysis.", slog.Any("error", err))
+		l.cfg.Health.Raise(dropped, "Logins and changes raise no alerts: "+err.Error()+".",
+			"Check the free disk space and the analysis. Look for them in "+layout.AuditLog+".")
+		const text = "Logins and changes raise no alerts, and are only in " + layout.AuditLog + ". Check the disk and the analysis."
+		l.queueFailures.Fail(l.cfg.Log, slog.LevelError, text, slog.Any("error", err))
 		return
 	}
 	l.queueFailures.Recovered(l.cfg.Log, "Logins and changes raise alerts again.")
@@ -220,13 +227,15 @@ func (l *Log) writeOmitted() {
 		l.finish(&slot{home: l.home}, summary, maxWaiting)
 	}
 	if count := l.unqueued.Load(); count > 0 { // a stop would lose the number
-		l.cfg.Log.Error("Some logins and changes have raised no alerts; look for them in "+layout.AuditLog+".", slog.Int64("count", count))
+		l.cfg.Log.Error("Some logins and changes have raised no alerts; look for them in "+layout.AuditLog+".",
+			slog.Int64("count", count))
 	}
 }
 
 func (l *Log) write(entry line) {
 	if err := l.file.WriteLines(entry.encode()); err != nil {
-		l.fileFailures.Fail(l.cfg.Log, slog.LevelError, "Can't write "+layout.AuditLog+"; its lines go to standard error. Check the disk.", slog.Any("error", err))
+		const text = "Can't write " + layout.AuditLog + "; its lines go to standard error. Check the disk."
+		l.fileFailures.Fail(l.cfg.Log, slog.LevelError, text, slog.Any("error", err))
 		return
 	}
 	l.fileFailures.Recovered(l.cfg.Log, "Writing "+layout.AuditLog+" works again.")

@@ -75,7 +75,8 @@ func (l *Log) Deliver(ctx context.Context, to Spool, notifier *filewatch.Notifie
 		} else if ctx.Err() == nil {
 			text := "Can't pass the record of a login or change to the analysis: " + err.Error() + "."
 			failures.Fail(l.cfg.Log, slog.LevelWarn, text)
-			l.cfg.Health.Raise(undelivered, text, "Check the free disk space, and that the node's account can read and delete the files in "+layout.RecordsDir+".")
+			remedy := "Check the free disk space, and that the node's account can read and delete the files in " + layout.RecordsDir + "."
+			l.cfg.Health.Raise(undelivered, text, remedy)
 		}
 		if err != nil || l.waiting.Load() > 0 { // unlocking a file causes no notification
 			watch.KeepPolling()
@@ -95,17 +96,22 @@ func (l *Log) deliver(ctx context.Context, to Spool) error {
 	if err := l.remove(to, noted); err != nil {
 		return err
 	}
+
 	files, err := fs.ReadDir(l.home.FS(), layout.RecordsDir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	files = slices.DeleteFunc(files, func(f fs.DirEntry) bool { return !strings.HasSuffix(f.Name(), queueSuffix) })
 	l.waiting.Store(int64(len(files)))
+
 	var failure error
 	for batch := range slices.Chunk(files, batchSize) {
 		var done []string
-		for i := 0; i < len(batch) && ctx.Err() == nil; i++ {
-			name := layout.RecordsDir + "/" + batch[i].Name()
+		for _, file := range batch {
+			if ctx.Err() != nil {
+				break
+			}
+			name := layout.RecordsDir + "/" + file.Name()
 			isDone, err := l.deliverFile(ctx, to, name)
 			if err != nil {
 				failure = err
@@ -147,7 +153,8 @@ func (l *Log) deliverFile(ctx context.Context, to Spool, name string) (bool, err
 	if time.Since(info.ModTime()).Abs() < emptyAge {
 		return false, nil
 	}
-	l.cfg.Log.Warn("The record of a login or change is damaged, and raises no alert; "+layout.AuditLog+" may have it.", slog.Time("written", info.ModTime()))
+	l.cfg.Log.Warn("The record of a login or change is damaged, and raises no alert; "+layout.AuditLog+" may have it.",
+		slog.Time("written", info.ModTime()))
 	return true, nil
 }
 

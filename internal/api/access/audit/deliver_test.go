@@ -33,7 +33,8 @@ func newSpool() *fakeSpool { return &fakeSpool{positions: map[string]string{}} }
 
 func (s *fakeSpool) AddAt(_ context.Context, message []byte, source string, position []byte) error {
 	var e event.Event
-	if e.Parse(string(message), time.Now(), "host") != nil || !e.DecodeRecord() || len(message) > 64<<10 || strings.ContainsAny(e.Full, "\r\n\x1b") {
+	isRecord := e.Parse(string(message), time.Now(), "host") == nil && e.DecodeRecord()
+	if !isRecord || len(message) > 64<<10 || strings.ContainsAny(e.Full, "\r\n\x1b") {
 		return fmt.Errorf("bad message %q", message)
 	}
 	s.summaries = append(s.summaries, e.Field("testudo_record.summary"))
@@ -95,7 +96,9 @@ func TestCommand_Endings(t *testing.T) {
 func TestCommand_FollowsNoLink(t *testing.T) {
 	home := t.TempDir()
 	program := filepath.Join(home, "program")
-	check.Must(t, os.Mkdir(filepath.Join(home, "logs"), 0o750), os.WriteFile(program, nil, 0o700), os.Symlink("../program", filepath.Join(home, layout.AuditLog)))
+	check.Must(t, os.Mkdir(filepath.Join(home, "logs"), 0o750))
+	check.Must(t, os.WriteFile(program, nil, 0o700))
+	check.Must(t, os.Symlink("../program", filepath.Join(home, layout.AuditLog)))
 	c, err := BeginCommand(home, addUser)
 	check.Must(t, err)
 	check.Must(t, c.End(addUser))

@@ -41,7 +41,12 @@ const (
 	Unknown Outcome = "unknown" // it was interrupted, or its answer was lost
 )
 
-var outcomePrefixes = map[Outcome]string{Partial: "Partly done: ", Failure: "Failed: ", Denied: "Denied: ", Unknown: "Outcome unknown: "}
+var outcomePrefixes = map[Outcome]string{
+	Partial: "Partly done: ",
+	Failure: "Failed: ",
+	Denied:  "Denied: ",
+	Unknown: "Outcome unknown: ",
+}
 
 // Change names a change for people. The zero value stands for a request that changes nothing.
 type Change struct {
@@ -116,8 +121,14 @@ func (e Entry) isEvent() bool { return !e.IsOnMaster && (e.isLogin() || e.Title 
 // event returns the line as an event of the given node.
 func (l line) event(node string) event.Record {
 	r := event.Record{
-		Kind: string(l.Kind), Outcome: string(l.Outcome), Action: l.Title, Object: l.Object,
-		User: l.User, SudoUser: l.SudoUser, Node: cmp.Or(l.Via, node), Request: l.Action,
+		Kind:     string(l.Kind),
+		Outcome:  string(l.Outcome),
+		Action:   l.Title,
+		Object:   l.Object,
+		User:     l.User,
+		SudoUser: l.SudoUser,
+		Node:     cmp.Or(l.Via, node),
+		Request:  l.Action,
 	}
 	r.Time, _ = time.Parse(timeFormat, l.Time) // without a time, the arrival counts
 	if l.Address.IsValid() {

@@ -93,7 +93,9 @@ func (f *flood) admitKnown(e Entry) bool {
 // count adds an entry, and returns the source's number of entries, or 0 if there is no room for it.
 func (f *flood) count(from source) int {
 	if f.counts == nil {
-		f.counts, f.sources, f.unknown = map[source]int{}, map[string]int{}, map[string]int{}
+		f.counts = map[source]int{}
+		f.sources = map[string]int{}
+		f.unknown = map[string]int{}
 	}
 	if f.counts[from] == 0 {
 		if f.sources[from.via] == maxSources {

@@ -8,7 +8,13 @@ import (
 )
 
 // adminActions lists the actions with which a user can give out permissions.
-var adminActions = []string{"security:create", "security:create_user", "security:update", "security:update_config", "security:edit_run_as"}
+var adminActions = []string{
+	"security:create",
+	"security:create_user",
+	"security:update",
+	"security:update_config",
+	"security:edit_run_as",
+}
 
 // ManagesUsers reports whether a policy lets its holders give out permissions. The grant of such a
 // policy has the kind Administrator.

@@ -66,7 +66,8 @@ func withoutCredentials(url string) string {
 
 // word quotes a text unless it is one plain word.
 func word(text string) string {
-	if strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) || strings.ContainsRune(` "=()`, r) }) {
+	needsQuotes := func(r rune) bool { return !unicode.IsPrint(r) || strings.ContainsRune(` "=()`, r) }
+	if strings.ContainsFunc(text, needsQuotes) {
 		return strconv.Quote(text)
 	}
 	return text
@@ -76,7 +77,10 @@ func word(text string) string {
 // password into that field, so a name that looks like a password is masked, unless the user exists.
 // Equal names get equal replacements while the node runs, which lets rules count the accounts.
 func (l *Log) ClaimedName(name string) string {
-	if l == nil || !couldBePassword(name) || l.cfg.IsUser != nil && l.cfg.IsUser(name) {
+	if l == nil || !couldBePassword(name) {
+		return name
+	}
+	if l.cfg.IsUser != nil && l.cfg.IsUser(name) {
 		return name
 	}
 	mac := hmac.New(sha256.New, []byte(l.nameKey))
@@ -93,7 +97,8 @@ const (
 var mailAddress = lazyregexp.New(`(?i)^[a-z0-9._+-]+@[a-z0-9.-]+\.[a-z]+$`)
 
 func couldBePassword(text string) bool {
-	isMixed := strings.ContainsFunc(text, unicode.IsLower) && strings.ContainsFunc(text, unicode.IsUpper) && strings.ContainsFunc(text, unicode.IsDigit)
+	has := func(class func(rune) bool) bool { return strings.ContainsFunc(text, class) }
+	isMixed := has(unicode.IsLower) && has(unicode.IsUpper) && has(unicode.IsDigit)
 	isPassphrase := len(text) >= minPassphrase && !mailAddress.MatchString(text)
 	return isPassphrase || isMixed && len(text) >= minPassword
 }

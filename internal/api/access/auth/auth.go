@@ -131,9 +131,14 @@ func New(cfg Config) *Service {
 		cfg.SSO = func() config.SSO { return config.SSO{} }
 	}
 	s := &Service{
-		cfg: cfg, keys: &keyFiles{home: cfg.Home, log: cfg.Log, health: cfg.Health},
-		limits: newLoginLimits(cfg.MaxAttempts, cfg.BlockTime), logins: newGate(), strangers: newGate(),
-		verdicts: newVerdicts(), relayed: newRelayed(), signOns: newSignOns(),
+		cfg:       cfg,
+		keys:      &keyFiles{home: cfg.Home, log: cfg.Log, health: cfg.Health},
+		limits:    newLoginLimits(cfg.MaxAttempts, cfg.BlockTime),
+		logins:    newGate(),
+		strangers: newGate(),
+		verdicts:  newVerdicts(),
+		relayed:   newRelayed(),
+		signOns:   newSignOns(),
 	}
 	s.role.Store(&role{})
 	s.SetUsers(cfg.Users, cfg.Hasher)

@@ -53,10 +53,17 @@ type master struct {
 
 func newMaster(users *userdb.Store, hasher *password.Hasher, keys *keyFiles, sso func() config.SSO, log *slog.Logger) *master {
 	return &master{
-		users: users, hasher: hasher, keys: keys, log: log,
-		sso: sso, discovery: discovery{lock: make(chan struct{}, 1)}, tickets: newTable[digest, struct{}](maxTickets),
-		secret: []byte(rand.Text()), started: uint64(time.Now().UnixNano()),
-		remembered: newTable[digest, time.Time](maxRemembered), permissions: newTable[digest, json.RawMessage](maxPermissions),
+		users:       users,
+		hasher:      hasher,
+		keys:        keys,
+		log:         log,
+		sso:         sso,
+		discovery:   discovery{lock: make(chan struct{}, 1)},
+		tickets:     newTable[digest, struct{}](maxTickets),
+		secret:      []byte(rand.Text()),
+		started:     uint64(time.Now().UnixNano()),
+		remembered:  newTable[digest, time.Time](maxRemembered),
+		permissions: newTable[digest, json.RawMessage](maxPermissions),
 	}
 }
 
@@ -184,7 +191,8 @@ func (m *master) newToken(ctx context.Context, name, receipt string, authContext
 	if err != nil {
 		return "", err
 	}
-	return m.issue(ctx, db, u, newClaims(name, roles, authContext, settingsOf(db), time.Now().Unix()))
+	c := newClaims(name, roles, authContext, settingsOf(db), time.Now().Unix())
+	return m.issue(ctx, db, u, c)
 }
 
 // issue signs a token for u, which any revocation after db ends.
@@ -258,6 +266,10 @@ func (m *master) checkToken(ctx context.Context, token string, client netip.Addr
 	return v, nil
 }
 
+func areSameRoles(a, b []int) bool {
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+}
+
 // isRevoked reports whether the database has revoked a token with the given claims.
 func isRevoked(db *userdb.Snapshot, c claims) bool {
 	u := db.User(c.User)
@@ -266,7 +278,7 @@ func isRevoked(db *userdb.Snapshot, c claims) bool {
 		return true
 	case userdb.IsPerson(u.Name) != (c.SignedOn != 0):
 		return true
-	case c.SignedOn == 0 && !u.RunAs && !slices.Equal(slices.Sorted(slices.Values(u.Roles)), slices.Sorted(slices.Values(c.Roles))):
+	case c.SignedOn == 0 && !u.RunAs && !areSameRoles(u.Roles, c.Roles):
 		return true
 	}
 	// A token that is older than its user belongs to an earlier user of the same name,

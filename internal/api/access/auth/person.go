@@ -94,9 +94,11 @@ func (p person) roles(db *userdb.Snapshot) ([]int, error) {
 		return nil, p.refuse("Your roles depend on a claim that the provider has left out, probably because you are in too many groups. " +
 			"An administrator can let it send only the groups that are assigned to this application.")
 	}
-	switch roles := db.RolesFor(&userdb.User{}, authContext); { // the default rules don't apply to that user
+	roles := db.RolesFor(&userdb.User{}, authContext) // the default rules don't apply to that user
+	switch {
 	case len(roles) > maxPersonRoles:
-		return nil, p.refuse(fmt.Sprintf("You would have %d roles, but at most %d are possible. Tell an administrator.", len(roles), maxPersonRoles))
+		text := fmt.Sprintf("You would have %d roles, but at most %d are possible. Tell an administrator.", len(roles), maxPersonRoles)
+		return nil, p.refuse(text)
 	case len(roles) > 0:
 		return roles, nil
 	}
@@ -105,7 +107,8 @@ func (p person) roles(db *userdb.Snapshot) ([]int, error) {
 }
 
 // protocolClaims say nothing about the person.
-var protocolClaims = strings.Fields("iss aud azp exp iat nbf jti nonce at_hash c_hash s_hash auth_time sid session_state typ ver aio rh uti _claim_sources")
+var protocolClaims = strings.Fields("iss aud azp exp iat nbf jti nonce at_hash c_hash s_hash auth_time " +
+	"sid session_state typ ver aio rh uti _claim_sources")
 
 // maxShownClaims bounds Refusal.Claims.
 const maxShownClaims = 40

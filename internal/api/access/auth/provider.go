@@ -66,14 +66,16 @@ func discover(ctx context.Context, settings config.SSO) (*provider, error) {
 	if err != nil {
 		return nil, err
 	}
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust, DisableKeepAlives: true}
 	p := &provider{settings: settings, client: &http.Client{
-		Transport:     boundedTransport{&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust, DisableKeepAlives: true}},
+		Transport:     boundedTransport{transport},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Timeout:       providerTime,
 	}}
 	if p.oidc, err = oidc.NewProvider(oidc.ClientContext(ctx, p.client), settings.Issuer); err != nil {
 		return nil, explainDiscovery(err)
 	}
+
 	var offers struct {
 		Keys        string   `json:"jwks_uri"`
 		Scopes      []string `json:"scopes_supported"`
@@ -83,19 +85,24 @@ func discover(ctx context.Context, settings config.SSO) (*provider, error) {
 		return nil, explainDiscovery(err)
 	}
 	endpoint := p.oidc.Endpoint()
-	for _, address := range []string{endpoint.AuthURL, endpoint.TokenURL, offers.Keys, cmp.Or(p.oidc.UserInfoEndpoint(), settings.Issuer)} {
+	userInfo := cmp.Or(p.oidc.UserInfoEndpoint(), settings.Issuer)
+	for _, address := range []string{endpoint.AuthURL, endpoint.TokenURL, offers.Keys, userInfo} {
 		if !isSafeEndpoint(address, settings.Issuer) {
 			return nil, fmt.Errorf("the provider names the endpoint %.200q, which lacks https; correct its public address", address)
 		}
 	}
+
 	// Without a style, the library would send each refused code twice.
 	endpoint.AuthStyle = oauth2.AuthStyleInHeader
 	if len(offers.AuthMethods) > 0 && !slices.Contains(offers.AuthMethods, "client_secret_basic") {
 		endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
 	p.oauth = oauth2.Config{
-		ClientID: settings.ClientID, ClientSecret: secret, Endpoint: endpoint,
-		RedirectURL: settings.RedirectURI(), Scopes: chooseScopes(settings.Scopes, offers.Scopes),
+		ClientID:     settings.ClientID,
+		ClientSecret: secret,
+		Endpoint:     endpoint,
+		RedirectURL:  settings.RedirectURI(),
+		Scopes:       chooseScopes(settings.Scopes, offers.Scopes),
 	}
 	return p, nil
 }
@@ -131,7 +138,8 @@ func chooseScopes(configured, offered []string) []string {
 	case len(offered) == 0:
 		scopes = []string{"profile", "email"}
 	default:
-		scopes = slices.DeleteFunc([]string{"profile", "email", "groups"}, func(scope string) bool { return !slices.Contains(offered, scope) })
+		isUnknown := func(scope string) bool { return !slices.Contains(offered, scope) }
+		scopes = slices.DeleteFunc([]string{"profile", "email", "groups"}, isUnknown)
 	}
 	if slices.Contains(scopes, oidc.ScopeOpenID) {
 		return scopes
@@ -207,7 +215,8 @@ func (p *provider) explainExchange(err error) *Refusal {
 	case "invalid_grant":
 		return &Refusal{Reason: ReasonDenied, Text: "The provider didn’t confirm this login. Try again.", cause: cause}
 	case "invalid_client", "unauthorized_client":
-		const text = "The provider doesn’t accept this cluster’s credentials. An administrator must check sso.client_id, and whether the client secret is right and hasn’t expired."
+		const text = "The provider doesn’t accept this cluster’s credentials. " +
+			"An administrator must check sso.client_id, and whether the client secret is right and hasn’t expired."
 		return &Refusal{Reason: ReasonUnavailable, Text: text, cause: cause}
 	}
 	return unavailable(cause)
@@ -245,7 +254,8 @@ func (p *provider) askUserInfo(ctx context.Context, tokens *oauth2.Token, subjec
 		err = info.Claims(&added)
 	}
 	if err != nil {
-		return nil, unavailable("ask UserInfo, which sso.userinfo turns off: " + strings.ReplaceAll(err.Error(), tokens.AccessToken, "***"))
+		cause := strings.ReplaceAll(err.Error(), tokens.AccessToken, "***")
+		return nil, unavailable("ask UserInfo, which sso.userinfo turns off: " + cause)
 	}
 	if info.Subject != subject {
 		return nil, unverified("UserInfo describes another subject than the ID token")

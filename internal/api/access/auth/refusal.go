@@ -41,15 +41,20 @@ func (r *Refusal) Status() int {
 }
 
 func unavailable(cause string) *Refusal {
-	const text = "The provider of single sign-on can’t be used at present. Try again later, or log in with a password. The master’s log has the reason."
+	const text = "The provider of single sign-on can’t be used at present. " +
+		"Try again later, or log in with a password. The master’s log has the reason."
 	return &Refusal{Reason: ReasonUnavailable, Text: text, cause: cause}
 }
 
 func unverified(cause string) *Refusal {
-	return &Refusal{Reason: ReasonUnverified, Text: "The provider’s answer couldn’t be verified. The master’s log has the reason.", cause: cause}
+	const text = "The provider’s answer couldn’t be verified. The master’s log has the reason."
+	return &Refusal{Reason: ReasonUnverified, Text: text, cause: cause}
 }
 
 var (
 	errNoSignOn = &Refusal{Reason: ReasonUnavailable, Text: "Single sign-on isn’t set up on the master. Log in with a password."}
-	errStale    = &Refusal{Reason: ReasonStale, Text: "This login is out of date, or began in another tab or browser, or your browser refuses cookies. Try again."}
+	errStale    = &Refusal{
+		Reason: ReasonStale,
+		Text:   "This login is out of date, or began in another tab or browser, or your browser refuses cookies. Try again.",
+	}
 )

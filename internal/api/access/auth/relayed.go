@@ -64,7 +64,7 @@ func (r *relayed) open(worker, receipt string, client netip.Addr) {
 	if logins.count > 0 && logins.client != client {
 		client = netip.Addr{}
 	}
-	r.unredeemed.put(id, openLogins{logins.count + 1, now.Add(redeemTime), client})
+	r.unredeemed.put(id, openLogins{count: logins.count + 1, until: now.Add(redeemTime), client: client})
 }
 
 // redeem uses up one login that open has recorded. It returns false if there is none.
@@ -76,13 +76,15 @@ func (r *relayed) redeem(worker, receipt string) (client netip.Addr, ok bool) {
 	if logins.count == 0 || time.Now().After(logins.until) {
 		return netip.Addr{}, false
 	}
-	r.unredeemed.put(id, openLogins{logins.count - 1, logins.until, logins.client})
+	logins.count--
+	r.unredeemed.put(id, logins)
 	return logins.client, true
 }
 
 // checkRelayed is like CheckPassword, for a login at a restricted worker.
 func (s *Service) checkRelayed(ctx context.Context, via dapi.Via, args passwordArgs) (string, error) {
-	receipt, err := s.checkWithinLimits(ctx, s.relayed.limitsOf(via.Node, &s.cfg), via.Address, args.User, args.Password, args.Client)
+	limits := s.relayed.limitsOf(via.Node, &s.cfg)
+	receipt, err := s.checkWithinLimits(ctx, limits, via.Address, args.User, args.Password, args.Client)
 	if entry, ok := loginEntry(args.User, args.Client, publicError(err)); ok {
 		s.AuditRelayed(via, entry)
 	}

@@ -171,8 +171,12 @@ func (s *Service) stepOnMaster(ctx context.Context, m *master, via dapi.Via, arg
 		pairs.Add("user", a.User)
 		pairs.Add("role", a.gained...)
 		s.cfg.Audit.Record(audit.Entry{
-			Address: args.Client, Via: via.Node, Action: "single sign-on", Object: pairs.String(),
-			Change: a.grantKind.Titled(title), Outcome: audit.Success,
+			Address: args.Client,
+			Via:     via.Node,
+			Action:  "single sign-on",
+			Object:  pairs.String(),
+			Change:  a.grantKind.Titled(title),
+			Outcome: audit.Success,
 		})
 	}
 	return a, err
@@ -189,7 +193,8 @@ func (a signOnAnswer) failure(err error) error {
 // entry returns the audit entry of a Return, or false if the master gave no answer.
 func (a signOnAnswer) entry(from netip.Addr, err error) (audit.Entry, bool) {
 	entry, ok := loginEntry(a.User, from, publicError(err))
-	entry.Object, entry.IsSignOn = "method=sso", true
+	entry.Object = "method=sso"
+	entry.IsSignOn = true
 	if a.IsNew {
 		entry.Object += " new_user=true"
 	}

@@ -33,9 +33,13 @@ type signOnWorld struct {
 
 func withSignOn(w *world, provider *oidctest.Mock) *signOnWorld {
 	s := &signOnWorld{w, provider, config.Default("").SSO, check.NewLog()}
-	s.settings.Issuer, s.settings.ClientID, s.settings.PageURL = provider.URL, oidctest.ClientID, "https://page.example"
-	s.settings.SecretFile, s.settings.CAFile = filepath.Join(w.home, "secret"), filepath.Join(w.home, "ca")
-	check.Must(w.t, os.WriteFile(s.settings.SecretFile, []byte(oidctest.ClientSecret+"\r\n"), 0o600), os.WriteFile(s.settings.CAFile, []byte(provider.CA()), 0o600))
+	s.settings.Issuer = provider.URL
+	s.settings.ClientID = oidctest.ClientID
+	s.settings.PageURL = "https://page.example"
+	s.settings.SecretFile = filepath.Join(w.home, "secret")
+	s.settings.CAFile = filepath.Join(w.home, "ca")
+	check.Must(w.t, os.WriteFile(s.settings.SecretFile, []byte(oidctest.ClientSecret+"\r\n"), 0o600))
+	check.Must(w.t, os.WriteFile(s.settings.CAFile, []byte(provider.CA()), 0o600))
 	w.master.master().sso = func() config.SSO { return s.settings }
 	w.master.master().log = s.log.Logger()
 	w.worker.signOns.masterHas.Store(true)
@@ -147,7 +151,8 @@ func TestSignOn_BadReturns(t *testing.T) {
 		w.turnsAway("no cookie", Return{State: own.State, Code: own.Code}, ReasonStale)
 		w.turnsAway("another browser's link", Return{Ticket: own.Ticket, State: other.State, Code: other.Code}, ReasonStale)
 		w.turnsAway("a later expiry", Return{Ticket: "9" + own.Ticket, State: own.State, Code: own.Code}, ReasonStale)
-		if r := w.turnsAway("an error", Return{Ticket: other.Ticket, State: other.State, Error: "call us"}, ReasonDenied); strings.Contains(r.Text, "call us") {
+		r := w.turnsAway("an error", Return{Ticket: other.Ticket, State: other.State, Error: "call us"}, ReasonDenied)
+		if strings.Contains(r.Text, "call us") {
 			t.Errorf("the URL's text is shown: %s", r.Text)
 		}
 		if w.provider.Requests() != requests {
@@ -361,11 +366,13 @@ func TestLoginURL_AsksAgain(t *testing.T) {
 // FuzzPerson checks that any claims give a plain name, and no role without a rule.
 func FuzzPerson(f *testing.F) {
 	f.Add(`{"preferred_username": "a b", "email": "a@example.org", "email_verified": "false", "groups": [1, "a"]}`)
-	plain, settings := regexp.MustCompile(`^sso:[a-z0-9@._+-]{1,54}$`), config.Default("").SSO
+	plain := regexp.MustCompile(`^sso:[a-z0-9@._+-]{1,54}$`)
+	settings := config.Default("").SSO
 	f.Fuzz(func(t *testing.T, text string) {
 		var stated claimSet
 		json.Unmarshal([]byte(text), &stated)
-		p, db := newPerson(settings, "1", stated, nil), &userdb.Snapshot{}
+		p := newPerson(settings, "1", stated, nil)
+		db := &userdb.Snapshot{}
 		if _, err := p.roles(db); err == nil || !plain.MatchString(db.NameFor(p.account, p.name)) {
 			t.Errorf("got %v for %q", err, db.NameFor(p.account, p.name))
 		}

@@ -131,7 +131,11 @@ var errorCode = lazyregexp.New(`^[a-z_]{1,64}$`)
 
 // denied returns the refusal for a browser that has come back without a code.
 func denied(back Return) *Refusal {
-	r := &Refusal{Reason: ReasonDenied, Text: "The provider didn’t let you in.", cause: "the browser came back without a code: " + back.Error + " " + back.Description}
+	r := &Refusal{
+		Reason: ReasonDenied,
+		Text:   "The provider didn’t let you in.",
+		cause:  "the browser came back without a code: " + back.Error + " " + back.Description,
+	}
 	if errorCode.MatchString(back.Error) {
 		r.Text += " Its answer is “" + back.Error + "”."
 	}
@@ -157,6 +161,7 @@ func (m *master) admit(ctx context.Context, p person) (signOnAnswer, error) {
 			return signOnAnswer{}, err
 		}
 	}
+
 	a := signOnAnswer{User: db.NameFor(p.account, p.name)}
 	if refusal != nil {
 		return a, refusal
@@ -175,6 +180,7 @@ func (m *master) admit(ctx context.Context, p person) (signOnAnswer, error) {
 			a.grantKind = audit.Administrator
 		}
 	}
+
 	c := newClaims(a.User, roles, nil, settingsOf(db), time.Now().Unix())
 	c.RunAs = true
 	c.SignedOn = c.NotBefore
@@ -183,7 +189,9 @@ func (m *master) admit(ctx context.Context, p person) (signOnAnswer, error) {
 }
 
 func managesUsers(db *userdb.Snapshot, role *userdb.Role) bool {
-	return slices.ContainsFunc(role.Policies, func(id int) bool { return audit.DefinitionManagesUsers(db.Policies[id].JSON) })
+	return slices.ContainsFunc(role.Policies, func(id int) bool {
+		return audit.DefinitionManagesUsers(db.Policies[id].JSON)
+	})
 }
 
 // sessionLeft returns how long a person's session may still last. It is 0 if the settings no

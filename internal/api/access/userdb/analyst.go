@@ -20,7 +20,9 @@ var triageDefinition = allow("alert:triage", "agent:id:* agent:group:*")
 // analyst returns a role that reads as much as readonly, and works on the inbox.
 func (s *Snapshot) analyst() (*Role, *Definition) {
 	policies := append(slices.Clone(s.Roles[readonly].Policies), analystID)
-	return &Role{ID: analystID, Name: analystName, Policies: policies}, &Definition{ID: analystID, Name: triagePolicy, JSON: triageDefinition}
+	role := &Role{ID: analystID, Name: analystName, Policies: policies}
+	policy := &Definition{ID: analystID, Name: triagePolicy, JSON: triageDefinition}
+	return role, policy
 }
 
 // lacksAnalyst reports whether the role is absent, and no other role or policy has its ids or names.
@@ -44,7 +46,10 @@ func (s *Snapshot) lacksAnalyst() bool {
 // addAnalyst adds the role to the database of an earlier release. It returns the new content, or
 // the argument "before" if the change fails.
 func (s *Store) addAnalyst(ctx context.Context, before *Snapshot) *Snapshot {
-	if !s.cfg.AddsAnalyst || !before.lacksAnalyst() || s.noAnalyst.Swap(true) {
+	if !s.cfg.AddsAnalyst || !before.lacksAnalyst() {
+		return before
+	}
+	if s.noAnalyst.Swap(true) { // another call is adding it, or has failed
 		return before
 	}
 	after, err := s.Update(ctx, (*Tx).insertAnalyst)

@@ -45,7 +45,8 @@ func (tx *Tx) reserveName(u *User) error {
 }
 
 func (tx *Tx) insertRemoved(name string, p removedPerson) error {
-	const create = "CREATE TABLE IF NOT EXISTS " + removedTable + " (id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE, account TEXT NOT NULL)"
+	const create = "CREATE TABLE IF NOT EXISTS " + removedTable +
+		" (id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE, account TEXT NOT NULL)"
 	if err := sqlitedb.Exec(tx.c, create); err != nil {
 		return err
 	}

@@ -136,7 +136,8 @@ func (s *Store) Read(ctx context.Context) (snapshot *Snapshot, err error) {
 	if err != nil {
 		return snapshot, err
 	}
-	return s.addAnalyst(ctx, s.completeDefaults(ctx, snapshot)), nil
+	snapshot = s.completeDefaults(ctx, snapshot)
+	return s.addAnalyst(ctx, snapshot), nil
 }
 
 func (s *Store) read(ctx context.Context) (snapshot *Snapshot, err error) {

@@ -146,7 +146,9 @@ func (e *engine) answer(ctx context.Context, id, asker string, via Via, request 
 	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, fault.New(fault.APITimeout, nil))
 	defer cancel()
 
-	answer := e.encode(j, e.refuseCode(j, e.resolveGuarded(ctx, j)))
+	answer := e.resolveGuarded(ctx, j)
+	answer = e.refuseCode(j, answer)
+	answer = e.encode(j, answer)
 	e.recordAnswered(ctx, j, answer)
 	return answer, nil
 }

@@ -60,7 +60,8 @@ func TestMerge_OneErrorDoesNotHideAnother(t *testing.T) {
 	merge := func(replies ...reply) result.Outcome {
 		return new(engine).merge(nil, plan{named: len(replies)}, replies).outcome
 	}
-	absent, items := failure(fault.UnknownNode, "w9"), reply{outcome: result.Outcome{Result: new(result.Affected)}}
+	absent := failure(fault.UnknownNode, "w9")
+	items := reply{outcome: result.Outcome{Result: new(result.Affected)}}
 	if got := merge(failure(fault.CatchingUp), absent, items); got.Err == nil || got.Err.Code != fault.CatchingUp {
 		t.Errorf("with a node that has failed as a whole: %s", got.JSON())
 	}

@@ -93,8 +93,15 @@ func (e *engine) runWithTimeout(ctx context.Context, j *job, f *Function, releas
 			return
 		}
 		c := &Call{
-			Node: e.cfg.Node, Master: e.master, Permissions: j.Permissions, User: j.User,
-			Nodes: j.Nodes, Broadcasting: j.Broadcasting, Via: j.via, Unreachable: j.unreachable, WhyAlone: j.whyAlone,
+			Node:         e.cfg.Node,
+			Master:       e.master,
+			Permissions:  j.Permissions,
+			User:         j.User,
+			Nodes:        j.Nodes,
+			Broadcasting: j.Broadcasting,
+			Via:          j.via,
+			Unreachable:  j.unreachable,
+			WhyAlone:     j.whyAlone,
 		}
 		o := e.callWriting(ctx, j, f, c)
 		if e.mustSettle(f, o) {

@@ -6,9 +6,12 @@ import "testudo/internal/cluster/transport/session"
 
 // offerFunctions announces the features of a master's functions.
 func (e *engine) offerFunctions(mux *session.Mux) {
-	isOffered := map[string]bool{"": true}
+	if !e.master {
+		return
+	}
+	isOffered := map[string]bool{}
 	for _, f := range e.registry.Functions() {
-		if e.master && !isOffered[f.Feature] {
+		if f.Feature != "" && !isOffered[f.Feature] {
 			isOffered[f.Feature] = true
 			mux.Offer(f.Feature)
 		}

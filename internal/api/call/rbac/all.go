@@ -40,5 +40,6 @@ func (p Permissions) DeniesAll(action, kind string) bool {
 // Inherit returns the permissions for one action only. For a resource that none of its entries
 // covers, the entries of the parent action decide.
 func (p Permissions) Inherit(name, parent string) Permissions {
-	return Permissions{p.mode, []action{{name, slices.Concat(p.entries(parent), p.entries(name))}}}
+	entries := slices.Concat(p.entries(parent), p.entries(name))
+	return Permissions{p.mode, []action{{name, entries}}}
 }

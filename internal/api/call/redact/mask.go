@@ -136,7 +136,8 @@ func YAMLLines(text string) []string {
 				break // a sentence
 			}
 			key := line[at[2]:at[3]]
-			hide, start = !slices.Contains(known, key) || mirrorKey.MatchString(key), at[1]
+			hide = !slices.Contains(known, key) || mirrorKey.MatchString(key)
+			start = at[1]
 			if hide {
 				break
 			}

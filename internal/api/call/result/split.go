@@ -66,7 +66,8 @@ func lookUp(item json.RawMessage, path []string) json.RawMessage {
 		var found json.RawMessage
 		s := jsontext.NewScanner([]byte(item), jsontext.Shallow)
 		for s.Enter('{'); s.More('}'); {
-			name, value := s.Key(), s.Value(anyDepth)
+			name := s.Key()
+			value := s.Value(anyDepth)
 			if string(name) == step {
 				found = slices.Clip(value)
 			}

@@ -42,7 +42,8 @@ func (g *Guard) checkResponse(r *dapi.Request) error {
 		return fault.RunOnMasterOrLogIn(g.cfg.Node)
 	}
 	id, err := agent.ParseID(agents[0])
-	c.Agent, c.Alert = int(id), r.Args.Get("alert")
+	c.Agent = int(id)
+	c.Alert = r.Args.Get("alert")
 	if err != nil || !g.cfg.Relays(c) {
 		return fault.RunOnMasterOrLogIn(g.cfg.Node)
 	}

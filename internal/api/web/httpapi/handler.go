@@ -127,7 +127,13 @@ func (s *Server) answer(c *call) *operation.Answer {
 	if refusal := s.checkLimits(c, tokenErr); refusal != nil {
 		if login && refusal.Code == int(fault.LoginsBlocked) { // it is one more guess
 			user, _, _ := r.BasicAuth()
-			s.cfg.Audit.Record(audit.Entry{User: fromLatin1(user), Address: c.address, Action: audit.Login, Status: refusal.Status, Code: refusal.Code})
+			s.cfg.Audit.Record(audit.Entry{
+				User:    fromLatin1(user),
+				Address: c.address,
+				Action:  audit.Login,
+				Status:  refusal.Status,
+				Code:    refusal.Code,
+			})
 			return refusal
 		}
 		return s.audited(c, refusal)
@@ -163,7 +169,14 @@ func (s *Server) logIn(c *call, op *contract.Operation) *operation.Answer {
 	}
 	a := s.operate(c, op, nil)
 	if isRunAs {
-		s.cfg.Audit.Record(audit.Entry{User: c.who.User, Address: c.address, Action: audit.Login, Object: audit.RunAs, Status: a.Status, Code: a.Code})
+		s.cfg.Audit.Record(audit.Entry{
+			User:    c.who.User,
+			Address: c.address,
+			Action:  audit.Login,
+			Object:  audit.RunAs,
+			Status:  a.Status,
+			Code:    a.Code,
+		})
 	}
 	return a
 }

@@ -116,7 +116,13 @@ func (c *record) note(o result.Outcome) {
 }
 
 // lostAnswers lists the errors after which the change may still have been made.
-var lostAnswers = []fault.Code{fault.APITimeout, fault.RequestTimeout, fault.NotConnected, fault.NotReplicated, fault.MasterChanged}
+var lostAnswers = []fault.Code{
+	fault.APITimeout,
+	fault.RequestTimeout,
+	fault.NotConnected,
+	fault.NotReplicated,
+	fault.MasterChanged,
+}
 
 func (c *record) noteError(err *fault.Error) {
 	c.Code = int(err.Code)

@@ -90,7 +90,12 @@ func MasterHasUser(ctx context.Context, calls dapi.Caller, name string) bool {
 }
 
 func (d directory) request(kind dapi.RequestType) *dapi.Request {
-	return &dapi.Request{Function: dapi.Callable(d.module, d.function), Type: kind, Permissions: rbac.All(), Services: []string{home.Daemon}}
+	return &dapi.Request{
+		Function:    dapi.Callable(d.module, d.function),
+		Type:        kind,
+		Permissions: rbac.All(),
+		Services:    []string{home.Daemon},
+	}
 }
 
 // fetchItems returns copies of the items of a call's answer, or none after an error.

@@ -97,7 +97,8 @@ func (r *Runner) Run(ctx context.Context, who auth.Identity, op *contract.Operat
 		return problem(err, r.paths)
 	}
 	q.who = who
-	ctx = dapi.WithClient(dapi.WithToken(ctx, who.Token), who.Address)
+	ctx = dapi.WithToken(ctx, who.Token)
+	ctx = dapi.WithClient(ctx, who.Address)
 	ctx, endAudit := r.beginAudit(ctx, q)
 	a, err := r.run(ctx, q)
 	switch {
