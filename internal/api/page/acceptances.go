@@ -53,7 +53,7 @@ func (h *Handler) acceptances(r *request) (content, error) {
 	}
 	p := &acceptancesPage{pager: newPager(r), MayAccept: fleetapi.MayAccept(r.who.Permissions), Done: r.URL.Query().Get("done")}
 	p.Total = len(all)
-	for _, a := range all[min(p.offset(), len(all)):min(p.offset()+perPage, len(all))] {
+	for _, a := range rowsOfPage(&p.pager, all) {
 		p.Rows = append(p.Rows, acceptanceRow{
 			Acceptance: a,
 			HasExpired: !a.Expires.After(time.Now()),
@@ -135,10 +135,10 @@ func (h *Handler) saveAcceptance(r *request) error {
 			body[field] = value
 		}
 	}
-	return h.cfg.API.Do(r.Context(), r.who, http.MethodPost, acceptancesAPI, must(json.Marshal(body)), nil)
+	return h.do(r, http.MethodPost, acceptancesAPI, must(json.Marshal(body)), nil)
 }
 
 func (h *Handler) revoke(r *request) (content, error) {
-	err := h.cfg.API.Do(r.Context(), r.who, http.MethodDelete, acceptancesAPI+"/"+url.PathEscape(r.PostForm.Get("id")), nil, nil)
+	err := h.do(r, http.MethodDelete, acceptancesAPI+"/"+url.PathEscape(r.PostForm.Get("id")), nil, nil)
 	return content{redirect: acceptancesPath + "?done=revoked"}, err
 }

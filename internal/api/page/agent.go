@@ -145,7 +145,7 @@ func (h *Handler) changeAgent(r *request, below, done string) (content, error) {
 		return content{}, err
 	}
 	var answer affected[json.RawMessage]
-	if err := h.cfg.API.Do(r.Context(), r.who, http.MethodPut, "/agents/"+id.String()+below, nil, &answer); err != nil {
+	if err := h.do(r, http.MethodPut, "/agents/"+id.String()+below, nil, &answer); err != nil {
 		return content{}, err
 	}
 	if failed := answer.Data.Failed; len(failed) > 0 {

@@ -31,8 +31,8 @@ type affected[T any] struct {
 		Total  int `json:"total_affected_items"`
 		Failed []struct {
 			Error struct {
-				Code                 int
-				Message, Remediation string
+				Code    int
+				Message string
 			}
 			IDs json.RawMessage `json:"id"`
 		} `json:"failed_items"`

@@ -147,12 +147,12 @@ func (h *Handler) submitDraft(r *request, p *editorPage) (next string, _ error) 
 	version := editapi.VersionOf(text)
 	switch {
 	case r.PostForm.Has("delete"):
-		if err := h.cfg.API.Do(r.Context(), r.who, http.MethodDelete, target, nil, nil); err != nil {
+		if err := h.do(r, http.MethodDelete, target, nil, nil); err != nil {
 			return "", err
 		}
 		return rulesPath + "?deleted=1", nil
 	case r.PostForm.Get("save") == version && version != p.File.Version: // the API records a refusal too
-		err := h.cfg.API.Do(r.Context(), r.who, http.MethodPut, target, []byte(text), nil)
+		err := h.do(r, http.MethodPut, target, []byte(text), nil)
 		if err == nil {
 			return address(r.URL.EscapedPath(), r.URL.Query(), "saved", version), nil
 		}
@@ -181,7 +181,7 @@ func (h *Handler) review(r *request, p *editorPage, text string) error {
 	}
 	var answer struct{ Data []editapi.Mistake }
 	target := "/files/check?path=" + url.QueryEscape(p.File.Path)
-	if err := h.cfg.API.Do(r.Context(), r.who, http.MethodPost, target, []byte(text), &answer); err != nil {
+	if err := h.do(r, http.MethodPost, target, []byte(text), &answer); err != nil {
 		return err
 	}
 	lines := strings.Split(strings.TrimSuffix(textfile.UnixLines(text), "\n"), "\n")

@@ -165,7 +165,7 @@ func (h *Handler) changeMembers(r *request, p *membersPage) (changed int, _ erro
 	}
 	var answer affected[json.RawMessage]
 	query := url.Values{"group_id": {p.Name}, "agents_list": {strings.Join(ids, ",")}}
-	err := h.cfg.API.Do(r.Context(), r.who, method, "/agents/group?"+query.Encode(), nil, &answer)
+	err := h.do(r, method, "/agents/group?"+query.Encode(), nil, &answer)
 	for _, failed := range answer.Data.Failed {
 		var refused []string
 		_ = json.Unmarshal(failed.IDs, &refused) // agents' IDs are texts

@@ -147,7 +147,7 @@ func (h *Handler) addGroupFiles(r *request, data *groupsData) error {
 func (h *Handler) createGroup(r *request) (content, error) {
 	name := strings.TrimSpace(r.PostForm.Get("name"))
 	body := must(json.Marshal(map[string]string{"group_id": name}))
-	err := h.cfg.API.Do(r.Context(), r.who, http.MethodPost, "/groups", body, nil)
+	err := h.do(r, http.MethodPost, "/groups", body, nil)
 	switch f, _ := fault.As(err); {
 	case f == nil || f.Class != fault.ClassBadRequest:
 		return content{redirect: groupViewPath(name)}, err

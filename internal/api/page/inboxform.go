@@ -91,7 +91,7 @@ func (h *Handler) triage(r *request) (content, error) {
 	}
 	body := must(json.Marshal(inbox.Request{Action: action, Tickets: append([]string{}, form.Tickets...), Text: text}))
 	var answer struct{ Data inbox.Outcome }
-	if err := h.cfg.API.Do(r.Context(), r.who, http.MethodPost, "/alerts/inbox/actions", body, &answer); err != nil {
+	if err := h.do(r, http.MethodPost, "/alerts/inbox/actions", body, &answer); err != nil {
 		return content{}, err
 	}
 	if len(answer.Data.Skipped) > 0 {

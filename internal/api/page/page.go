@@ -224,7 +224,12 @@ func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) 
 // get runs a GET operation of the API as the user, and decodes the answer into v.
 // target is a path with its query.
 func (h *Handler) get(r *request, target string, v any) error {
-	return h.cfg.API.Do(r.Context(), r.who, http.MethodGet, target, nil, v)
+	return h.do(r, http.MethodGet, target, nil, v)
+}
+
+// do is like get, for any method. body and v may be nil.
+func (h *Handler) do(r *request, method, target string, body []byte, v any) error {
+	return h.cfg.API.Do(r.Context(), r.who, method, target, body, v)
 }
 
 // clientAddress returns the address from which r came.

@@ -27,6 +27,12 @@ func newPager(r *request, parameters ...string) pager {
 
 func (p *pager) offset() int { return (p.Page - 1) * perPage }
 
+// rowsOfPage returns the rows of a whole list that are on p's page.
+func rowsOfPage[R any](p *pager, all []R) []R {
+	rest := all[min(p.offset(), len(all)):]
+	return rest[:min(perPage, len(rest))]
+}
+
 // overrun returns the URL of the last page if the requested page is beyond it, or else "".
 func (p *pager) overrun() string {
 	if p.Total == 0 || p.Page <= p.Pages() {

@@ -119,7 +119,7 @@ func (h *Handler) searchRules(r *request) (content, error) {
 	if last := p.overrun(); last != "" {
 		return content{redirect: last}, nil
 	}
-	p.Rules = rows[min(p.offset(), len(rows)):min(p.offset()+perPage, len(rows))]
+	p.Rules = rowsOfPage(&p.pager, rows)
 	return content{template: "rulesearch", title: "Search rules", data: p, still: true}, nil
 }
 

@@ -149,6 +149,6 @@ func endSession(w http.ResponseWriter, r *http.Request) {
 // of this session's cookie, and of programs that use the API.
 func (h *Handler) logOutEverywhere(r *request) (content, error) {
 	var answer struct{}
-	err := h.cfg.API.Do(r.Context(), r.who, http.MethodDelete, "/security/user/authenticate", nil, &answer)
+	err := h.do(r, http.MethodDelete, "/security/user/authenticate", nil, &answer)
 	return content{logOut: true}, err
 }

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/analysis/author/exception"
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/editapi"
 	"testudo/internal/installation/fault"
 )
@@ -140,7 +141,7 @@ func (h *Handler) silencedAlert(r *request, set *ruleset.Ruleset, p *silencePage
 		return nil, denied("this alert’s rule", rulesRead)
 	}
 	p.AlertPath, p.Title = alertsPath+"/"+alertPlace(&a.Row), alertTitle(&a.Row)
-	p.reference = url.QueryEscape(a.Node) + ":" + url.PathEscape(a.Reference().String())
+	p.reference = alertsearch.ReferenceOf(&a.Row)
 	p.Rule, p.IsSigma = cause.Rule.ID, cause.Sigma != nil
 	return cause, nil
 }

@@ -63,7 +63,7 @@ func (h *Handler) silences(r *request) (content, error) {
 	all := answer.Data.Items
 	p.Total = len(all)
 	p.Note = answer.Data.Note
-	for _, s := range all[min(p.offset(), len(all)):min(p.offset()+perPage, len(all))] {
+	for _, s := range rowsOfPage(&p.pager, all) {
 		row := silenceRow{Silence: s, Description: h.ruleDescription(r, s.Rule)}
 		row.MayUndo = p.Note == "" && s.ReadOnly == "" && may.Allows("rules:delete", "rule:file:"+path.Base(s.Path))
 		row.MayChange = row.MayUndo && may.Allows(rulesUpdate, "*:*:*")
@@ -75,10 +75,10 @@ func (h *Handler) silences(r *request) (content, error) {
 func (h *Handler) changeSilence(r *request) (done string, _ error) {
 	target := "/silences/" + url.PathEscape(r.PostForm.Get("id")) + "?" + filled(r.PostForm, "version").Encode()
 	if r.PostForm.Has("undo") {
-		return "undone", h.cfg.API.Do(r.Context(), r.who, http.MethodDelete, target, nil, nil)
+		return "undone", h.do(r, http.MethodDelete, target, nil, nil)
 	}
 	body := must(json.Marshal(map[string]string{"expires": r.PostForm.Get("expires")}))
-	return "changed", h.cfg.API.Do(r.Context(), r.who, http.MethodPut, target, body, nil)
+	return "changed", h.do(r, http.MethodPut, target, body, nil)
 }
 
 // ruleDescription returns the description of a loaded rule that the user may read, or "".

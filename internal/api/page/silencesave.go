@@ -27,7 +27,7 @@ func (h *Handler) addSilence(r *request, p *silencePage, chosen []exception.Valu
 		body.Fields = append(body.Fields, v.Key)
 	}
 	var answer struct{ Data editapi.Silence }
-	err := h.cfg.API.Do(r.Context(), r.who, http.MethodPost, "/silences", must(json.Marshal(body)), &answer)
+	err := h.do(r, http.MethodPost, "/silences", must(json.Marshal(body)), &answer)
 	return path.Base(answer.Data.Path), err
 }
 
@@ -38,7 +38,7 @@ func (h *Handler) uploadException(r *request, x *exception.Exception, chosen []e
 	}
 	name, err := x.Save(chosen, note, func(f exception.File) error {
 		var answer affected[json.RawMessage]
-		err := h.cfg.API.Do(r.Context(), r.who, http.MethodPut, "/rules/files/"+f.Name, []byte(f.Text), &answer)
+		err := h.do(r, http.MethodPut, "/rules/files/"+f.Name, []byte(f.Text), &answer)
 		switch failed := answer.Data.Failed; {
 		case len(failed) == 0:
 			return err

@@ -49,7 +49,7 @@ func (h *Handler) acceptSource(r *request) (content, error) {
 	id := r.PathValue("id")
 	query := url.Values{"source": {id}, "undo": {strconv.FormatBool(r.PostForm.Has("undo"))}}
 	var answer affected[json.RawMessage]
-	if err := h.cfg.API.Do(r.Context(), r.who, http.MethodPut, "/sources/accept?"+query.Encode(), nil, &answer); err != nil {
+	if err := h.do(r, http.MethodPut, "/sources/accept?"+query.Encode(), nil, &answer); err != nil {
 		return content{}, err
 	}
 	if failed := answer.Data.Failed; len(failed) > 0 {

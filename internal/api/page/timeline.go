@@ -141,9 +141,7 @@ func splitFrequent(q alertapi.Query, groups []alertapi.Group) (frequent []alerta
 func (l *timeline) include(part *alertapi.Result) {
 	l.Done = l.Done && part.Done
 	l.Progress = min(l.Progress, part.Progress)
-	l.Counts.Low += part.Counts.Low
-	l.Counts.Medium += part.Counts.Medium
-	l.Counts.High += part.Counts.High
+	l.Counts.Add(part.Counts)
 	l.Gaps = appendNew(l.Gaps, part.Gaps...)
 	l.Notes = appendNew(l.Notes, part.Notes...)
 }

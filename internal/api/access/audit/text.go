@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"testudo/internal/api/access/password"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -88,17 +89,11 @@ func (l *Log) ClaimedName(name string) string {
 	return fmt.Sprintf("%s%x", masked, mac.Sum(nil)[:2]) // too short to confirm a guess
 }
 
-// The lengths of the shortest password, and of the shortest one that needs no mix of characters.
-const (
-	minPassword   = 8
-	minPassphrase = 15
-)
-
 var mailAddress = lazyregexp.New(`(?i)^[a-z0-9._+-]+@[a-z0-9.-]+\.[a-z]+$`)
 
 func couldBePassword(text string) bool {
 	has := func(class func(rune) bool) bool { return strings.ContainsFunc(text, class) }
 	isMixed := has(unicode.IsLower) && has(unicode.IsUpper) && has(unicode.IsDigit)
-	isPassphrase := len(text) >= minPassphrase && !mailAddress.MatchString(text)
-	return isPassphrase || isMixed && len(text) >= minPassword
+	isPassphrase := len(text) >= password.MinPassphrase && !mailAddress.MatchString(text)
+	return isPassphrase || isMixed && len(text) >= password.MinLength
 }

@@ -104,7 +104,7 @@ func (s *Service) askAboutPassword(ctx context.Context, user, password string, c
 
 // loginEntry returns the audit entry of an attempt, or false if the authority gave no answer.
 func loginEntry(user string, from netip.Addr, err error) (audit.Entry, bool) {
-	entry := audit.Entry{User: user, Address: from, Action: "login"}
+	entry := audit.Entry{User: user, Address: from, Action: audit.Login}
 	switch {
 	case err == nil:
 		entry.Status = http.StatusOK

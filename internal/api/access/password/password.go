@@ -13,6 +13,12 @@ import (
 	"sync/atomic"
 )
 
+// The lengths of the shortest password, and of the shortest one that needs no mix of characters.
+const (
+	MinLength     = 8
+	MinPassphrase = 15
+)
+
 // Errors of a Hasher.
 var (
 	ErrBusy   = errors.New("too many passwords are waiting to be checked")

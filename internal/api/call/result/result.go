@@ -45,6 +45,12 @@ func NewPlain(body any) (*Plain, error) {
 	return &Plain{Body: text}, nil
 }
 
+// Data returns the result {"data": v}.
+func Data[T any](v T) (Result, error) { return NewPlain(map[string]T{"data": v}) }
+
+// Message returns the result {"message": text}.
+func Message(text string) (Result, error) { return NewPlain(map[string]string{"message": text}) }
+
 // Affected is a result that lists the items that an operation affected, and the IDs for
 // which it failed (`AffectedItemsWazuhResult`).
 type Affected struct {

@@ -52,13 +52,13 @@ func (a *API) agentConf(_ context.Context, c *dapi.Call, args agentConfArgs) (re
 	}
 	text = visibleText(c, args.Groups[0], text)
 	if args.Raw {
-		return dataResult(string(text))
+		return result.Data(string(text))
 	}
 	shown, err := a.agentConfPage(text, &req)
 	if err != nil {
 		return nil, err
 	}
-	return dataResult(shown)
+	return result.Data(shown)
 }
 
 // visibleText masks the credentials in a group's file, unless the user may change the group.
@@ -67,15 +67,6 @@ func visibleText(c *dapi.Call, group string, text []byte) []byte {
 		return text
 	}
 	return []byte(redact.XML(string(text)))
-}
-
-// dataResult returns the result {"data": v}.
-func dataResult(v any) (result.Result, error) {
-	var o result.Object
-	if err := o.Set("data", v); err != nil {
-		return nil, err
-	}
-	return result.NewPlain(o)
 }
 
 // agentConfPage parses an agent.conf and returns the requested page of its
@@ -165,11 +156,11 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 	}
 	raw := args.Raw || strings.EqualFold(args.Format, "xml")
 	if !raw && args.Name == "merged.mg" && len(args.Type) == 0 && a.cfg.Release.Get().HasRawGroupFiles() {
-		return dataResult(splitMerged(string(text))) // unmasked, because masking would change the parts' sizes; dapi masks them later
+		return result.Data(splitMerged(string(text))) // unmasked, because masking would change the parts' sizes; dapi masks them later
 	}
 	text = visibleText(c, args.Groups[0], text)
 	if raw {
-		return dataResult(string(text))
+		return result.Data(string(text))
 	}
 	lines := max(bytes.Count(text, []byte("\n")), bytes.Count(text, []byte("\r")))
 	if kind != typeConf && lines > maxParsedLines {
@@ -181,15 +172,15 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 		if err != nil {
 			return nil, err
 		}
-		return dataResult(shown)
+		return result.Data(shown)
 	case typeFiles:
-		return dataResult(rootkitFiles(string(text)))
+		return result.Data(rootkitFiles(string(text)))
 	case typeTrojans:
-		return dataResult(rootkitTrojans(string(text)))
+		return result.Data(rootkitTrojans(string(text)))
 	case typeRCL:
-		return dataResult(auditFile(string(text)))
+		return result.Data(auditFile(string(text)))
 	}
-	return dataResult(allLines(string(text)))
+	return result.Data(allLines(string(text)))
 }
 
 // mergedPart is one of the files in a group's merged.mg.

@@ -34,7 +34,7 @@ func (a *API) fullOverview(ctx context.Context, c *dapi.Call, _ struct{}) (resul
 			return nil, err
 		}
 	}
-	return dataResult(result.Object{
+	return result.Data(result.Object{
 		{Name: "nodes", Value: jsonArray(o.nodes.items())}, {Name: "groups", Value: jsonArray(groups.Items)},
 		{Name: "agent_os", Value: jsonArray(o.systems.items())}, {Name: "agent_status", Value: o.states.JSON()},
 		{Name: "agent_version", Value: jsonArray(o.versions.items())}, {Name: "last_registered_agent", Value: jsonArray(last)},

@@ -54,11 +54,7 @@ func (x *Changes) createGroup(ctx context.Context, c *dapi.Call, a createArgs) (
 	if db, err := x.memberships(); err == nil {
 		x.ensureRow(ctx, db, a.Group)
 	}
-	return messageResult("Group '" + a.Group + "' created.")
-}
-
-func messageResult(text string) (result.Result, error) {
-	return result.NewPlain(map[string]string{"message": text})
+	return result.Message("Group '" + a.Group + "' created.")
 }
 
 // ensureRow inserts a group's database row if it is missing. A failure is only logged,

@@ -34,7 +34,7 @@ func (a *API) summary(ctx context.Context, c *dapi.Call, args namedArgs) (result
 	if err != nil {
 		return nil, err
 	}
-	return dataResult(struct {
+	return result.Data(struct {
 		Status    map[agent.Status]int `json:"status"`
 		Platforms result.Object        `json:"os"`
 		Groups    result.Object        `json:"groups"`

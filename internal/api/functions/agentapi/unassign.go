@@ -81,7 +81,7 @@ func (x *Changes) removeFromGroup(ctx context.Context, c *dapi.Call, a removeArg
 	if len(has) == 1 {
 		text += " Agent reassigned to group default."
 	}
-	return messageResult(text)
+	return result.Message(text)
 }
 
 // beginSingleMembership is like beginMembership for a single agent, but returns a

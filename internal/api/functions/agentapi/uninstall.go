@@ -16,5 +16,5 @@ func checkUninstall(_ context.Context, c *dapi.Call, _ struct{}) (result.Result,
 	if !c.Permissions.Allows(agentUninstall, noResource+":*") {
 		return nil, rbac.Denied(noResource)
 	}
-	return result.NewPlain(map[string]string{"message": "User has permission to uninstall agents"})
+	return result.Message("User has permission to uninstall agents")
 }

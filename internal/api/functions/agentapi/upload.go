@@ -70,7 +70,7 @@ func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArg
 	if err := x.PutText(ctx, c, path.Join(layout.SharedDir, group, confFile), a.Data, nil); err != nil {
 		return nil, err
 	}
-	return messageResult("Agent configuration was successfully updated")
+	return result.Message("Agent configuration was successfully updated")
 }
 
 // CheckPath returns an error unless the agent.conf at this path belongs to an existing group.

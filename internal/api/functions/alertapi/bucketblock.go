@@ -121,8 +121,7 @@ func (s *scanner) adopt(b *bucketBlock, columns []byte) (err error) {
 func (s *scanner) dropDoubles(ctx context.Context) error {
 	own := s.fetched.index
 	s.rows = slices.DeleteFunc(s.rows, func(row int) bool {
-		offset := s.extent.Start + int64(s.block.Offset(row))
-		return own.isHeld(offset, s.block.Time(row))
+		return own.isHeld(s.offset(row), s.block.Time(row))
 	})
 	rivals := 0
 	for _, other := range own.others {
@@ -136,7 +135,7 @@ func (s *scanner) dropDoubles(ctx context.Context) error {
 		for i := range other.Blocks {
 			b := &other.Blocks[i]
 			mayCount := suppliesAll || b.Start < other.held.end || len(other.copies) > 0
-			if !mayCount || !s.fetched.mayShare(other, period{b.Oldest, b.Newest}, b.Start, b.End()) {
+			if !mayCount || !s.fetched.mayShare(other, periodOfBlock(b), b.Start, b.End()) {
 				continue
 			}
 			rivals++
@@ -155,7 +154,7 @@ func (s *scanner) dropDoubles(ctx context.Context) error {
 // mayShare reports whether b can have the same records as a range of another object.
 func (b *bucketBlock) mayShare(other *bucketIndex, times period, from, to int64) bool {
 	switch own := b.index; {
-	case !times.overlaps(period{b.Oldest, b.Newest}):
+	case !times.overlaps(periodOfBlock(b.Block)):
 		return false
 	case own.Key == other.Key:
 		return from < b.End() && b.Start < to
@@ -188,7 +187,7 @@ func (s *scanner) dropLinesOf(ctx context.Context, other *alertbucket.Block, cou
 	s.rows = slices.DeleteFunc(s.rows, func(row int) bool {
 		equals := offsets[string(s.storedLine(row))]
 		if len(equals) > 0 && other.Index.Key == s.fetched.index.Key { // archives can have equal lines
-			own := s.position(row).Offset
+			own := s.offset(row)
 			if _, isSame := slices.BinarySearch(equals, own); isSame {
 				return counts(own, s.block.Time(row))
 			}

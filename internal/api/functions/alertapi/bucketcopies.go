@@ -61,7 +61,7 @@ func (s *bucketScan) suppliesDuring(d *bucketDay, u alertbucket.Unsent) bool {
 	for _, x := range d.indexes {
 		for i := range x.Blocks {
 			b := &x.Blocks[i]
-			if b.End() > x.held.end && u.Overlaps(b) && s.asked.overlaps(period{b.Oldest, b.Newest}) {
+			if b.End() > x.held.end && u.Overlaps(b) && s.asked.overlaps(periodOfBlock(b)) {
 				return true
 			}
 		}

@@ -68,6 +68,8 @@ func (s *bucketScan) openDay(ctx context.Context, d *bucketDay) {
 	s.findCopies(ctx, d, indexes)
 }
 
+func periodOfBlock(b *alertbucket.Block) period { return period{b.Oldest, b.Newest} }
+
 func periodOfDays(first, last int) period {
 	return period{midnightOf(first).UnixMilli(), midnightOf(last).AddDate(0, 0, 1).UnixMilli() - 1}
 }
@@ -81,7 +83,7 @@ func (s *bucketScan) closeDay(d *bucketDay) {
 		f.links = append(f.links, x.Previous)
 		for i := range x.Blocks {
 			b := &x.Blocks[i]
-			p := period{b.Oldest, b.Newest}
+			p := periodOfBlock(b)
 			if p.First <= p.Last && p.overlaps(s.asked) && !x.held.has(b.End()-1, b.Oldest) {
 				f.supplied[x.Run] = p.join(cmp.Or(f.supplied[x.Run], p))
 			}

@@ -114,7 +114,7 @@ type bucketPart struct {
 
 // needingBucket returns the nodes whose answers may be incomplete without the bucket.
 func (r *round) needingBucket() (nodes []string) {
-	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
+	since, until := r.bounds()
 	known := cmp.Or(r.bucket.Overview, new(overview))
 	isBlind := r.bucket.Overview == nil || known.Failure != ""
 	replies := map[string]reply{}
@@ -256,7 +256,7 @@ func (r *round) unsaved() []Loss {
 			rest[i].Accepted = true
 		}
 	}
-	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
+	since, until := r.bounds()
 	return lossesIn(rest, r.Text, since, until)
 }
 
@@ -265,7 +265,7 @@ func (r *round) unsavedAtLastCheck(losses []Loss) []Loss {
 	if r.Archives || r.bucket.Saved == nil { // the master hasn't checked these
 		return losses
 	}
-	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
+	since, until := r.bounds()
 	known := lossesIn(r.bucket.Saved.Unsaved, r.Text, since, until)
 	return slices.DeleteFunc(known, func(unsaved Loss) bool {
 		end := unsaved.Until.Add(time.Millisecond)

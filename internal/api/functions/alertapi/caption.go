@@ -91,7 +91,7 @@ func (c *groupCounter) noteMembers(s *scanner) {
 	block := &memberBlock{start: s.position(0), isPacked: s.fetched != nil || s.file.Compressed}
 	for i, row := range s.rows {
 		if g := c.ofRows[i]; g.count <= maxComparedGroup && isNoted[b.Kind(row)] {
-			g.members = append(g.members, member{block, s.position(row).Offset, b.Time(row)})
+			g.members = append(g.members, member{block, s.offset(row), b.Time(row)})
 			c.members++
 		}
 	}

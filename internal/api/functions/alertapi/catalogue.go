@@ -71,6 +71,9 @@ func (f fieldTypes) is(field, kind string) bool {
 	return ok
 }
 
+// isKeyword reports whether a field has the type keyword in all indices that have it.
+func (f fieldTypes) isKeyword(field string) bool { return len(f[field]) == 1 && f.is(field, "keyword") }
+
 // isNested reports whether a field lies in an object of the type nested, which hides it from
 // plain queries.
 func (f fieldTypes) isNested(field string) bool {

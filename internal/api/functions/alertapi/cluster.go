@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
@@ -168,7 +167,7 @@ func (r *round) askFirst(ctx context.Context) bool {
 	r.losses = known.Losses
 	r.HasBucket = r.bucket != nil
 	r.IsShared = len(nodes) > 1 || r.Handover || r.HasBucket
-	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
+	since, until := r.bounds()
 	r.Lost = lossesIn(known.Losses, r.Text, since, until)
 	first, last := since, r.Now
 	if r.Bars > 0 || r.Groups > 0 {

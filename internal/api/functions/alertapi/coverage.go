@@ -8,7 +8,6 @@ import (
 
 	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/analysis/alerts/alertindex"
-	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/api/call/rbac"
 )
@@ -19,8 +18,8 @@ func (s *Store) find(ctx context.Context, user string, p rbac.Permissions, r req
 	if !r.Handover {
 		return s.search(ctx, user, p, &r, pollTime)
 	}
-	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the request is valid
-	listing, _ := s.dir(r.Archives).List()                        // the scan reports a failure
+	since, until := r.bounds()
+	listing, _ := s.dir(r.Archives).List() // the scan reports a failure
 	start, isPruned := s.start(s.dir(r.Archives), listing, since)
 	isCut := isPruned && since.Before(start)
 	if isCut {
@@ -63,8 +62,7 @@ func (s *Store) start(d alertindex.Dir, listing *alertindex.Listing, since time.
 		return time.Time{}, false
 	}
 	first := listing.Files[0]
-	year, month, date := first.Date().Date()
-	midnight := time.Date(year, month, date, 0, 0, 0, 0, time.Local).UTC()
+	midnight := midnightOf(first.Day).UTC()
 	if since.After(midnight.Add(2 * day)) {
 		return midnight, false
 	}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 	"time"
-
-	"testudo/internal/analysis/alerts/alertquery"
 )
 
 // fallback adds the indexer's alerts to the answers of the nodes. Each alert has one source: a
@@ -28,7 +26,7 @@ type fallback struct {
 
 func newFallback(r *round, in *indices) *fallback {
 	f := &fallback{round: r, in: in, lost: r.unsaved()}
-	f.since, f.until, _ = alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
+	f.since, f.until = r.bounds()
 	return f
 }
 

@@ -289,8 +289,11 @@ func (s *scanner) hit(row int) hit {
 	return hit{b.Time(row), s.position(row), b.Offset(row+1) - b.Offset(row), max(rule, 0), max(level, 0), b.Agent(b.Source(row))}
 }
 
+// offset returns the offset of a row in its file.
+func (s *scanner) offset(row int) int64 { return s.extent.Start + int64(s.block.Offset(row)) }
+
 func (s *scanner) position(row int) Position {
-	offset := s.extent.Start + int64(s.block.Offset(row))
+	offset := s.offset(row)
 	if b := s.fetched; b != nil {
 		return Position{
 			Day:     b.index.File.Day,

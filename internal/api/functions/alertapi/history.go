@@ -33,7 +33,7 @@ func (h *history) has(key groupKey) bool {
 
 // weekStart returns the midnight, in UTC, that begins the last week of the period.
 func (r *request) weekStart() time.Time {
-	_, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the request is valid
+	_, until := r.bounds()
 	if until.IsZero() || until.After(r.Now) {
 		until = r.Now
 	}

@@ -14,7 +14,7 @@ const (
 func (s *indexerSearch) captionAggs() object {
 	aggs := object{}
 	for field, size := range map[string]int{descriptionField: maxDescriptions, sourceField: 1} {
-		if len(s.types[field]) == 1 && s.types.is(field, "keyword") {
+		if s.types.isKeyword(field) {
 			aggs[field] = object{"terms": object{"field": field, "size": size}}
 		}
 	}

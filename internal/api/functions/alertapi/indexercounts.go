@@ -92,7 +92,7 @@ func (s *indexerSearch) valuesOf(name string, options object) (values, missing o
 	case field == alertquery.AgentName && len(s.types[alertquery.AgentDevice]) > 0:
 		options["script"] = object{"source": firstValueScript, "params": object{"fields": nameFields}}
 		missing = not(anyOf(exists(field), exists(alertquery.AgentlessHost)))
-	case len(paths) == 1 && len(s.types[field]) == 1 && s.types.is(field, "keyword"):
+	case len(paths) == 1 && s.types.isKeyword(field):
 		options["field"] = field
 	default:
 		options["script"] = object{"source": valuesScript, "params": object{"fields": paths}}

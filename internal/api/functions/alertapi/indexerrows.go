@@ -11,7 +11,6 @@ import (
 
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/agent"
 )
 
 const (
@@ -191,16 +190,12 @@ func (in *indices) alert(ctx context.Context, who User, node string, at Position
 		line := in.Store.clearanceFor(visible).show(restore(h.Source))
 		a = new(lineReader).alert(line, at)
 	}
-	if a == nil || visible != nil && (!visible(a.Agent) || in.Store.isFormer(a.Agent, a.AgentName)) {
+	if a == nil || in.Store.isHidden(a, visible) {
 		if failures := p.all(); len(failures) > 0 {
 			return nil, sentence(failures[0])
 		}
 		return nil, ErrNoAlert
 	}
-	groups, err := in.Store.cfg.Agents.GroupsOf(ctx, []agent.ID{a.Agent})
 	a.Node = node
-	if !in.Store.isFormer(a.Agent, a.AgentName) {
-		a.Groups = groups[a.Agent]
-	}
-	return a, err
+	return a, in.Store.setGroups(ctx, a)
 }

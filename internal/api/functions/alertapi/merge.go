@@ -22,7 +22,7 @@ type part struct {
 func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
 	slices.SortStableFunc(parts, func(a, b part) int { return cmp.Compare(a.node.Name, b.node.Name) })
 	out = &Result{Done: true, Progress: 1, Now: r.Now, Bars: make([]Bar, r.Chart.Count)}
-	out.Since, out.Until, _ = alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
+	out.Since, out.Until = r.bounds()
 	if r.Chart.Count > 0 {
 		out.FirstBar = time.UnixMilli(r.Chart.Start).UTC()
 		out.Step = time.Duration(r.Chart.Step) * time.Millisecond
@@ -127,8 +127,8 @@ func (r *Result) add(p *part, lost []Loss) {
 	if !p.Oldest.IsZero() && (r.Oldest.IsZero() || p.Oldest.Before(r.Oldest)) {
 		r.Oldest = p.Oldest
 	}
-	r.Counts.add(p.Counts)
-	r.AnyLevel.add(p.AnyLevel)
+	r.Counts.Add(p.Counts)
+	r.AnyLevel.Add(p.AnyLevel)
 	for i := range min(len(r.Bars), len(p.Bars)) {
 		r.Bars[i].All += p.Bars[i].All
 		r.Bars[i].High += p.Bars[i].High

@@ -104,3 +104,9 @@ func orNow(t time.Time) time.Time {
 	}
 	return t
 }
+
+// bounds returns the start and the end of a valid query's period. A zero time is no limit.
+func (q *Query) bounds() (since, until time.Time) {
+	since, until, _ = alertquery.Period(q.Since, q.Until, q.Now)
+	return since, until
+}

@@ -103,7 +103,8 @@ type Counts struct {
 // Total returns the number of alerts of all levels.
 func (c Counts) Total() int { return c.Low + c.Medium + c.High }
 
-func (c *Counts) add(other Counts) {
+// Add adds other to c.
+func (c *Counts) Add(other Counts) {
 	c.Low += other.Low
 	c.Medium += other.Medium
 	c.High += other.High

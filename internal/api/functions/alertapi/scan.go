@@ -215,7 +215,7 @@ func (p *problems) noteUnread(block period) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	earlier := cmp.Or(p.unread, &block)
-	p.unread = &period{min(earlier.First, block.First), max(earlier.Last, block.Last)}
+	p.unread = new(earlier.join(block))
 }
 
 func (p *problems) unreadPeriod() *period {

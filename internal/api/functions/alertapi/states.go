@@ -80,7 +80,7 @@ func (s *scanner) isClosed(row int, g *inbox.Group) (isClosed bool, err error) {
 // inboxAlert describes a row of the block that selectState has seen. The next call overwrites the result.
 func (s *scanner) inboxAlert(row int, ms int64, level int) *inbox.Alert {
 	a := &s.states.alert
-	a.Offset = s.extent.Start + int64(s.block.Offset(row))
+	a.Offset = s.offset(row)
 	a.Time = ms
 	a.Level = max(level, 0)
 	return a

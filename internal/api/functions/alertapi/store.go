@@ -161,6 +161,20 @@ func (s *Store) addGroups(ctx context.Context, p *problems, rows []*Row) {
 	}
 }
 
+// isHidden reports whether a user with these visible agents may not read an alert.
+func (s *Store) isHidden(a *Alert, visible func(agent.ID) bool) bool {
+	return visible != nil && (!visible(a.Agent) || s.isFormer(a.Agent, a.AgentName))
+}
+
+// setGroups is like addGroups, for one alert.
+func (s *Store) setGroups(ctx context.Context, a *Alert) error {
+	groups, err := s.cfg.Agents.GroupsOf(ctx, []agent.ID{a.Agent})
+	if !s.isFormer(a.Agent, a.AgentName) {
+		a.Groups = groups[a.Agent]
+	}
+	return err
+}
+
 // alert returns the alert at a position. It returns nil if there is none, and also if p
 // doesn't permit it, so that a user can't find out where hidden alerts are.
 func (s *Store) alert(ctx context.Context, p rbac.Permissions, at place) (a *Alert, err error) {
@@ -186,12 +200,8 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at place) (a *Ale
 		return nil, fault.New(fault.Unspecified, cantReadBucket(err))
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return nil, fault.New(fault.Unspecified, "It can’t read "+d.StoredName(at.file())+": "+reason(err)+".")
-	case !at.refersTo(a) || visible != nil && (!visible(a.Agent) || s.isFormer(a.Agent, a.AgentName)):
+	case !at.refersTo(a) || s.isHidden(a, visible):
 		return nil, nil
 	}
-	groups, err := s.cfg.Agents.GroupsOf(ctx, []agent.ID{a.Agent})
-	if !s.isFormer(a.Agent, a.AgentName) {
-		a.Groups = groups[a.Agent]
-	}
-	return a, err
+	return a, s.setGroups(ctx, a)
 }

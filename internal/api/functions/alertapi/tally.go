@@ -75,9 +75,9 @@ func (t *tally) add(s *scanner) (floor int64, err error) {
 			t.keep(s.hit(row))
 		}
 	}
-	t.counts.add(counts)
-	t.anyLevel.add(counts)
-	t.anyLevel.add(low)
+	t.counts.Add(counts)
+	t.anyLevel.Add(counts)
+	t.anyLevel.Add(low)
 	for i, top := range t.tops {
 		top.add(s, values[i])
 	}

@@ -100,7 +100,7 @@ func (s *indexerSearch) echoesInLog() object {
 
 // ofVisibleOrigins selects the documents that name their origins, if the user may read them all.
 func (s *indexerSearch) ofVisibleOrigins(ctx context.Context, scope object) (object, error) {
-	if len(s.types[originsField]) != 1 || !s.types.is(originsField, "keyword") {
+	if !s.types.isKeyword(originsField) {
 		return anyOf(), nil
 	}
 	visible := map[string]bool{}

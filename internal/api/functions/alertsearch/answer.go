@@ -134,7 +134,7 @@ func (r *Request) answer(found *alertapi.Result) *Answer {
 			Last:        g.Last,
 			Rare:        g.Rare,
 			New:         g.New,
-			Latest:      referenceOf(&g.Latest),
+			Latest:      ReferenceOf(&g.Latest),
 			Inbox:       g.Standing,
 		}
 	}
@@ -155,7 +155,7 @@ func itemOf(row *alertapi.Row) Item {
 		alert, _ = Encode(map[string]string{"unparsed": row.JSON}, "") // strings can always be encoded
 	}
 	return Item{
-		Reference: referenceOf(row), Node: row.Node, Time: row.Time, Level: row.Level, Rule: row.Rule,
+		Reference: ReferenceOf(row), Node: row.Node, Time: row.Time, Level: row.Level, Rule: row.Rule,
 		Description: row.Description, Hint: row.Hint, AgentID: row.Agent.String(), AgentName: row.AgentName, Alert: alert,
 	}
 }

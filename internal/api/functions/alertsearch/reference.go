@@ -16,9 +16,9 @@ import (
 	"testudo/internal/platform/lazyregexp"
 )
 
-// referenceOf returns the text by which Get finds an alert, such as "node01:20260514-0-4711-c5e03a9".
+// ReferenceOf returns the text by which Get finds an alert, such as "node01:20260514-0-4711-c5e03a9".
 // It has no slash or space, whatever the node's name and the position are.
-func referenceOf(row *alertapi.Row) string {
+func ReferenceOf(row *alertapi.Row) string {
 	return url.QueryEscape(row.Node) + ":" + url.PathEscape(row.Reference().String())
 }
 
@@ -84,7 +84,7 @@ func (s *Service) getByID(ctx context.Context, who alertapi.User, r *Request, ra
 			return nil, err
 		}
 		if i := slices.IndexFunc(events.Rows, func(e alertapi.Row) bool { return len(found.Rows) == 0 || !isSameEvent(&e, &found.Rows[0]) }); i >= 0 {
-			note := "An event in the archives has this id, and isn't shown. To see it, give its reference " + referenceOf(&events.Rows[i]) + ", or search the archives (--archives)."
+			note := "An event in the archives has this id, and isn't shown. To see it, give its reference " + ReferenceOf(&events.Rows[i]) + ", or search the archives (--archives)."
 			if len(found.Rows) == 0 && a.Complete {
 				return nil, &Refusal{Status: http.StatusNotFound, Text: "No alert has this id. " + note}
 			}
@@ -102,7 +102,7 @@ func (s *Service) getByID(ctx context.Context, who alertapi.User, r *Request, ra
 	}
 	var references []string
 	for i := range found.Rows {
-		references = append(references, referenceOf(&found.Rows[i]))
+		references = append(references, ReferenceOf(&found.Rows[i]))
 	}
 	if found.Older != "" {
 		references = append(references, "or one of the others that the query id:"+r.Reference+" lists")

@@ -9,7 +9,6 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/keytable"
@@ -89,10 +88,4 @@ func workerNotice(c *dapi.Call) string {
 		return ""
 	}
 	return "this is the copy on " + c.Node + ", which may be outdated and can't be changed, because " + c.WhyAlone
-}
-
-func data[T any](v T) (result.Result, error) { return result.NewPlain(map[string]T{"data": v}) }
-
-func message(text string) (result.Result, error) {
-	return result.NewPlain(map[string]string{"message": text})
 }

@@ -45,11 +45,11 @@ func (a *API) getMistakes(ctx context.Context, c *dapi.Call, args checkArgs) (re
 	}
 	switch {
 	case err != nil:
-		return data([]Mistake{refusalOf(err)})
+		return result.Data([]Mistake{refusalOf(err)})
 	case f.kind == groups:
-		return data(agentConfWarnings(args.Text))
+		return result.Data(agentConfWarnings(args.Text))
 	}
-	return data(a.findings(c, f, args.Text))
+	return result.Data(a.findings(c, f, args.Text))
 }
 
 // findings returns the warnings about a text. They don't prevent a save.

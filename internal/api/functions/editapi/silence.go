@@ -162,5 +162,5 @@ func (a *API) getSilences(ctx context.Context, c *dapi.Call, _ struct{}) (result
 		return nil, err
 	}
 	slices.SortFunc(all, func(a, b Silence) int { return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(b.ID, a.ID)) })
-	return data(Silences{Items: all, Note: workerNotice(c)})
+	return result.Data(Silences{Items: all, Note: workerNotice(c)})
 }

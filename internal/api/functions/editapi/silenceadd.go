@@ -64,7 +64,7 @@ func (a *API) addSilence(ctx context.Context, c *dapi.Call, args NewSilence) (re
 	if err != nil {
 		return nil, invalid(err)
 	}
-	return data(a.readSilence(ruleFile(name)))
+	return result.Data(a.readSilence(ruleFile(name)))
 }
 
 // createSilence stores a draft unless another silence covers it. It fails with fs.ErrExist if the name is taken.

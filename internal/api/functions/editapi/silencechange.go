@@ -80,7 +80,7 @@ func (a *API) setExpiry(ctx context.Context, c *dapi.Call, args expiryArgs) (res
 	if err := a.write(ctx, c, f, s.WriteInto(f.name, s.text), s.Version); err != nil {
 		return nil, err
 	}
-	return data(a.readSilence(f))
+	return result.Data(a.readSilence(f))
 }
 
 func (a *API) removeSilence(ctx context.Context, c *dapi.Call, args silenceArgs) (result.Result, error) {
@@ -94,7 +94,7 @@ func (a *API) removeSilence(ctx context.Context, c *dapi.Call, args silenceArgs)
 	if err := a.cfg.Ruleset.DeleteText(c, f.path, a.unchanged(f, s.Version)); err != nil {
 		return nil, err
 	}
-	return data(s)
+	return result.Data(s)
 }
 
 // Expired returns the expired silences that the master should delete, and the time at which the next

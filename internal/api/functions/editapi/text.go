@@ -69,7 +69,7 @@ func (a *API) getText(ctx context.Context, c *dapi.Call, args pathArgs) (result.
 	}
 	isDeletable := t.Exists && t.Version != "" && f.kind != groups
 	t.MayDelete = isDeletable && a.checkChange(c, f, f.replace) == nil
-	return data(t)
+	return result.Data(t)
 }
 
 type updateArgs struct {
@@ -86,7 +86,7 @@ func (a *API) updateText(ctx context.Context, c *dapi.Call, args updateArgs) (re
 	if err := a.write(ctx, c, f, args.Text, args.Version); err != nil {
 		return nil, err
 	}
-	return message("The file is saved")
+	return result.Message("The file is saved")
 }
 
 // write stores a text if the file has the given version.
@@ -129,5 +129,5 @@ func (a *API) deleteText(ctx context.Context, c *dapi.Call, args deleteArgs) (re
 	if err != nil {
 		return nil, err
 	}
-	return message("The file is deleted")
+	return result.Message("The file is deleted")
 }

@@ -42,7 +42,7 @@ func (a *API) getAcceptances(ctx context.Context, c *dapi.Call, _ struct{}) (res
 	if err != nil {
 		return nil, err
 	}
-	return data(list)
+	return result.Data(list)
 }
 
 // visibleAcceptances returns the acceptances that can apply to the user's agents.
@@ -124,7 +124,7 @@ func (a *API) accept(ctx context.Context, c *dapi.Call, args acceptArgs) (result
 		return nil, withoutQuotes(err)
 	}
 	a.noteChange(c, "accept", "Accept findings", args.Author, &x)
-	return data(x)
+	return result.Data(x)
 }
 
 // checkQuota fails if a user of some agents has maxOwnAcceptances.
@@ -165,7 +165,7 @@ func (a *API) revoke(ctx context.Context, c *dapi.Call, args revokeArgs) (result
 		return nil, withoutQuotes(err)
 	}
 	a.noteChange(c, "revoke", "Revoke acceptance", args.Author, &list[i])
-	return data(list[i])
+	return result.Data(list[i])
 }
 
 // checkChange fails unless this is the master, and the user may read and accept the findings of every

@@ -99,12 +99,10 @@ func define[R Row](q Question[R], s subject, list func(context.Context, *inquiry
 			return nil, err
 		}
 		a.Coverage = in.finish()
-		return data(a)
+		return result.Data(a)
 	}
 	return question{string(q), s, answer, q.WriteCSVUpTo}
 }
-
-func data[T any](value T) (result.Result, error) { return result.NewPlain(map[string]T{"data": value}) }
 
 // Functions implements functions.Part.
 func (a *API) Functions() []dapi.Function {

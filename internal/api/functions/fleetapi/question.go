@@ -122,6 +122,12 @@ type Feed struct {
 	IsOld     bool      `json:"old"`
 }
 
+// FeedAt describes a feed at the time now.
+func FeedAt(now time.Time, info *feed.Info, isOld bool) Feed {
+	age := max(0, now.Sub(info.Published))
+	return Feed{Name: info.Name, Published: info.Published, AgeDays: int(age / day), IsOld: isOld}
+}
+
 // Hosts supplies the facts of the agents of all nodes.
 type Hosts interface {
 	// Entries returns one entry for each agent, in the same order. nodes has each agent's node.

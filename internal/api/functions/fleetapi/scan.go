@@ -245,8 +245,7 @@ func (s *scan) describe(c *Coverage) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.feeds)) {
 		info := s.feeds[name]
-		age := max(0, s.in.now.Sub(info.Published))
-		c.Feeds = append(c.Feeds, Feed{name, info.Published, int(age / day), s.in.cfg.IsOld(info)})
+		c.Feeds = append(c.Feeds, FeedAt(s.in.now, info, s.in.cfg.IsOld(info)))
 		for _, lack := range info.Lacks {
 			c.note(string(name) + ": " + lack)
 		}

@@ -47,6 +47,6 @@ func define[A, R any](b *Book, name string, run func(context.Context, *dapi.Call
 		if err != nil {
 			return nil, err
 		}
-		return result.NewPlain(map[string]R{"data": data})
+		return result.Data(data)
 	})
 }

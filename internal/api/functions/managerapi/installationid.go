@@ -19,6 +19,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -36,7 +37,7 @@ const (
 func (a *API) AdoptID(ctx context.Context, lease ledger.Lease) error {
 	a.idLock.Lock()
 	defer a.idLock.Unlock()
-	own, _ := a.readID() // an unreadable file is replaced below
+	own, _ := readID(a.path(idFile)) // an unreadable file is replaced below
 	record, committed := lease.Get(ledger.Cluster, IDKey)
 	a.electedID = string(record.Value)
 	if !committed {
@@ -49,7 +50,7 @@ func (a *API) AdoptID(ctx context.Context, lease ledger.Lease) error {
 		}
 	}
 	if own != a.electedID {
-		a.logID(a.writeID(a.electedID)) // the file matters only after a return to a fixed master
+		a.logID(writeID(a.cfg.Home, a.electedID)) // the file matters only after a return to a fixed master
 	}
 	return nil
 }
@@ -65,10 +66,10 @@ func (a *API) installationID(c *dapi.Call, create bool) *string {
 	if a.electedID != "" {
 		return new(a.electedID)
 	}
-	id, err := a.readID()
+	id, err := readID(a.path(idFile))
 	if create && id == "" && err == nil {
 		id = uuid.NewString()
-		err = a.writeID(id)
+		err = writeID(a.cfg.Home, id)
 	}
 	a.logID(err)
 	if id == "" || err != nil {
@@ -85,18 +86,12 @@ func InstallationID(dir string, create bool) (string, error) {
 		return "", err
 	}
 	defer root.Close()
-	text, err := readFile(filepath.Join(dir, idFile), maxIDBytes)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", err
+	id, err := readID(filepath.Join(dir, idFile))
+	if err != nil || id != "" || !create {
+		return id, err
 	}
-	if id := strings.TrimSpace(string(text)); id != "" || !create {
-		return id, nil
-	}
-	if err := root.MkdirAll(path.Dir(idFile), 0o750); err != nil {
-		return "", err
-	}
-	id := uuid.NewString()
-	return id, atomicfile.Write(root, idFile, []byte(id), atomicfile.Options{Mode: 0o640, Sync: true})
+	id = uuid.NewString()
+	return id, writeID(root, id)
 }
 
 // mastersID asks the master for its UUID with the caller's permissions. It returns nil if
@@ -118,20 +113,20 @@ func (a *API) mastersID(ctx context.Context, c *dapi.Call) *string {
 	return info.ID
 }
 
-// readID returns the content of idFile, or "" if there is no such file.
-func (a *API) readID() (string, error) {
-	id, err := readFile(a.path(idFile), maxIDBytes)
+// readID returns the UUID in a file, or "" if there is no such file.
+func readID(file string) (string, error) {
+	id, err := readFile(file, maxIDBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
 	return strings.TrimSpace(string(id)), err
 }
 
-func (a *API) writeID(id string) error {
-	if err := a.cfg.Home.MkdirAll(path.Dir(idFile), 0o750); err != nil {
+func writeID(root confine.Dir, id string) error {
+	if err := root.MkdirAll(path.Dir(idFile), 0o750); err != nil {
 		return err
 	}
-	return atomicfile.Write(a.cfg.Home, idFile, []byte(id), a.writeOptions(0o640))
+	return atomicfile.Write(root, idFile, []byte(id), atomicfile.Options{Mode: 0o640, Sync: true})
 }
 
 // logID logs an error of readID or writeID. It does nothing if err is nil.

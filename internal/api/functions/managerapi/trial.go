@@ -28,7 +28,8 @@ const trialFile = "etc/.testudo-ossec.conf"
 // the rollback fails, EndTrial restores the file later. Errors: fault.BackupFailed,
 // ConfigWrite and the errors of askExecutor.
 func (a *API) tryConf(ctx context.Context, text, before []byte) error {
-	if err := atomicfile.Write(a.cfg.Home, trialFile, encodeTrial(text, before), a.writeOptions(0o600)); err != nil {
+	private := atomicfile.Options{Mode: 0o600, Sync: true}
+	if err := atomicfile.Write(a.cfg.Home, trialFile, encodeTrial(text, before), private); err != nil {
 		return fault.Wrap(fault.BackupFailed, atomicfile.Advice(err, nil), err)
 	}
 	err := a.writeConf(text)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"io/fs"
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
@@ -88,14 +87,8 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 }
 
 func (a *API) writeConf(text []byte) error {
-	if err := atomicfile.Write(a.cfg.Home, config.ConfPath, text, a.writeOptions(0)); err != nil {
+	if err := atomicfile.Write(a.cfg.Home, config.ConfPath, text, atomicfile.Options{Sync: true}); err != nil {
 		return fault.Wrap(fault.ConfigWrite, atomicfile.Advice(err, nil), err)
 	}
 	return nil
-}
-
-// writeOptions returns the options for writing a configuration file: the configured
-// owner, with fsync.
-func (a *API) writeOptions(mode fs.FileMode) atomicfile.Options {
-	return atomicfile.Options{Mode: mode, Sync: true}
 }

@@ -25,7 +25,7 @@ func (a *API) updateInformation(_ context.Context, c *dapi.Call, args updatesArg
 			return nil, fault.New(fault.UpdateService, reason)
 		}
 		data := slices.DeleteFunc(args.Found, func(m result.Member) bool { return m.Name == "status_code" || m.Name == "message" })
-		return result.NewPlain(map[string]any{"data": data})
+		return result.Data(data)
 	}
 	if args.ID == nil {
 		args.ID = a.installationID(c, false) // don't create an ID: this function needs no permission, so it must not write

@@ -123,10 +123,9 @@ func (a *API) addStanding(r *result.Affected, id agent.ID, entry hostfacts.Entry
 		asOf[id.String()] = entry.AsOf.UTC().Format(time.RFC3339)
 	}
 	info := report.Feed
-	age := max(0, a.cfg.Now().Sub(info.Published))
 	return errors.Join(
 		r.Extra.Set("as_of", asOf),
-		r.Extra.Set("feed", fleetapi.Feed{Name: info.Name, Published: info.Published, AgeDays: int(age.Hours() / 24), IsOld: a.cfg.Scans.IsOld(info)}),
+		r.Extra.Set("feed", fleetapi.FeedAt(a.cfg.Now(), info, a.cfg.Scans.IsOld(info))),
 		r.Extra.Set("notes", append([]string{}, slices.Concat(report.Notes, report.Limits, info.Lacks)...)))
 }
 

@@ -120,7 +120,7 @@ func (a *API) getSettings(ctx context.Context, _ *dapi.Call, _ struct{}) (result
 	if err != nil {
 		return nil, err
 	}
-	return result.NewPlain(map[string]any{"data": s.Settings})
+	return result.Data(s.Settings)
 }
 
 type settingsArgs struct {
@@ -136,5 +136,5 @@ func (a *API) updateSettings(ctx context.Context, _ *dapi.Call, args settingsArg
 	if err := a.users.SetSettings(ctx, settings); err != nil {
 		return nil, err
 	}
-	return result.NewPlain(map[string]string{"message": "Configuration was successfully updated"})
+	return result.Message("Configuration was successfully updated")
 }

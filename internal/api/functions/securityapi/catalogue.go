@@ -51,7 +51,7 @@ func getActions(_ context.Context, _ *dapi.Call, args actionsArgs) (result.Resul
 			return nil, err
 		}
 	}
-	return result.NewPlain(map[string]any{"data": data})
+	return result.Data(data)
 }
 
 // example returns a policy that allows the action.
@@ -84,5 +84,5 @@ func getResources(_ context.Context, _ *dapi.Call, args resourcesArgs) (result.R
 	if data == nil {
 		return nil, fault.New(fault.UnknownResource, nil)
 	}
-	return result.NewPlain(map[string]any{"data": data})
+	return result.Data(data)
 }

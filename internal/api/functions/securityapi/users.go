@@ -16,14 +16,14 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// The lengths of a password, in characters. From minPassphrase on, any characters will do.
-const minPassword, minPassphrase, maxPassword = 8, 15, 1000
+// maxPassword is the length of the longest password, in characters.
+const maxPassword = 1000
 
 // CheckPassword returns fault.PasswordLength or fault.WeakPassword if the API doesn't
 // accept text as a new password.
 func CheckPassword(text string) error {
 	length := utf8.RuneCountInString(text)
-	if length < minPassword || length > maxPassword {
+	if length < password.MinLength || length > maxPassword {
 		return fault.New(fault.PasswordLength, nil)
 	}
 	has := func(first, last rune) bool {
@@ -31,7 +31,7 @@ func CheckPassword(text string) error {
 	}
 	isSymbol := func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 	isMixed := has('a', 'z') && has('A', 'Z') && has('0', '9') && strings.ContainsFunc(text, isSymbol)
-	if length < minPassphrase && !isMixed || strings.Contains(text, "\n") {
+	if length < password.MinPassphrase && !isMixed || strings.Contains(text, "\n") {
 		return fault.New(fault.WeakPassword, nil)
 	}
 	return nil
