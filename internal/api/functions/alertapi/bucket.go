@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/analysis/alerts/alertbucket"
-	"testudo/internal/analysis/dayfile"
 	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/platform/objectstore"
 	"testudo/internal/platform/status"
@@ -229,10 +228,4 @@ func (b *openBucket) latestOf(e alertbucket.Ending, days []int) int64 {
 		return max(endOfDays(days), bucketout.FirstUse(b.settings.Dir).UnixMilli())
 	}
 	return e.Until
-}
-
-// midnightOf returns the start of a day, as in dayfile.ID.
-func midnightOf(day int) time.Time {
-	year, month, date := dayfile.ID{Day: day}.Date().Date()
-	return time.Date(year, month, date, 0, 0, 0, 0, time.Local)
 }

@@ -163,8 +163,6 @@ func (b *bucketBlock) mayShare(other *bucketIndex, times period, from, to int64)
 	}
 }
 
-func (p period) overlaps(other period) bool { return p.First <= other.Last && other.First <= p.Last }
-
 // dropLinesOf removes the matches whose lines another block has, if they count there.
 func (s *scanner) dropLinesOf(ctx context.Context, other *alertbucket.Block, counts func(offset, ms int64) bool) error {
 	isSuspect := func(row int) bool { return other.Oldest <= s.block.Time(row) && s.block.Time(row) <= other.Newest }

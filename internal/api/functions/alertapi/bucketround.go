@@ -99,12 +99,6 @@ type coverage struct {
 	Tail     string `json:"tail,omitempty"`     // a sentence, if the period reaches beyond its last upload
 }
 
-// period is a range of Unix milliseconds that includes both ends.
-type period struct {
-	First int64 `json:"first"`
-	Last  int64 `json:"last"`
-}
-
 // bucketPart is the bucket's answer in a round.
 type bucketPart struct {
 	part
