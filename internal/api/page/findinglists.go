@@ -119,7 +119,7 @@ func exposureCells(p *fleetPage, e fleetapi.Exposure) []fleetCell {
 	return []fleetCell{name, riskCell(e.Risk), {Text: countOfCVEs(e)}, numberCell(e.Critical, ""), numberCell(e.High, ""), system}
 }
 
-// countOfCVEs ends in a plus sign if the scan covers the agent only in part.
+// countOfCVEs returns an agent's number of CVEs, with a plus sign if the scan covers the agent only in part.
 func countOfCVEs(e fleetapi.Exposure) string {
 	if len(e.Notes) > 0 {
 		return number(e.CVEs) + "+"

@@ -34,7 +34,7 @@ type fleetCell struct {
 
 func numberCell(n int, path string) fleetCell { return fleetCell{Text: number(n), Path: path} }
 
-// agentCell leads to one of an agent's views.
+// agentCell returns a link to one of an agent's views.
 func agentCell(a fleetapi.Agent, view string) fleetCell {
 	return fleetCell{Text: a.Name, Path: agentsPath + "/" + a.ID + "/" + view}
 }

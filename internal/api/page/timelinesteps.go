@@ -32,7 +32,8 @@ type timelineStep struct {
 // IsOpened reports whether the step is the opened alert.
 func (s *timelineStep) IsOpened() bool { return s.side == sideOpened }
 
-// sideOf compares by time, and within a millisecond by the order in the node's files.
+// sideOf places an alert relative to the opened one. It compares by time, and
+// within a millisecond by the order in the node's files.
 func sideOf(a, opened *alertapi.Row) side {
 	at, own := a.Position, opened.Position
 	order := a.Time.Compare(opened.Time)

@@ -39,7 +39,7 @@ type source struct {
 	isOnMaster   bool
 }
 
-// sourceOf counts an IPv6 client by its /64, in which it can choose any address.
+// sourceOf returns an entry's source. It counts an IPv6 client by its /64, in which it can choose any address.
 func sourceOf(e Entry) source {
 	address := e.Address.Unmap()
 	bits := address.BitLen()

@@ -52,7 +52,8 @@ func (p *Pairs) Add(name string, values ...string) {
 
 func (p Pairs) String() string { return strings.Join(p, " ") }
 
-// withoutCredentials doesn't parse the URL, because a mistyped one has the same secrets.
+// withoutCredentials masks a URL's user, password and query. It doesn't parse the URL, because a
+// mistyped one has the same secrets.
 func withoutCredentials(url string) string {
 	base, query, hasQuery := strings.Cut(url, "?")
 	if strings.Contains(query, "@") { // the question mark may be a part of the password

@@ -106,7 +106,7 @@ func (p person) roles(db *userdb.Snapshot) ([]int, error) {
 		"An administrator can give one to a claim below, with “testudo users claims CLAIM=VALUE --add ROLE”.")
 }
 
-// protocolClaims say nothing about the person.
+// protocolClaims lists the claims that say nothing about the person.
 var protocolClaims = strings.Fields("iss aud azp exp iat nbf jti nonce at_hash c_hash s_hash auth_time " +
 	"sid session_state typ ver aio rh uti _claim_sources")
 

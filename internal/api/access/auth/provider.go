@@ -222,7 +222,8 @@ func (p *provider) explainExchange(err error) *Refusal {
 	return unavailable(cause)
 }
 
-// explainVerification tells missing keys from a bad token. The library has no typed error for that.
+// explainVerification returns the refusal for an ID token that can't be verified. It recognises
+// unreachable keys by the error's text, because the library has no typed error for them.
 func explainVerification(err error) *Refusal {
 	cause := "check the ID token: " + err.Error()
 	if strings.HasPrefix(err.Error(), "failed to verify signature: fetching keys") {

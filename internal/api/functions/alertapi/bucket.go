@@ -197,6 +197,7 @@ func (b *openBucket) renewOverview(ctx context.Context, nodes []string) error {
 // unknownDisk differs from the disk of every node.
 const unknownDisk = math.MaxUint64
 
+// outline fills in the times of a folder. o.Newest stays nil if the folder is empty.
 func (b *openBucket) outline(ctx context.Context, o *folderOutline) error {
 	f := alertbucket.Folder{Node: o.Node, Archives: o.Archives}
 	days, err := b.Days(ctx, f)

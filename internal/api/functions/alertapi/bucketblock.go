@@ -11,8 +11,8 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 )
 
-// maxRivals bounds the blocks whose lines are compared with those of one block.
-const maxRivals = 2048
+// maxOverlapping bounds the blocks whose lines are compared with those of one block.
+const maxOverlapping = 2048
 
 // holders holds the files of the nodes that have answered.
 type holders []holder
@@ -44,7 +44,8 @@ func (p heldPart) has(offset, ms int64) bool {
 	return offset < p.end && (p.since == 0 || ms >= p.since)
 }
 
-// partOf returns the part of a batch that a node has searched. It tries all nodes, because a file may have moved to another one.
+// partOf returns the part of a batch that a node has searched. It tries all nodes, because a file may
+// have moved to another one.
 func (all holders) partOf(b alertbucket.Batch) (p heldPart) {
 	for _, h := range all {
 		if f := h.files[alertbucket.Token(h.node, b.Key)]; f != nil && f.Limit(b.Run) > p.end {
@@ -74,7 +75,7 @@ type bucketBlock struct {
 	read    func(buffer []byte) (text []byte, err error)
 }
 
-// fill sets what the block's filter knows about a test.
+// fill sets all rows to No if the block's filter rules out a test, and otherwise to Maybe.
 func (b *bucketBlock) fill(test int, rows []alertquery.Truth) {
 	truth := alertquery.Maybe
 	if lacks := b.index.lacks[test]; lacks != nil && lacks[b.number] {
@@ -116,14 +117,14 @@ func (s *scanner) adopt(b *bucketBlock, columns []byte) (err error) {
 	return err
 }
 
-// dropDoubles removes the matches that a node has, or that another object supplies. A record is in two
+// dropDuplicates removes the matches that a node has, or that another object supplies. A record is in two
 // objects only after a restore or the like, so their lines are rarely compared.
-func (s *scanner) dropDoubles(ctx context.Context) error {
+func (s *scanner) dropDuplicates(ctx context.Context) error {
 	own := s.fetched.index
 	s.rows = slices.DeleteFunc(s.rows, func(row int) bool {
 		return own.isHeld(s.offset(row), s.block.Time(row))
 	})
-	rivals := 0
+	overlapping := 0
 	for _, other := range own.others {
 		if len(s.rows) == 0 {
 			break
@@ -138,9 +139,9 @@ func (s *scanner) dropDoubles(ctx context.Context) error {
 			if !mayCount || !s.fetched.mayShare(other, periodOfBlock(b), b.Start, b.End()) {
 				continue
 			}
-			rivals++
-			if rivals > maxRivals {
-				return fmt.Errorf("more than %d blocks overlap one of %s", maxRivals, own.Name())
+			overlapping++
+			if overlapping > maxOverlapping {
+				return fmt.Errorf("more than %d blocks overlap one of %s", maxOverlapping, own.Name())
 			}
 			counts := func(offset, ms int64) bool { return suppliesAll || other.isHeld(offset, ms) }
 			if err := s.dropLinesOf(ctx, b, counts); err != nil {

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/analysis/alerts/alertbucket"
 )
 
-// A restore can give a node records that the bucket has from an earlier file or run. dropDoubles compares
+// A restore can give a node records that the bucket has from an earlier file or run. dropDuplicates compares
 // their lines once the node has uploaded them again. Until then, this file finds them by their range.
 
 // maxRestored bounds the files of one day whose records are looked for.

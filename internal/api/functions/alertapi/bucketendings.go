@@ -82,8 +82,8 @@ func (b *openBucket) tailOf(e alertbucket.Ending, reach alertbucket.Reach, days 
 	return tail
 }
 
-// CutOffs returns what a node's disks may have failed to upload because they had no clean stop, unless
-// a known loss covers that. The last disk of a member is still in use.
+// CutOffs returns the periods that a node's disks may have failed to upload because they had no clean
+// stop. It omits known losses. The last disk of a member is still in use.
 func (b *Bucket) CutOffs(ctx context.Context, node string, isMember bool, known []Loss) (tails []Loss, _ error) {
 	open := b.open()
 	f := alertbucket.Folder{Node: node}
@@ -113,6 +113,7 @@ func (b *Bucket) CutOffs(ctx context.Context, node string, isMember bool, known 
 	return tails, nil
 }
 
+// checkLoss adds the part of a loss that the bucket lacks too to f.Unsaved.
 func (s *bucketScan) checkLoss(ctx context.Context, f *bucketFolder, l Loss) {
 	if l.Cause != Unanalysed {
 		lost := alertbucket.Lost{

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/objectstore"
 )
 
-// This file finds out what the bucket lacks.
+// This file finds the holes in the bucket: missing parts of files, and missing files.
 
 // maxSupplied bounds coverage.Supplied, which becomes clauses for the indexer.
 const maxSupplied = 16
@@ -36,6 +36,7 @@ type storedFile struct {
 	settled int64 // the records beyond end are newer
 }
 
+// listDay lists the objects of a day.
 func (s *bucketScan) listDay(ctx context.Context, d *bucketDay) {
 	objects, err := s.bucket.Objects(ctx, d.folder.Folder, d.date)
 	s.check(d.folder, err)
@@ -46,11 +47,12 @@ func (s *bucketScan) listDay(ctx context.Context, d *bucketDay) {
 	}
 }
 
+// openDay reads the indexes of a day, unless the nodes have searched all its records.
 func (s *bucketScan) openDay(ctx context.Context, d *bucketDay) {
 	const lateDays = 3 // how much older than its file's date a record may be; see alertindex.DaysAround
 	earliest := midnightOf(d.date).AddDate(0, 0, -lateDays).UnixMilli()
-	exceedsNodes := func(o alertbucket.Object) bool { return !s.holders.partOf(o.Batch).has(o.To-1, earliest) }
-	if !slices.ContainsFunc(d.objects, exceedsNodes) {
+	hasUnsearched := func(o alertbucket.Object) bool { return !s.holders.partOf(o.Batch).has(o.To-1, earliest) }
+	if !slices.ContainsFunc(d.objects, hasUnsearched) {
 		return
 	}
 	indexes, err := s.bucket.Open(ctx, d.objects)
@@ -64,7 +66,7 @@ func (s *bucketScan) openDay(ctx context.Context, d *bucketDay) {
 	s.findCopies(ctx, d, indexes)
 }
 
-// closeDay notes what a day has supplied and what it lacks, and frees its indexes.
+// closeDay notes a day's supplied periods and holes, and frees its indexes.
 func (s *bucketScan) closeDay(d *bucketDay) {
 	f := d.folder
 	f.read[d.date] = d
@@ -128,6 +130,7 @@ func (s *bucketScan) isAccepted(f *bucketFolder, p period) bool {
 	})
 }
 
+// reportHole adds a hole to the folder's coverage, unless it is accepted or outside the search's period.
 func (s *bucketScan) reportHole(f *bucketFolder, p period) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -163,6 +166,7 @@ func (s *bucketScan) account(ctx context.Context, f *bucketFolder) {
 	}
 }
 
+// heldDays returns the days for which the folder's node still has files.
 func (s *bucketScan) heldDays(f *bucketFolder) (days []int) {
 	if held := s.request.Bucket.Held[f.Node]; held != nil {
 		for _, file := range held.Files {
@@ -172,7 +176,8 @@ func (s *bucketScan) heldDays(f *bucketFolder) (days []int) {
 	return days
 }
 
-// checkLink reports a linked file that neither the bucket nor the node has whole. present has their days.
+// checkLink reports a linked file that neither the bucket nor the node has whole. present lists
+// the days that either of them has, in order.
 func (s *bucketScan) checkLink(f *bucketFolder, link alertbucket.Link, present []int) {
 	date := int(link.Day)
 	d := f.read[date]

@@ -27,7 +27,7 @@ type bucketRoster struct {
 	Saved    *Saved    `json:"saved,omitempty"`
 }
 
-// Saved holds what the master has found out about the bucket and the lost alerts.
+// Saved is the result of the master's comparison of the losses with the bucket.
 type Saved struct {
 	Unsaved []Loss           `json:"unsaved"` // the parts of the losses that the bucket lacks too
 	Started map[string]int64 `json:"started"` // each node's last known start, in milliseconds
@@ -41,7 +41,7 @@ func (s *Saved) acceptsArchives(l Loss) bool {
 	return s != nil && slices.ContainsFunc(s.Accepted, covers)
 }
 
-// roster returns nil if there is no bucket.
+// roster returns the bucket's part of a roster, or nil if there is no bucket.
 func (b *Bucket) roster() *bucketRoster {
 	open := b.open()
 	if open == nil {
@@ -85,7 +85,7 @@ type bucketReply struct {
 	HidesFormers bool `json:"hides_formers,omitempty"`
 }
 
-// coverage says what the bucket has supplied for one node, and what it lacks.
+// coverage lists the periods that the bucket has supplied for one node, and the bucket's gaps.
 type coverage struct {
 	Supplied []period `json:"supplied,omitempty"` // the periods that the bucket has answered for, with or without matches
 	Problems []string `json:"problems,omitempty"`
@@ -110,11 +110,11 @@ type bucketPart struct {
 func (r *round) needingBucket() (nodes []string) {
 	since, until := r.bounds()
 	known := cmp.Or(r.bucket.Overview, new(overview))
-	isBlind := r.bucket.Overview == nil || known.Failure != ""
+	lacksOverview := r.bucket.Overview == nil || known.Failure != ""
 	replies := map[string]reply{}
 	for _, p := range r.parts {
 		replies[p.node.Name] = p.reply
-		mayHaveHadMore := p.Pruned || isBlind && p.node.Name == r.bucket.Reader
+		mayHaveHadMore := p.Pruned || lacksOverview && p.node.Name == r.bucket.Reader
 		runsWazuh := p.node.Connected && !p.node.Testudo
 		hasFailed := p.err != nil && !runsWazuh
 		mayLackStart := mayHaveHadMore && isBefore(since, p.Oldest)
@@ -217,7 +217,7 @@ func (r *round) askBucket(ctx context.Context) {
 	}
 }
 
-// coverages returns nil unless the search of the bucket has succeeded.
+// coverages returns the coverage by node. It returns nil unless the search of the bucket has succeeded.
 func (b *bucketPart) coverages() map[string]*coverage {
 	if b == nil || b.err != nil || !b.Done {
 		return nil

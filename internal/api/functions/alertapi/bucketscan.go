@@ -226,6 +226,7 @@ func (s *bucketScan) chooseBlocks(ctx context.Context, days []*bucketDay) (chose
 	return chosen
 }
 
+// chooseIn returns the blocks of one index that can hold matches.
 func (s *bucketScan) chooseIn(ctx context.Context, x *bucketIndex) (chosen []*bucketBlock, err error) {
 	for i := range x.Blocks {
 		b := &x.Blocks[i]
@@ -250,6 +251,7 @@ func (s *bucketScan) chooseIn(ctx context.Context, x *bucketIndex) (chosen []*bu
 	return slices.DeleteFunc(chosen, cantMatch), nil
 }
 
+// isPast reports whether all records of a block are older than the scan needs.
 func (s *bucketScan) isPast(b *alertbucket.Block) bool {
 	return b.Oldest <= b.Newest && b.Newest < s.floor.Load()
 }
@@ -305,13 +307,13 @@ func (s *bucketScan) scanBlock(ctx context.Context, sc *scanner, b *bucketBlock)
 		date := b.index.File.Date().Format(time.DateOnly)
 		b.index.folder.problems.report("Some lines of its %s of %s are damaged.", b.index.Kind(), date)
 	}
-	if err := sc.dropDoubles(ctx); err != nil || len(sc.rows) == 0 {
+	if err := sc.dropDuplicates(ctx); err != nil || len(sc.rows) == 0 {
 		return err
 	}
 	return s.visit(sc)
 }
 
-// result may be called once run has returned.
+// result returns the coverage of all folders, or the failure. Call it only after run has returned.
 func (s *bucketScan) result() *bucketReply {
 	if s.failure != nil {
 		return &bucketReply{Failure: cantReadBucket(s.failure)}

@@ -9,7 +9,7 @@ import (
 // The indexer supplies nothing of the periods in which the bucket has supplied alerts. So it can't fill
 // a gap within them.
 
-// notInBucket selects those of some documents of the indexer that the bucket hasn't supplied.
+// notInBucket narrows a clause to the documents outside the periods that the bucket has supplied.
 func (f *fallback) notInBucket(documents object) object {
 	clauses := []object{documents}
 	for node, c := range f.fromBucket.coverages() {

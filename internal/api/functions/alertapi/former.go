@@ -15,12 +15,14 @@ import (
 // maxFormerHolders keeps a query below the indexer's limit of 1,024 clauses.
 const maxFormerHolders = 100
 
-// formersNote is needed because a node can't tell a former holder from a rename that it hasn't seen.
+// formersNote tells users that a search has left out such alerts. They need to know,
+// because a node can't tell a former holder from a rename that it hasn't seen.
 const formersNote = "Some alerts of this period have an agent’s id but another name: " +
 	"the agent was renamed, or another agent had its id. " +
 	"They match no group, and only users who may read all agents see them."
 
-// bucketFormersNote is always given, because finding such alerts would fetch the index of the whole period.
+// bucketFormersNote replaces formersNote for the bucket. It is unconditional, because
+// finding such alerts would fetch the index of the whole period.
 const bucketFormersNote = "If alerts in the bucket have an agent’s id but another name, they match no group, " +
 	"and only users who may read all agents see them."
 

@@ -54,7 +54,7 @@ func (p Position) refersTo(a *Alert) bool {
 
 func (p Position) file() dayfile.ID { return dayfile.ID{Day: p.Day, Number: p.Number} }
 
-// node returns "" unless p belongs to a search of the bucket, which covers all nodes.
+// node returns the alert's node in a search of the bucket, which covers all nodes, and otherwise "".
 func (p Position) node() string {
 	if p.block == nil {
 		return ""

@@ -47,7 +47,7 @@ func isCorrelated(field string) bool {
 // isEchoed reports whether an echo can fill a field from another agent's alert.
 func isEchoed(field string) bool { return field == logField || strings.HasPrefix(field, dataField+".") }
 
-// mayQuoteOthers is a quick test that most alerts fail.
+// mayQuoteOthers reports whether a line may hold other agents' data. It rules out most alerts quickly.
 func mayQuoteOthers(line []byte) bool {
 	return bytes.Contains(line, []byte("previous_")) ||
 		bytes.Contains(line, []byte("measure")) ||

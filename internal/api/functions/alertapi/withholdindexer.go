@@ -25,7 +25,7 @@ for (def id : doc[params.field]) {
 }
 return true;`
 
-// guard closes some fields in some documents.
+// guard hides some fields of some documents from a search. Such fields are called closed.
 type guard struct {
 	covers func(field string) bool
 	closed object // selects the documents

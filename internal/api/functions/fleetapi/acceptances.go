@@ -53,7 +53,7 @@ func (a *API) visibleAcceptances(ctx context.Context, c *dapi.Call) ([]accepted.
 	}
 	list, err := a.cfg.Accepted.List()
 	if err != nil {
-		return nil, withoutQuotes(err)
+		return nil, withoutFileContent(err)
 	}
 	if may.isUnlimited() {
 		return list.All(), nil
@@ -78,8 +78,8 @@ func (a *API) visibleAcceptances(ctx context.Context, c *dapi.Call) ([]accepted.
 	}), nil
 }
 
-// withoutQuotes hides why the file is broken, because the reason may quote another user's acceptance.
-func withoutQuotes(err error) error {
+// withoutFileContent hides why the file is broken, because the reason may quote another user's acceptance.
+func withoutFileContent(err error) error {
 	if errors.Is(err, accepted.ErrBroken) {
 		return fault.Wrap(fault.FileUnreadable, accepted.Path+" is broken; correct or delete it on the master", err)
 	}
@@ -121,7 +121,7 @@ func (a *API) accept(ctx context.Context, c *dapi.Call, args acceptArgs) (result
 		return nil, err
 	}
 	if x, err = a.cfg.Accepted.Add(ctx, x); err != nil {
-		return nil, withoutQuotes(err)
+		return nil, withoutFileContent(err)
 	}
 	a.noteChange(c, "accept", "Accept findings", args.Author, &x)
 	return result.Data(x)
@@ -162,7 +162,7 @@ func (a *API) revoke(ctx context.Context, c *dapi.Call, args revokeArgs) (result
 		return nil, err
 	}
 	if err := a.cfg.Accepted.Remove(ctx, args.ID); err != nil {
-		return nil, withoutQuotes(err)
+		return nil, withoutFileContent(err)
 	}
 	a.noteChange(c, "revoke", "Revoke acceptance", args.Author, &list[i])
 	return result.Data(list[i])

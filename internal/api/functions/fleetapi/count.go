@@ -18,7 +18,7 @@ type tally struct {
 	last   *host
 }
 
-// add reports whether the agent is new.
+// add counts an agent, and reports whether it is new.
 func (t *tally) add(h *host) bool {
 	if t.last == h {
 		return false

@@ -165,7 +165,8 @@ func (in *inquiry) hostsOf(ctx context.Context, agents []agentapi.Record) []*hos
 	return hosts
 }
 
-// selects keeps an agent whose system is unknown, so that the answer names it.
+// selects reports whether the query includes a host. It keeps an agent whose system is unknown, so
+// that the answer names it.
 func (in *inquiry) selects(h *host) bool {
 	mayHaveFacts := h.Host != nil || h.Gap == hostfacts.Unread || h.Gap == hostfacts.Unreadable
 	isBareManager := h.record.ID == agent.Manager && !mayHaveFacts && len(in.ids) == 0

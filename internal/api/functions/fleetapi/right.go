@@ -33,7 +33,7 @@ type right struct {
 // since Wazuh 4.8, so it follows syscollector:read unless a policy names it.
 func ForFindings(p rbac.Permissions) rbac.Permissions { return p.Inherit(readFindings, readInventory) }
 
-// rightTo fails with error 4000 if the action is denied on all agents.
+// rightTo returns a user's right to an action. It fails with error 4000 if the action is denied on all agents.
 func rightTo(p rbac.Permissions, action string) (right, error) {
 	if action == readFindings {
 		p = ForFindings(p)

@@ -112,7 +112,8 @@ func (s *scan) add(h *host) {
 	s.spare = h.digests
 }
 
-// newDigest returns nil if the query selects none of the package's findings, whatever their status.
+// newDigest sums up a package's findings. It returns nil if the query selects none of them,
+// whatever their status.
 func (s *scan) newDigest(p *finding.Affected, scope *accepted.Scope, report *finding.Report) *digest {
 	in := s.in
 	if strings.EqualFold(in.Package, p.Update) && !strings.EqualFold(in.Package, p.Package.Name) {

@@ -25,7 +25,7 @@ func subjectsOf(list *accepted.List) map[string]bool {
 	return subjects
 }
 
-// variantsOf returns nil if no acceptance names the package or one of its CVEs.
+// variantsOf returns empty variants for a package, or nil if no acceptance names it or one of its CVEs.
 func (s *scan) variantsOf(p *finding.Affected) *variants {
 	var probes []*finding.Finding
 	if s.subjects[p.Package.Name] || s.subjects[p.Update] {

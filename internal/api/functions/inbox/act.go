@@ -51,6 +51,7 @@ func (r *Request) validate() error {
 	return fault.New(fault.InvalidAct, mistake)
 }
 
+// act applies a request to the groups whose state allows it, and commits the change.
 func (b *Book) act(ctx context.Context, c *dapi.Call, r Request) (*Outcome, error) {
 	if !MayAct(c.Permissions) {
 		return nil, rbac.Denied(agentResource)

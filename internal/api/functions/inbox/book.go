@@ -91,6 +91,7 @@ func (b *Book) Run(ctx context.Context) error {
 	return nil
 }
 
+// load reads the ledger's table, and reports whether it has succeeded.
 func (b *Book) load(ctx context.Context) bool {
 	store, err := ledger.OpenStore(ctx, b.cfg.Home, ledger.Inbox, b.cfg.Lease)
 	var h head

@@ -161,7 +161,7 @@ func (s *Server) answer(c *call) *operation.Answer {
 	return s.operate(c, op, values)
 }
 
-// logIn answers a login. Auth audits it, but for a run_as login with the right password.
+// logIn answers a login. Auth audits it, except for a run_as login with the right password.
 func (s *Server) logIn(c *call, op *contract.Operation) *operation.Answer {
 	isRunAs := op.Body != nil
 	if refusal := s.checkPassword(c, isRunAs); refusal != nil {

@@ -156,6 +156,7 @@ func (r Rebuilt) request() *request {
 	return q
 }
 
+// unbind adds the parameters and members that the listed arguments come from.
 func (q *request) unbind(list []contract.Argument, args result.Object) {
 	for _, a := range list {
 		v := args.Get(a.Name)
