@@ -262,6 +262,8 @@ type sentence string
 
 func (s sentence) Error() string { return string(s) }
 
+const errDisconnected = sentence("It isn’t connected to the master.")
+
 // listNodes returns the nodes of the cluster. If the master can't list them, it returns
 // only this node, and the reason.
 func (c *Cluster) listNodes(ctx context.Context, who User) (roster, error) {
@@ -290,7 +292,7 @@ func (c *Cluster) listNodes(ctx context.Context, who User) (roster, error) {
 func ask[T any](ctx context.Context, c *Cluster, who User, n Node, function, name string, value any) (none T, err error) {
 	switch {
 	case !n.Connected:
-		return none, sentence("It isn’t connected to the master.")
+		return none, errDisconnected
 	case !n.Testudo:
 		return none, sentence("It runs Wazuh, which doesn’t share its alerts.")
 	}
@@ -314,6 +316,8 @@ func call[T any](ctx context.Context, calls dapi.Caller, who User, r *dapi.Reque
 	a := calls.Call(ctx, r)
 	defer a.Done()
 	switch {
+	case isDisconnected(a.Outcome): // the cached roster still had the node
+		return none, errDisconnected
 	case a.Err == nil:
 	case ctx.Err() != nil:
 		return none, sentence("It doesn’t answer in time.")
@@ -333,6 +337,16 @@ func call[T any](ctx context.Context, calls dapi.Caller, who User, r *dapi.Reque
 		return none, sentence("Its answer can’t be read.")
 	}
 	return decoded, nil
+}
+
+// isDisconnected reports whether the master has lost the node that it should ask. If that has happened
+// before the call, the master returns the node as a failed item.
+func isDisconnected(o result.Outcome) bool {
+	err := o.Err
+	if list, ok := o.Result.(*result.Affected); ok && len(list.Failed) > 0 {
+		err = list.Failed[0].Err
+	}
+	return err != nil && (err.Code == fault.NodeAbsent || err.Code == fault.UnknownNode)
 }
 
 // Narrow reduces p to the permissions for reading agents, and adds the permission that the

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/api/call/dapi"
 	"testudo/internal/installation/fault"
 	"testudo/internal/testkit/check"
 )
@@ -72,6 +73,23 @@ func TestMissingNodesAreNamed(t *testing.T) {
 			t.Errorf("an alert of an absent node gives %v", err)
 		}
 	})
+}
+
+func TestNodeThatHasJustDisconnected(t *testing.T) {
+	w := newWorld(t, "master", "worker")
+	w.nodes[1].failure = fault.New(fault.UnknownNode, "worker") // during the call
+	wantGaps(t, w.find(admin, "", 1, ""), "worker: It isn’t connected")
+
+	registry, err := dapi.NewRegistry()
+	check.Must(t, err)
+	cfg := dapi.Config{Node: "master", Log: check.NewLog().Logger()}
+	master := dapi.NewMaster(cfg, registry, nil, func() []string { return []string{"master"} })
+	t.Cleanup(master.Close)
+	w.cfg.Calls = master
+	_, err = w.findOn(t.Context(), admin, w.nodes[1].Node, request{})
+	if !errors.Is(err, errDisconnected) {
+		t.Errorf("a worker that has left before the call gives %v", err)
+	}
 }
 
 func TestWorkerOfWazuhShowsItsOwnAlerts(t *testing.T) {
