@@ -3,6 +3,7 @@ package alertapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/analysis/notify/bucketout"
+	"testudo/internal/installation/agent"
 	"testudo/internal/platform/objectstore"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -164,6 +166,18 @@ func (b *openBucket) nodes(ctx context.Context) ([]string, error) {
 		return nil, fmt.Errorf("it doesn't answer within %s", contactTime)
 	}
 	return nodes, err
+}
+
+// errHiddenCause replaces the bucket's errors for a user who may read only some agents. They name the
+// store and its objects.
+var errHiddenCause = errors.New("only users who may read all agents see the cause")
+
+// bucketErrorFor returns an error of the bucket as a user with these visible agents may see it.
+func bucketErrorFor(visible func(agent.ID) bool, err error) error {
+	if visible != nil {
+		return errHiddenCause
+	}
+	return err
 }
 
 func cantReadBucket(err error) string { return "The bucket can’t be read: " + err.Error() + "." }

@@ -1,6 +1,7 @@
 package alertapi
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -193,4 +194,32 @@ func TestBucket_AnOutageIsNoLoss(t *testing.T) {
 	if strings.Contains(r.Gaps[1].Reason, howToAccept) {
 		t.Errorf("during an outage: %s", r.Gaps[1].Reason)
 	}
+}
+
+func TestBucket_HidesItsErrorsFromLimitedUsers(t *testing.T) {
+	w := withBucket(t, newWorld(t, "master", "worker"))
+	w.upload(w.nodes[1], 0, "a")
+	w.stop(w.nodes[1])
+	stored := w.want("a").Rows[0].Position
+	limited := user(t, onlyAgent1)
+	wantHiddenCause := func(failure string) {
+		t.Helper()
+		for _, who := range []User{admin, limited} {
+			gaps := w.ask(who, Query{Since: "1h", Rows: 1}).Gaps
+			_, err := w.Alert(t.Context(), who, "worker", stored)
+			for _, text := range []string{fmt.Sprint(gaps), fmt.Sprint(err)} {
+				namesStore := strings.Contains(text, "s3://")
+				if !strings.Contains(text, "can’t be read") || namesStore == who.isLimited() {
+					t.Errorf("%s, for %s: %s", failure, who.Permissions.JSON(), text)
+				}
+			}
+		}
+	}
+
+	w.server.Archive(w.keys(".json.gz")[0])
+	wantHiddenCause("an archived object")
+	w.server.Set(mocks3.Faults{ClockSkew: time.Hour})
+	wantHiddenCause("an outage")
+	w.cfg.Bucket.open().check(t.Context())
+	wantHiddenCause("a bucket that was never read")
 }

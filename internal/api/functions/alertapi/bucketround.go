@@ -158,7 +158,11 @@ func (r *round) addBucket(ctx context.Context) {
 	case len(needing) == 0 && r.unknown == nil && known != nil:
 		return
 	case known != nil && known.Failure != "":
-		r.fromBucket = &bucketPart{needing: needing, part: part{err: sentence(known.Failure)}}
+		failure := known.Failure
+		if r.who.isLimited() {
+			failure = cantReadBucket(errHiddenCause)
+		}
+		r.fromBucket = &bucketPart{needing: needing, part: part{err: sentence(failure)}}
 		return
 	}
 	r.WantsHeld = true

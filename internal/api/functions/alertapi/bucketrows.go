@@ -40,7 +40,7 @@ func (j *job) readBucketRows(ctx context.Context, hits []*Row, isPatient bool) m
 		read, err := s.readRows(fetching, b, byBlock[b])
 		if err != nil && ctx.Err() == nil {
 			i := slices.IndexFunc(s.folders, func(f *bucketFolder) bool { return f.Node == b.Index.Node })
-			s.folders[i].cantRead(err)
+			s.reportUnreadable(s.folders[i], err)
 		}
 		mu.Lock()
 		defer mu.Unlock()

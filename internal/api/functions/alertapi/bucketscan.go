@@ -103,12 +103,12 @@ func (s *bucketScan) check(f *bucketFolder, err error) {
 	if alertbucket.IsOutage(err) {
 		s.abort(err)
 	} else if err != nil {
-		f.cantRead(err)
+		s.reportUnreadable(f, err)
 	}
 }
 
-func (f *bucketFolder) cantRead(err error) {
-	f.problems.report("Some of its %s in the bucket can’t be read: %v.", f.Kind(), err)
+func (s *bucketScan) reportUnreadable(f *bucketFolder, err error) {
+	f.problems.report("Some of its %s in the bucket can’t be read: %v.", f.Kind(), bucketErrorFor(s.filter.visible, err))
 }
 
 func (s *bucketScan) findFolders(ctx context.Context) error {
@@ -316,7 +316,7 @@ func (s *bucketScan) scanBlock(ctx context.Context, sc *scanner, b *bucketBlock)
 // result returns the coverage of all folders, or the failure. Call it only after run has returned.
 func (s *bucketScan) result() *bucketReply {
 	if s.failure != nil {
-		return &bucketReply{Failure: cantReadBucket(s.failure)}
+		return &bucketReply{Failure: cantReadBucket(bucketErrorFor(s.filter.visible, s.failure))}
 	}
 	r := &bucketReply{Nodes: map[string]*coverage{}, HidesFormers: s.hidesFormers}
 	for _, f := range s.folders {

@@ -197,7 +197,7 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at place) (a *Ale
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil && at.Folder != "":
-		return nil, fault.New(fault.Unspecified, cantReadBucket(err))
+		return nil, fault.New(fault.Unspecified, cantReadBucket(bucketErrorFor(visible, err)))
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return nil, fault.New(fault.Unspecified, "It can’t read "+d.StoredName(at.file())+": "+reason(err)+".")
 	case !at.refersTo(a) || s.isHidden(a, visible):
