@@ -67,10 +67,21 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 	t.Helper()
 	agents := agentapi.New(agentapi.Config{})
 	registry, err := dapi.NewRegistry(Table(Deps{Parts: []Part{
-		agents, agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}), managerapi.New(managerapi.Config{}), rulesetapi.New(rulesetapi.Config{}),
-		auth.New(auth.Config{}), survey.New(survey.Config{}), alertapi.Functions{}, remotectl.New(nil, nil, nil), new(sourcewatch.Master), new(inbox.Book), fleetapi.New(fleetapi.Config{}),
+		agents,
+		agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}),
+		managerapi.New(managerapi.Config{}),
+		rulesetapi.New(rulesetapi.Config{}),
+		auth.New(auth.Config{}),
+		survey.New(survey.Config{}),
+		alertapi.Functions{},
+		remotectl.New(nil, nil, nil),
+		new(sourcewatch.Master),
+		new(inbox.Book),
+		fleetapi.New(fleetapi.Config{}),
 		editapi.New(editapi.Config{}),
-		moduleapi.New(moduleapi.Config{}), mitreapi.New(mitreapi.Config{}), securityapi.New(nil, nil),
+		moduleapi.New(moduleapi.Config{}),
+		mitreapi.New(mitreapi.Config{}),
+		securityapi.New(nil, nil),
 	}})...)
 	if err != nil {
 		t.Fatal(err)

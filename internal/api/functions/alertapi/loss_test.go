@@ -82,7 +82,7 @@ func TestSearch_BacklogOfVisibleAgents(t *testing.T) {
 	}
 	wantGaps(t, w.find(admin, "", 1, ""), "slow: Its analysis is behind")
 	wantGaps(t, w.find(admin, "node:master", 1, ""))
-	wantGaps(t, w.find(user(t, `{"rbac_mode":"white","agent:read":{"agent:id:001":"allow"}}`), "", 1, ""))
+	wantGaps(t, w.find(user(t, onlyAgent1), "", 1, ""))
 }
 
 func TestOpenSearch_FillsLosses(t *testing.T) {
@@ -100,5 +100,5 @@ func TestOpenSearch_FillsLosses(t *testing.T) {
 	found := w.ask(admin, Query{Since: "24h", Rows: 10})
 	wantNames(t, found, "new delivered lost restored")
 	wantGaps(t, found, "former: It has left")
-	wantNames(t, w.ask(user(t, `{"rbac_mode":"white","agent:read":{"agent:id:001":"allow"}}`), Query{Rows: 10}), "")
+	wantNames(t, w.ask(user(t, onlyAgent1), Query{Rows: 10}), "")
 }

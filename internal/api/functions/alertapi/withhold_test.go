@@ -22,7 +22,8 @@ const withoutAgent2 = `{"rbac_mode":"black","agent:read":{"agent:id:002":"deny"}
 // "payroll" is "secret" and 4711.
 func quotingLines() (lines []string) {
 	add := func(a testAlert, members string) {
-		a.agent, a.age = 1, time.Duration(len(lines))*time.Second
+		a.agent = 1
+		a.age = time.Duration(len(lines)) * time.Second
 		lines = append(lines, strings.Replace(a.line(), `"full_log"`, members+`"full_log"`, 1))
 	}
 	echo := func(name, alert string) {
@@ -30,15 +31,18 @@ func quotingLines() (lines []string) {
 		add(testAlert{name: name, log: "active-response/bin/block: " + command, data: command}, "")
 	}
 	origin := func(id, name string) string { return fmt.Sprintf(`"%s/%x"`, id, agent.HashName(name)) }
-	add(testAlert{name: "mixed", data: `{"sigma":{"group":"g","measure":"4711"}}`}, `"previous_output":"secret\nmine\nsecret","previous_agents":["002","003","?"],`)
-	add(testAlert{name: "own", data: `{"sigma":{"measure":"12"}}`}, `"previous_output":"mine","previous_agents":[`+origin("003", "Web-003")+`,"001"],`)
+	add(testAlert{name: "mixed", data: `{"sigma":{"group":"g","measure":"4711"}}`},
+		`"previous_output":"secret\nmine\nsecret","previous_agents":["002","003","?"],`)
+	add(testAlert{name: "own", data: `{"sigma":{"measure":"12"}}`},
+		`"previous_output":"mine","previous_agents":[`+origin("003", "Web-003")+`,"001"],`)
 	add(testAlert{name: "released"}, `"previous_output":"secret\nmine",`)
 	add(testAlert{name: "sum", data: `{"sigma":{"measure":"4711"}}`}, `"previous_agents":["001","002"],`)
 	add(testAlert{name: "diff"}, `"previous_output":"Previous output:\nports","previous_log":"ports",`)
 	echo("echo", testAlert{agent: 2, log: "secret", data: `{"user":"secret"}`}.line())
 	echo("mixed-echo", lines[0])
 	echo("own-echo", testAlert{agent: 1, log: "mine"}.line())
-	add(testAlert{name: "former", data: `{"sigma":{"measure":"4711"}}`}, `"previous_output":"secret","previous_agents":[`+origin("001", "payroll")+`],`)
+	add(testAlert{name: "former", data: `{"sigma":{"measure":"4711"}}`},
+		`"previous_output":"secret","previous_agents":[`+origin("001", "payroll")+`],`)
 	echo("former-lines-echo", lines[len(lines)-1])
 	echo("former-echo", strings.Replace(testAlert{agent: 1, log: "secret"}.line(), "Web-001", "payroll", 1))
 	add(testAlert{name: "plain", log: "mine"}, "")
@@ -49,7 +53,16 @@ func quotingLines() (lines []string) {
 func (w *world) wantNoSecret(t *testing.T) {
 	t.Helper()
 	reader := user(t, withoutAgent2)
-	for _, text := range []string{"secret", "*secret*", "previous_output:secret", "full_log:secret", "4711", "data.sigma.measure:>=4711", "data.parameters.alert.data.user:secret", "previous_agents:002"} {
+	for _, text := range []string{
+		"secret",
+		"*secret*",
+		"previous_output:secret",
+		"full_log:secret",
+		"4711",
+		"data.sigma.measure:>=4711",
+		"data.parameters.alert.data.user:secret",
+		"previous_agents:002",
+	} {
 		if len(w.find(admin, text, 20, "").Rows) == 0 {
 			t.Errorf("%s finds nothing for the administrator", text)
 		}
@@ -75,7 +88,8 @@ func (w *world) wantNoSecret(t *testing.T) {
 	feed, err := w.Follow(t.Context(), reader, Query{Since: "1h"}, "")
 	check.Must(t, err)
 	shown += fmt.Sprint(feed.Rows)
-	if len(all.Rows) != len(quotingLines()) || strings.Contains(shown, "secret") || strings.Contains(shown, `"4711"`) || strings.Contains(fmt.Sprint(tops.Top), "4711") {
+	showsSecret := strings.Contains(shown, "secret") || strings.Contains(shown, `"4711"`)
+	if len(all.Rows) != len(quotingLines()) || showsSecret || strings.Contains(fmt.Sprint(tops.Top), "4711") {
 		t.Errorf("the reader gets %s", shown)
 	}
 }

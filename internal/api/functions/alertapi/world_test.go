@@ -192,7 +192,8 @@ func (w *world) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 		w.mu.Unlock()
 	}
 	saved := func(context.Context) *Saved { return w.saved }
-	functions := Functions{Store: n.Store, Saved: saved, Losses: func(context.Context) []Loss { return w.losses }, Nodes: func() (list []Node) {
+	losses := func(context.Context) []Loss { return w.losses }
+	functions := Functions{Store: n.Store, Saved: saved, Losses: losses, Nodes: func() (list []Node) {
 		for _, n := range w.nodes {
 			list = append(list, n.Node)
 		}
@@ -232,7 +233,8 @@ func (w *world) allPages(who User, q Query) (all []string) {
 	w.t.Helper()
 	for {
 		r := w.ask(who, q)
-		all, q.Cursor = append(all, names(r)...), r.Older
+		all = append(all, names(r)...)
+		q.Cursor = r.Older
 		if q.Cursor == "" {
 			return all
 		}

@@ -62,7 +62,12 @@ func TestMistakeOf_AnotherBrokenFile(t *testing.T) {
 	onlyRules, err := rbac.Parse([]byte(`{"rbac_mode":"white","rules:read":{"rule:file:*":"allow"}}`))
 	check.Must(t, err)
 	c := &dapi.Call{Permissions: onlyRules}
-	for name, isShown := range map[string]bool{"etc/rules/b.xml": true, "etc/decoders/b.xml": false, "ruleset/decoders/b.xml": false, ownFile: false} {
+	for name, isShown := range map[string]bool{
+		"etc/rules/b.xml":        true,
+		"etc/decoders/b.xml":     false,
+		"ruleset/decoders/b.xml": false,
+		ownFile:                  false,
+	} {
 		got := mistakeOf(c, ruleFile("a.xml"), &rulecheck.Finding{Place: rulecheck.Place{File: name}, Text: "Secret.", Fatal: true}).Text
 		if !strings.HasPrefix(got, "Another file") || strings.Contains(got, "Secret") != isShown {
 			t.Errorf("%s: got %q", name, got)
@@ -72,7 +77,8 @@ func TestMistakeOf_AnotherBrokenFile(t *testing.T) {
 
 func TestReadOnly(t *testing.T) {
 	for why, code := range map[string]fault.Code{"the master runs Wazuh": fault.MasterNeeded, "mounted directory": fault.NotEditable} {
-		a, isMounted := newAPI(t, nil), code == fault.NotEditable
+		a := newAPI(t, nil)
+		isMounted := code == fault.NotEditable
 		a.cfg.IsMounted = func(string) bool { return isMounted }
 		c := &dapi.Call{Master: isMounted, WhyAlone: "the master runs Wazuh", Permissions: rbac.All()}
 		says := func(r result.Result, err error) {

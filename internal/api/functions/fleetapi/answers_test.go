@@ -111,7 +111,8 @@ func TestCoverage_NamesEveryLimit(t *testing.T) {
 	w := newShop(t)
 	w.add("", nil, hostfacts.Unread)
 	w.entries[1].Gap = hostfacts.InDoubt
-	w.records[2].IsActive, w.records[2].KeepAlive = false, time.Now().Add(-2*day)
+	w.records[2].IsActive = false
+	w.records[2].KeepAlive = time.Now().Add(-2 * day)
 	advisory := feedtest.Advisory{Package: "openssl", CVE: "CVE-2024-0001", Fixed: "4", Modified: time.Now().Add(-3*day - time.Hour)}
 	w.cfg.Scanning.Use(feedtest.Compile(t, feedtest.OSV(t, advisory)))
 	check.Must(t, w.cfg.Accepted.Home.Mkdir(accepted.Path, 0o750))
@@ -252,14 +253,20 @@ func TestAcceptances_UserOfOneGroupCannotFillTheFile(t *testing.T) {
 func TestSummaries_AgreeWithTheFindings(t *testing.T) {
 	var advisories []feedtest.Advisory
 	for i := range 120 {
-		advisories = append(advisories, feedtest.Advisory{Package: fmt.Sprint("p", i%11), CVE: fmt.Sprint("CVE-2024-", 1000+i%80), Fixed: fmt.Sprint(2 + i%3)})
+		advisories = append(advisories, feedtest.Advisory{
+			Package: fmt.Sprint("p", i%11),
+			CVE:     fmt.Sprint("CVE-2024-", 1000+i%80),
+			Fixed:   fmt.Sprint(2 + i%3),
+		})
 	}
 	w := newWorld(t, advisories...)
 	for i := range 140 {
 		w.add(fmt.Sprint("g", i%2), debian(fmt.Sprintf("a %d p%d all", 1+i%3, i%11), fmt.Sprintf("b 3 p%d all", i%7)), hostfacts.NoGap)
 	}
 	for _, a := range []accepted.Acceptance{{Package: "p1", Group: "g0"}, {CVE: "CVE-2024-1001", Group: "g1"}, {Package: "a", Agent: "070"}} {
-		a.Author, a.Reason, a.Expires = "ann", "unused", time.Now().Add(day)
+		a.Author = "ann"
+		a.Reason = "unused"
+		a.Expires = time.Now().Add(day)
 		_, err := w.cfg.Accepted.Add(t.Context(), a)
 		check.Must(t, err)
 	}

@@ -107,7 +107,13 @@ func FuzzQuery(f *testing.F) {
 func BenchmarkQuestions(b *testing.B) {
 	var advisories []feedtest.Advisory
 	for i := range 5200 {
-		a := feedtest.Advisory{Package: "linux", CVE: fmt.Sprint("CVE-2024-", 10000+i), Fixed: fmt.Sprint("6.1.", i%500), Severity: feed.Severity(i % 5), IsExploited: i%300 == 0}
+		a := feedtest.Advisory{
+			Package:     "linux",
+			CVE:         fmt.Sprint("CVE-2024-", 10000+i),
+			Fixed:       fmt.Sprint("6.1.", i%500),
+			Severity:    feed.Severity(i % 5),
+			IsExploited: i%300 == 0,
+		}
 		if i%4 == 0 {
 			a.Package = fmt.Sprint("p", i%1000/4)
 		}

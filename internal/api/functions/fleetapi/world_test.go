@@ -62,7 +62,8 @@ func debian(packages ...string) *hostfacts.Host {
 	h := &hostfacts.Host{System: hostfacts.System{Platform: "debian", Major: "12", Kernel: "6.1.0-1-amd64"}}
 	for _, p := range packages {
 		f := strings.Fields(p)
-		h.Packages = append(h.Packages, unique.Make(hostfacts.Package{Name: f[0], Version: f[1], Source: f[2], Architecture: f[3], Format: "deb"}))
+		fact := hostfacts.Package{Name: f[0], Version: f[1], Source: f[2], Architecture: f[3], Format: "deb"}
+		h.Packages = append(h.Packages, unique.Make(fact))
 	}
 	return h
 }
@@ -135,7 +136,8 @@ func (w *world) logIn(mode rbac.Mode, policies ...string) {
 
 func (w *world) call(ctx context.Context, function string, args json.RawMessage) (json.RawMessage, error) {
 	all := w.Functions()
-	r, err := all[slices.IndexFunc(all, func(f dapi.Function) bool { return f.Name == function })].Run(ctx, &w.caller, args)
+	i := slices.IndexFunc(all, func(f dapi.Function) bool { return f.Name == function })
+	r, err := all[i].Run(ctx, &w.caller, args)
 	if err != nil {
 		return nil, err
 	}

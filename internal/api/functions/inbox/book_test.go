@@ -94,7 +94,8 @@ func (d *desk) wantHistory(who *dapi.Call, q HistoryQuery, want string) *History
 }
 
 func TestAct_AtOnceLosesNoNote(t *testing.T) {
-	d, seen := openDesk(t, t.TempDir()), sightOf(1, 0)
+	d := openDesk(t, t.TempDir())
+	seen := sightOf(1, 0)
 	shown := d.look(seen).Ticket
 	var wg sync.WaitGroup
 	for i := range 10 {
@@ -108,12 +109,14 @@ func TestAct_AtOnceLosesNoNote(t *testing.T) {
 	}
 	d.wantHistory(as("reader"), HistoryQuery{Action: Take}, s.TakenBy+" take mine")
 
-	if out, _ := d.act(t.Context(), as("deputy"), Request{Action: Take, Tickets: []string{s.Ticket}, KeepsOwner: true}); len(out.Skipped) != 1 {
+	out, _ := d.act(t.Context(), as("deputy"), Request{Action: Take, Tickets: []string{s.Ticket}, KeepsOwner: true})
+	if len(out.Skipped) != 1 {
 		t.Errorf("the owner isn't kept: %+v", out)
 	}
 	d.do("deputy", Take, "", s.Ticket) // who has seen the owner may take over
 	d.do("deputy", Close, "done", shown, shown)
-	if out := d.do("late", Close, "done too", shown); fmt.Sprint(out.Skipped) != "[Rule 5712 on web: deputy closed it in the meantime.]" {
+	out = d.do("late", Close, "done too", shown)
+	if fmt.Sprint(out.Skipped) != "[Rule 5712 on web: deputy closed it in the meantime.]" {
 		t.Errorf("skipped %q", out.Skipped)
 	}
 	d.wantHistory(as("reader"), HistoryQuery{Limit: 3}, "late note done too, deputy close done, deputy take ")
@@ -212,7 +215,8 @@ func TestLoad_RefusesWhatItCantRead(t *testing.T) {
 }
 
 func TestCopy_FollowsPagesAndEpochs(t *testing.T) {
-	d, c := openDesk(t, t.TempDir()), NewCopy()
+	d := openDesk(t, t.TempDir())
+	c := NewCopy()
 	pages := 0
 	c.fetch = func(ctx context.Context, payload []byte) ([]byte, error) {
 		pages++
@@ -262,7 +266,8 @@ func FuzzFormats(f *testing.F) {
 }
 
 func TestPrune_RevivesNoOwner(t *testing.T) {
-	d, old := openDesk(t, t.TempDir()), sightOf(1, 50)
+	d := openDesk(t, t.TempDir())
+	old := sightOf(1, 50)
 	d.do("a", Take, "", d.look(old).Ticket, d.look(sightOf(2, 0)).Ticket)
 	d.do("a", Close, "done", d.look(old).Ticket)
 	d.cfg.RetentionDays = func() int { return 30 }
@@ -274,8 +279,10 @@ func TestPrune_RevivesNoOwner(t *testing.T) {
 }
 
 func TestAct_ClosesNeitherReopenedNorFutureAlerts(t *testing.T) {
-	d, seen := openDesk(t, t.TempDir()), sightOf(1, -1000)
-	seen.Closed, seen.Spans[0].To = 1, LastFile
+	d := openDesk(t, t.TempDir())
+	seen := sightOf(1, -1000)
+	seen.Closed = 1
+	seen.Spans[0].To = LastFile
 	shown := d.look(seen).Ticket
 	if last := d.do("a", Reopen, "", shown).Changed[0].Last; time.Until(last) > maxClockLead {
 		t.Errorf("a ticket covers alerts until %v", last)

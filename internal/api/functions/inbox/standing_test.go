@@ -6,13 +6,15 @@ import (
 )
 
 func TestClose_OfOlderAlertsKeepsTheOwner(t *testing.T) {
-	d, newer := openDesk(t, t.TempDir()), sightOf(1, 0)
+	d := openDesk(t, t.TempDir())
+	newer := sightOf(1, 0)
 	outdated := d.look(sightOf(1, 1)).Ticket
 	d.do("a", Take, "", d.look(newer).Ticket)
 	for _, step := range []struct{ ticket, owner string }{{outdated, "a"}, {d.look(newer).Ticket, ""}} {
 		d.do("b", Close, "done", step.ticket)
 		d = openDesk(t, d.dir)
-		owner, isTaken := d.look(newer).TakenBy, d.log.marks.get(newer.Key).IsTaken()
+		owner := d.look(newer).TakenBy
+		isTaken := d.log.marks.get(newer.Key).IsTaken()
 		if owner != step.owner || isTaken != (owner != "") {
 			t.Errorf("the owner is %q, want %q; taken in searches: %t", owner, step.owner, isTaken)
 		}
@@ -20,7 +22,8 @@ func TestClose_OfOlderAlertsKeepsTheOwner(t *testing.T) {
 }
 
 func TestStanding_OlderAlertOfAnotherNodeReopens(t *testing.T) {
-	d, seen := openDesk(t, t.TempDir()), sightOf(1, 0)
+	d := openDesk(t, t.TempDir())
+	seen := sightOf(1, 0)
 	d.do("a", Close, "done", d.look(seen).Ticket)
 	for _, c := range []struct {
 		node string
@@ -35,7 +38,8 @@ func TestStanding_OlderAlertOfAnotherNodeReopens(t *testing.T) {
 }
 
 func TestStanding_NewHolderOfAnIDInheritsNothing(t *testing.T) {
-	d, former := openDesk(t, t.TempDir()), sightOf(1, 1)
+	d := openDesk(t, t.TempDir())
+	former := sightOf(1, 1)
 	former.AgentName = "former"
 	d.do("a", Take, "secret", d.look(former).Ticket)
 	s := d.look(sightOf(1, 0))

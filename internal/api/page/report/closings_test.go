@@ -109,7 +109,8 @@ func TestClosings_NamesTellOnlyNodesApart(t *testing.T) {
 }
 
 func TestClosings_AcceptedLossLeavesTheStateKnown(t *testing.T) {
-	got := closingsOf(t, []*inbox.Entry{act(11, 1, inbox.Close, "")}, alertsearch.Answer{Complete: true, Notes: []string{"The alerts of b are gone."}})
+	open := alertsearch.Answer{Complete: true, Notes: []string{"The alerts of b are gone."}}
+	got := closingsOf(t, []*inbox.Entry{act(11, 1, inbox.Close, "")}, open)
 	if !got.Rows[0].IsClosed || len(got.Gaps) != 1 {
 		t.Errorf("got %+v, with the gaps %q", got.Rows[0], got.Gaps)
 	}

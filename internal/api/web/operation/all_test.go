@@ -32,10 +32,19 @@ func allFunctions() map[string]dapi.Function {
 	agents := agentapi.New(agentapi.Config{})
 	byKey := map[string]dapi.Function{}
 	for _, f := range functions.Table(functions.Deps{Parts: []functions.Part{
-		agents, agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}), managerapi.New(managerapi.Config{}), rulesetapi.New(rulesetapi.Config{}),
+		agents,
+		agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}),
+		managerapi.New(managerapi.Config{}),
+		rulesetapi.New(rulesetapi.Config{}),
 		editapi.New(editapi.Config{}),
-		moduleapi.New(moduleapi.Config{}), mitreapi.New(mitreapi.Config{}), securityapi.New(nil, nil), auth.New(auth.Config{}),
-		remotectl.New(nil, nil, nil), new(sourcewatch.Master), (*inbox.Book)(nil), fleetapi.New(fleetapi.Config{}),
+		moduleapi.New(moduleapi.Config{}),
+		mitreapi.New(mitreapi.Config{}),
+		securityapi.New(nil, nil),
+		auth.New(auth.Config{}),
+		remotectl.New(nil, nil, nil),
+		new(sourcewatch.Master),
+		(*inbox.Book)(nil),
+		fleetapi.New(fleetapi.Config{}),
 	}}) {
 		byKey[f.Key()] = f
 	}
