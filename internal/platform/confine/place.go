@@ -100,7 +100,11 @@ func (d *linked) openTarget(name, rest string) (root *os.Root, within string, er
 // broken returns the error for a link without a target. It doesn't wrap the cause, because
 // an unmounted disk must not look like fs.ErrNotExist.
 func (d *linked) broken(name string, cause error) error {
-	return fmt.Errorf("%s is a %w (%s); mount its disk or correct the link", filepath.Join(d.path, name), ErrBrokenLink, cause.Error())
+	link := filepath.Join(d.path, name)
+	if cover := CoverOf(link); cover != "" {
+		return fmt.Errorf("%s is a %w, because %s. %s", link, ErrBrokenLink, cover.Cause(), cover.Remedy(true))
+	}
+	return fmt.Errorf("%s is a %w (%s); mount its disk or correct the link", link, ErrBrokenLink, cause.Error())
 }
 
 // checkOwners prevents privilege escalation in a process that runs as root. It returns an

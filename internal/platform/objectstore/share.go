@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"testudo/internal/platform/confine"
 )
 
 // maxCalls bounds the threads that a hanging share can block.
@@ -146,6 +148,9 @@ func (s *share) explain(err error) error {
 // should cover. Writing there would fill the local disk, and reading would find nothing.
 func (s *share) checkMounted() error {
 	dir, err := filepath.EvalSymlinks(s.root + "/")
+	if cover := confine.CoverOf(s.root); cover.IsPrivateTmp() || cover != "" && err != nil {
+		return &Error{Unmounted, fmt.Errorf("can't use %s, because %s", s.root, cover.Cause()), cover.Remedy(true)}
+	}
 	if isMissing(err) {
 		return failure(Unmounted, "the directory %s doesn't exist", s.root)
 	}

@@ -31,9 +31,7 @@ func (l *listing) descend(roots []string, limit int) []string {
 	dirs := slices.Clone(roots)
 	var links []string
 	for i := 0; i < len(dirs); i++ {
-		entries, err := os.ReadDir(dirs[i])
-		l.report(dirs[i], err)
-		for _, entry := range entries {
+		for _, entry := range l.readDir(dirs[i]) {
 			isLink := entry.Type() == fs.ModeSymlink
 			if entry.Name()[0] == '.' || !entry.IsDir() && !isLink {
 				continue

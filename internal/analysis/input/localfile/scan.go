@@ -13,6 +13,7 @@ import (
 
 	"github.com/ncruces/go-strftime"
 
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
 )
 
@@ -95,9 +96,7 @@ func (l *listing) expand(pattern string) {
 					next = append(next, filepath.Join(dir, part))
 					continue
 				}
-				entries, err := os.ReadDir(dir)
-				l.report(dir, err)
-				for _, entry := range entries {
+				for _, entry := range l.readDir(dir) {
 					if name := entry.Name(); matches(part, name) && (name[0] != '.' || part[0] == '.') {
 						next = append(next, filepath.Join(dir, name))
 					}
@@ -120,10 +119,32 @@ func (l *listing) expand(pattern string) {
 	}
 }
 
-func (l *listing) report(path string, err error) {
-	if err != nil && !isAbsent(err) {
-		l.obstacles = append(l.obstacles, obstacleAt(path, err))
+// readDir returns the entries of a directory, and adds an obstacle if some may be missing.
+func (l *listing) readDir(dir string) []fs.DirEntry {
+	entries, err := os.ReadDir(dir)
+	if !l.reportCover(dir) {
+		l.report(dir, err)
 	}
+	return entries
+}
+
+// report adds the obstacle that has caused err. A file that really doesn't exist is no obstacle.
+func (l *listing) report(path string, err error) {
+	if err == nil || l.reportCover(path) || isAbsent(err) {
+		return
+	}
+	l.obstacles = append(l.obstacles, obstacleAt(path, err))
+}
+
+// reportCover adds an obstacle and returns true if the service's sandbox hides path.
+func (l *listing) reportCover(path string) bool {
+	cover := confine.CoverOf(path)
+	if cover == "" {
+		return false
+	}
+	detail := fmt.Sprintf("Can't read %q, because %s.", path, cover.Cause())
+	l.obstacles = append(l.obstacles, obstacle{path, detail, cover.Remedy(false)})
+	return true
 }
 
 func isAbsent(err error) bool {
