@@ -77,10 +77,11 @@ func TestCommandLine(t *testing.T) {
 			if moment, ok := strings.CutPrefix(name, "since:"); ok {
 				return hasPassed(moment)
 			}
-			if name != "account" {
+			needed, isKnown := map[string]*need.Need{"account": need.Account, "userns": need.UserNamespace}[name]
+			if !isKnown {
 				return false, fmt.Errorf("unknown condition %s", name)
 			}
-			_, err := need.Account.Find()
+			_, err := needed.Find()
 			return err == nil, nil
 		},
 		Setup: func(e *testscript.Env) error {

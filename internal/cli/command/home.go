@@ -13,6 +13,7 @@ import (
 	"testudo/internal/installation/lastgood"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
+	"testudo/internal/platform/child"
 	"testudo/internal/platform/screen"
 )
 
@@ -21,8 +22,8 @@ type HomeFlag struct {
 	Home string `placeholder:"DIR" help:"Home directory of the node. Default: $$TESTUDO_HOME, else the parent of this program's bin/ directory if it has an etc/ossec.conf, else /var/ossec. Beside an agent it is /var/lib/testudo, and for a user who can't write there ~/.local/share/testudo."`
 }
 
-// errNoHome is returned when a directory is missing or isn't a node's home.
-var errNoHome = errors.New("not a node's home")
+// ErrNoHome is returned when a directory is missing or isn't a node's home.
+var ErrNoHome = errors.New("not a node's home")
 
 // Locate returns the home directory and checks that it contains etc/ossec.conf. That
 // file isn't required if confFile names a replacement.
@@ -31,20 +32,24 @@ func (h HomeFlag) Locate(confFile string) (string, error) {
 	info, err := os.Stat(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return "", fmt.Errorf("%s (%s) does not exist: %w; create one with 'testudo init' or give its path with --home", dir, why, errNoHome)
+		return "", fmt.Errorf("%s (%s) does not exist: %w; create one with 'testudo init' or give its path with --home", dir, why, ErrNoHome)
 	case err != nil:
 		return "", fmt.Errorf("look for the home: %w", err)
 	case !info.IsDir():
-		return "", fmt.Errorf("%s (%s) is not a directory: %w", dir, why, errNoHome)
+		return "", fmt.Errorf("%s (%s) is not a directory: %w", dir, why, ErrNoHome)
 	}
 	if confFile != "" {
 		return dir, nil
 	}
 	if localnode.IsWitness(dir) {
-		return "", fmt.Errorf("%s (%s) holds a witness: %w; run this command on a node", dir, why, errNoHome)
+		return "", fmt.Errorf("%s (%s) holds a witness: %w; run this command on a node", dir, why, ErrNoHome)
 	}
 	if _, err := os.Stat(filepath.Join(dir, config.ConfPath)); errors.Is(err, fs.ErrNotExist) && !lastgood.Exists(dir) {
-		return "", fmt.Errorf("%s (%s) has no %s: %w; create one with 'testudo init' or give its path with --home", dir, why, config.ConfPath, errNoHome)
+		if child.IsInContainer() {
+			return "", fmt.Errorf("%s (%s) has no %s: %w; if the node is waiting to join, the container's log says why. Otherwise run 'testudo init'",
+				dir, why, config.ConfPath, ErrNoHome)
+		}
+		return "", fmt.Errorf("%s (%s) has no %s: %w; create one with 'testudo init' or give its path with --home", dir, why, config.ConfPath, ErrNoHome)
 	}
 	return dir, nil
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 	"strings"
@@ -130,11 +131,14 @@ func (c *Status) watch(e *command.Env, read func() (statusReport, error)) error 
 // reader returns the function that reads the node's own status.
 func (c *Status) reader(e *command.Env) (func() (statusReport, error), error) {
 	if !c.IsRemote() {
-		dir, err := c.LocateRunning(e.Ctx)
 		return func() (statusReport, error) {
+			dir, err := c.LocateRunning(e.Ctx) // each time, because a starting node may still be making its home
+			if err != nil {
+				return statusReport{}, err
+			}
 			r, err := readStatus(e.Ctx, dir)
 			return r, command.WithRemedy(err, dir)
-		}, err
+		}, nil
 	}
 	cluster, err := c.LogIn(e, c.HomeFlag)
 	return func() (r statusReport, err error) {
@@ -153,14 +157,24 @@ func (c *Status) await(ctx context.Context, read func() (statusReport, error)) (
 	}
 	for deadline := time.Now().Add(c.Wait); ; {
 		r, err := read()
-		_, isUnreachable := errors.AsType[*net.OpError](err)
-		if err != nil && (!isUnreachable || !c.IsRemote()) || r.ready() || !time.Now().Before(deadline) {
+		hasFailed := err != nil && !c.mayBeStarting(err)
+		if hasFailed || r.ready() || !time.Now().Before(deadline) {
 			return r, err
 		}
 		if !lifecycle.Sleep(ctx, pause) {
 			return r, ctx.Err()
 		}
 	}
+}
+
+// mayBeStarting reports whether a node that is still starting can cause err. A load balancer
+// without a ready node accepts a connection, and closes it.
+func (c *Status) mayBeStarting(err error) bool {
+	if !c.IsRemote() {
+		return errors.Is(err, command.ErrNoHome)
+	}
+	_, isUnreachable := errors.AsType[*net.OpError](err)
+	return isUnreachable || errors.Is(err, io.EOF)
 }
 
 func readStatus(ctx context.Context, dir string) (r statusReport, err error) {

@@ -48,3 +48,10 @@ func RunAsInit(args []string) (code int, _ error) {
 		}
 	}
 }
+
+// IsInContainer reports whether this program is also process 1, as in a container of its image.
+func IsInContainer() bool {
+	own, _ := os.ReadFile("/proc/self/comm")
+	first, err := os.ReadFile("/proc/1/comm")
+	return err == nil && string(first) == string(own)
+}
