@@ -16,7 +16,7 @@ type agentSetupCmd struct {
 	command.HomeFlag
 	command.RemoteFlags
 	System  string   `arg:"" optional:"" values:"debian,rpm,windows,macos" help:"debian, rpm, windows or macos. Default: all."`
-	Address []string `placeholder:"ADDR" help:"Addresses or host names at which the agent reaches the cluster, such as a load balancer or several nodes with this node's ports. Default: the node's address."`
+	Address []string `placeholder:"ADDR" help:"Addresses or host names at which the agent reaches the cluster, such as a load balancer or several nodes with this node's ports. Default: the node's $TESTUDO_AGENT_ADDRESS, else its own address."`
 	Group   []string `placeholder:"GROUP" help:"Groups of the agent. Default: default."`
 	Name    string   `help:"Name of the agent. Default: its machine's name."`
 	Tune    bool     `help:"Print only the commands that make an installed agent keep its log lines when it loses its node."`

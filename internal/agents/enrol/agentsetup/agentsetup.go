@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -24,6 +23,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
+	"testudo/internal/platform/child"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lazyregexp"
 )
@@ -36,7 +36,7 @@ const Placeholder = "ENROLMENT-PASSWORD"
 
 // Options describes the new agent. The caller checks that its groups exist.
 type Options struct {
-	Addresses    []string // at which it reaches the cluster; the default is this machine's address
+	Addresses    []string // at which it reaches the cluster; the default is from addressVariable, or this machine's
 	Groups       []string
 	Name         string // the default is its machine's name
 	HidePassword bool
@@ -75,6 +75,9 @@ type Setup struct {
 // New returns the setup of an agent for the node with the given settings. It fails if the options
 // are invalid, or if agents can't enrol at that node.
 func New(cfg *config.Config, o Options) (*Setup, error) {
+	if len(o.Addresses) == 0 {
+		o.Addresses = publishedAddresses()
+	}
 	switch err := o.Validate(); {
 	case err != nil:
 		return nil, err
@@ -93,7 +96,7 @@ func New(cfg *config.Config, o Options) (*Setup, error) {
 			s.Variables = append(s.Variables, name+"="+value)
 		}
 	}
-	set("WAZUH_MANAGER", cmp.Or(strings.Join(o.Addresses, ","), reachableAddress(port.LocalIP).String()), "")
+	set("WAZUH_MANAGER", cmp.Or(strings.Join(o.Addresses, ","), ownAddress(cfg).String()), "")
 	set("WAZUH_MANAGER_PORT", strconv.Itoa(port.Port), "1514")
 	if !port.TCP {
 		set("WAZUH_PROTOCOL", strings.Join(slices.Repeat([]string{"udp"}, max(len(o.Addresses), 1)), ","), "")
@@ -129,12 +132,12 @@ func render(name string, s *Setup) (string, error) {
 
 // notes returns warnings about setups in which the printed commands aren't enough.
 func (o Options) notes(cfg *config.Config) (notes []string) {
-	if cfg.Home == home.Installed {
+	if cfg.Home == home.Installed && !child.IsInContainer() {
 		notes = append(notes, "don't run these commands on this machine: the agent's package would overwrite "+home.Installed+
 			". To share the machine, stop the node and move its home to "+home.BesideAgent+" first")
 	}
-	if address := reachableAddress(cfg.Remote.Secure.LocalIP); len(o.Addresses) == 0 && address.IsLoopback() {
-		notes = append(notes, "only an agent on this machine can reach "+address.String()+"; for others, give an address")
+	if len(o.Addresses) == 0 {
+		notes = append(notes, addressNotes(ownAddress(cfg))...)
 	}
 	hasLists := func(group string) bool {
 		_, err := os.Stat(filepath.Join(cfg.Home, layout.SharedDir, group, home.RootcheckLists()[0]))
@@ -147,22 +150,6 @@ func (o Options) notes(cfg *config.Config) (notes []string) {
 		notes = append(notes, "this node requires a client certificate; copy one to the agent, and add its paths as WAZUH_REGISTRATION_CERTIFICATE and WAZUH_REGISTRATION_KEY")
 	}
 	return notes
-}
-
-// reachableAddress returns an address at which agents can reach a listener with the bind
-// address bound. For a wildcard address, it returns the machine's first global IPv4
-// address, or loopback if there is none.
-func reachableAddress(bound netip.Addr) netip.Addr {
-	if bound.IsValid() && !bound.IsUnspecified() {
-		return bound
-	}
-	own, _ := net.InterfaceAddrs() // on error, fall back to loopback; the caller warns about that
-	for _, a := range own {
-		if prefix, err := netip.ParsePrefix(a.String()); err == nil && prefix.Addr().Is4() && prefix.Addr().IsGlobalUnicast() {
-			return prefix.Addr()
-		}
-	}
-	return netip.AddrFrom4([4]byte{127, 0, 0, 1})
 }
 
 func enrolPassword(dir string) (string, error) {
