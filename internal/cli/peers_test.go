@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"crypto/tls"
 	"os"
 	"path/filepath"
 	"strings"
@@ -32,5 +33,48 @@ func TestPeers_FoundKeepsEnrolmentClosedAndNoPasswords(t *testing.T) {
 func TestPeers_NamesMustDiffer(t *testing.T) {
 	if got := output(t, "node", "--peers=n.east,n1,n.west", "--secrets=s"); !strings.Contains(got, "two nodes would be named n;") {
 		t.Error(got)
+	}
+}
+
+// newPeer returns the only master-eligible node of a cluster. Any notice but that of the founding fails the test.
+func newPeer(t *testing.T) *setup.Peer {
+	secrets := t.TempDir()
+	for _, name := range []string{"masters", "workers"} {
+		check.Must(t, os.WriteFile(filepath.Join(secrets, name), []byte(strings.Repeat(name, 5)), 0o600))
+	}
+	p := &setup.Peer{Dir: filepath.Join(shortdir.New(t), "h"), Host: "n1", Hosts: []string{"n1"}, Mounted: mounted.Dirs{Secrets: secrets}}
+	p.Notice = func(line string) {
+		if !strings.HasPrefix(line, "Founded") {
+			t.Error(line)
+		}
+	}
+	return p
+}
+
+func TestPeers_HomesTakeIPv6AndTheMountedCertificate(t *testing.T) {
+	founded, earlier := newPeer(t), newPeer(t)
+	check.Must(t, founded.Found(t.Context()))
+	output(t, "init", "--home", earlier.Dir, "--name", "n1", "--no-local-logs")
+	source := filepath.Join(founded.Dir, config.APITLSDir)
+	check.Must(t, os.Symlink(filepath.Join(source, "server.crt"), filepath.Join(earlier.Mounted.Secrets, mounted.CertificateFile)))
+	check.Must(t, os.Symlink(filepath.Join(source, "server.key"), filepath.Join(earlier.Mounted.Secrets, mounted.KeyFile)))
+
+	certificates := map[string]bool{}
+	for _, p := range []*setup.Peer{founded, earlier} {
+		_, err := p.Prepare(t.Context())
+		check.Must(t, err)
+		cfg, problems := config.Load(config.LoadOptions{Home: p.Dir})
+		if config.HasErrors(problems) || !cfg.Remote.Secure.IPv6 || !cfg.Auth.IPv6 || cfg.API.Ports()[0].Network != "tcp" {
+			t.Errorf("agents %+v, enrolment %t, API %v, problems %v", cfg.Remote.Secure, cfg.Auth.IPv6, cfg.API.Ports(), problems)
+		}
+		pair, err := tls.LoadX509KeyPair(cfg.API.HTTPS.Certificate, cfg.API.HTTPS.Key)
+		check.Must(t, err)
+		certificates[string(pair.Leaf.Raw)] = true
+	}
+	if len(certificates) != 1 {
+		t.Error("the mounted certificate isn't in use")
+	}
+	if files, err := earlier.Mounted.Read(); len(files) > 0 || err != nil {
+		t.Errorf("the master would give %d secrets to all nodes (%v)", len(files), err)
 	}
 }

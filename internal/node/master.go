@@ -123,7 +123,13 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	if err != nil {
 		return err
 	}
-	return s.masterCluster(ctx, r, spec.lease, slices.Concat(agents, []member.Exchange{r.master.files, r.master.settings, r.master.senders, r.master.feeds, s.election.controller.Announcer()}, api, s.sightings.masterEnd(), s.logins.masterEnd()))
+	files := []member.Exchange{r.master.files, r.master.settings, r.master.senders, r.master.feeds, s.election.controller.Announcer()}
+	exchanges := slices.Concat(agents, files, api, s.sightings.masterEnd(), s.logins.masterEnd())
+	if err := s.masterCluster(ctx, r, spec.lease, exchanges); err != nil {
+		return err
+	}
+	s.masterScale(r)
+	return nil
 }
 
 // takeOver opens the master's stores. On an elected master, each store first brings its

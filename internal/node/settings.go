@@ -46,6 +46,20 @@ func (s *roleRunner) masterMounted(ctx context.Context, r *role, lease ledger.Le
 	return nil
 }
 
+// masterScale builds the task that forgets the workers that a container platform has removed.
+func (s *roleRunner) masterScale(r *role) {
+	if s.options.Mounted.Settings == "" {
+		return
+	}
+	scale := mounted.Scale{
+		Dirs:   s.options.Mounted,
+		Absent: r.master.member.Absent,
+		Forget: r.master.reasons.ForgetNode,
+		Log:    s.taskLog("Settings"),
+	}
+	r.group.Add("scale of workers", scale.Run)
+}
+
 // storeConf calls write, which stores an uploaded ossec.conf, if the node's role allows that text.
 func (n *Node) storeConf(ctx context.Context, text []byte, write func() error) (err error) {
 	if r := n.roles.latest(); r.master != nil {

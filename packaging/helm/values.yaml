@@ -45,17 +45,23 @@ settings:
 existingConfigMap: ""
 
 # A Secret of your own, with the keys masters and workers (32 or more random characters each) and
-# authd.pass. Further keys become credentials in etc/, such as indexer.pass. Without it the chart
-# generates one, which tools that only run helm template would replace each time.
+# authd.pass. tls.crt and tls.key are the API's certificate. Further keys become credentials in etc/,
+# such as indexer.pass. Without it the chart generates one, which tools that only run helm template
+# would replace each time.
 existingSecret: ""
 
 # Ports 1514 and 1515 of all nodes.
 agentService:
   type: ClusterIP # with LoadBalancer or NodePort, nodes see the agents' own addresses
+  address: "" # at which agents reach the service, for "testudo agents setup"; ClusterIP needs none
+  ipFamilyPolicy: "" # PreferDualStack takes IPv4 and IPv6; the default is the cluster's first family
   annotations: {}
-# Port 55000 of the master-eligible nodes: the API and the page.
+# Port 55000 of the master-eligible nodes: the API, the page, and logs over HTTP.
 apiService:
   type: ClusterIP
+  names: [] # further host names and addresses for its certificate; a change makes a new one
+  ipFamilyPolicy: ""
+  sessionAffinity: None # ClientIP helps if the Secret has no certificate; AWS's load balancers refuse it
   annotations: {}
 
 # How long a stopping pod waits for load balancers to drop it, before it sends its agents away.

@@ -4,6 +4,7 @@ package sendercmd
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -70,6 +71,9 @@ func (c *addCmd) Run(e *command.Env) error {
 	})
 }
 
+// serviceVariable holds the URL of the API's service in a pod of the Helm chart.
+const serviceVariable = "TESTUDO_SERVICE_URL"
+
 const exampleLine = "Jan  1 00:00:00 web1 sshd[1]: Failed password for root from 203.0.113.7 port 5112 ssh2"
 
 // example returns a command that sends a line. It keeps the token out of the process list.
@@ -78,6 +82,9 @@ func (c *addCmd) example(token, where string) string {
 	switch {
 	case c.Fingerprint != "":
 		certificate, title = "server.crt", "With a copy of the node's "+config.APITLSDir+"/server.crt, send a failed login"
+	case !c.IsRemote() && os.Getenv(serviceVariable) != "":
+		url, certificate = os.Getenv(serviceVariable), "tls.crt"
+		title = "With a copy of the Secret's tls.crt, send a failed login from another pod"
 	case !c.IsRemote():
 		dir, _ := filepath.Abs(where)
 		cfg, _ := config.Load(config.LoadOptions{Home: cmp.Or(dir, where)}) // the node reports the problems

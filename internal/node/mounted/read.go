@@ -29,6 +29,12 @@ const (
 // joinSecrets names the files of Dirs.Secrets from which the standing invitations derive.
 var joinSecrets = map[identity.Role]string{identity.Eligible: "masters", identity.Worker: "workers"}
 
+// The files of Dirs.Secrets with the API's certificate and its key. Kubernetes uses these names.
+const (
+	CertificateFile = "tls.crt"
+	KeyFile         = "tls.key"
+)
+
 // Dirs names the mounted directories. Either may be empty.
 type Dirs struct {
 	Settings string // files for etc/
@@ -64,7 +70,7 @@ func (d Dirs) Invitations(role identity.Role) (all []*identity.Standing, _ error
 // Files maps paths in the home to the contents of mounted files.
 type Files map[string][]byte
 
-// Read returns the mounted files, without the secrets for joining.
+// Read returns the mounted files that the master takes over.
 func (d Dirs) Read() (Files, error) {
 	r := reader{files: Files{}}
 	for _, dir := range []string{d.Settings, d.Secrets} {
@@ -74,7 +80,7 @@ func (d Dirs) Read() (Files, error) {
 			}
 		}
 	}
-	for _, name := range joinSecrets {
+	for _, name := range []string{joinSecrets[identity.Eligible], joinSecrets[identity.Worker], CertificateFile, KeyFile, scaleFile} {
 		delete(r.files, homePath(name))
 	}
 	return r.files, nil

@@ -27,8 +27,8 @@ import (
 )
 
 const (
-	peerCluster  = "wazuh"        // the name of a cluster of peers
-	peerMetrics  = "0.0.0.0:9616" // health checks come from outside the container
+	peerCluster  = "wazuh" // the name of a cluster of peers
+	peerListen   = "::"    // IPv4 and IPv6; also for the metrics, because health checks come from outside
 	peerInterval = 500 * time.Millisecond
 	peerTimeout  = 2 * time.Second // for one probe
 )
@@ -65,10 +65,22 @@ func (p *Peer) Prepare(ctx context.Context) (_ []*identity.Standing, err error) 
 	}
 	if identity.Exists(p.Dir) {
 		p.comeBack(ctx)
-	} else if cfg, _ := config.Load(config.LoadOptions{Home: p.Dir}); !localnode.HasConf(p.Dir) || cfg.Cluster.Role == config.Worker && cfg.Cluster.Key == "" {
-		err = p.joinOrFound(ctx) // also after an interrupted join
+	} else if p.needsHome() {
+		if err := p.joinOrFound(ctx); err != nil {
+			return nil, err
+		}
 	}
-	return p.invitations, err
+	p.completeHome()
+	return p.invitations, nil
+}
+
+// needsHome reports whether Dir, which has no identity, is empty or was left by an interrupted join.
+func (p *Peer) needsHome() bool {
+	if !localnode.HasConf(p.Dir) {
+		return true
+	}
+	cfg, _ := config.Load(config.LoadOptions{Home: p.Dir})
+	return cfg.Cluster.Role == config.Worker && cfg.Cluster.Key == ""
 }
 
 func (p *Peer) name() string {
@@ -145,7 +157,7 @@ func (p *Peer) survey(ctx context.Context) (leading []string, unjoined int, stat
 // the enrolment password must be in force when the port opens.
 func (p *Peer) Found(ctx context.Context) error {
 	o := Init{Cluster: peerCluster, Name: p.name()}
-	o.Enrol, o.Metrics = defaultEnrolPort, peerMetrics
+	o.Enrol, o.Listen = defaultEnrolPort, peerListen
 	for _, dir := range []string{p.Mounted.Settings, p.Mounted.Secrets} {
 		file := filepath.Join(dir, filepath.Base(layout.EnrolPassword))
 		if _, err := os.Stat(file); err == nil && dir != "" {
@@ -179,7 +191,7 @@ func (p *Peer) join(ctx context.Context, leading []string, holds identity.Finger
 	o := Join{Name: p.name(), Logs: true, Address: p.address, Again: holds != "", holds: holds}
 	o.Enrol = defaultEnrolPort
 	if !o.Again {
-		o.Port, o.Metrics = localnode.DefaultClusterPort, peerMetrics
+		o.Port, o.Listen = localnode.DefaultClusterPort, peerListen
 	}
 	rest := slices.DeleteFunc(slices.Clone(p.others), func(address string) bool { return slices.Contains(leading, address) })
 	joined, err := o.Run(ctx, p.Dir, p.invitations[0].Token(peerCluster, slices.Concat(leading, rest)))

@@ -36,7 +36,7 @@ type engine struct {
 // container is one run of an image. It has the Containerfile's files, unless hasShell is set.
 type container struct {
 	name, ip, dnsName string
-	args              []string
+	args, env         []string
 	uid, gid          int
 	memory            int64 // the limit that its cgroup shows
 	readOnly          bool
@@ -75,7 +75,7 @@ func newEngine(t *testing.T, gateway string) *engine {
 		return nil
 	}
 	e := &engine{t: t, dir: shortdir.New(t), gateway: gateway, hosts: map[string]string{}}
-	e.output("sh", "-ec", "ip link set lo up; ip link add bridge0 address 02:00:00:00:00:01 type bridge; ip addr add "+gateway+"/24 dev bridge0; ip link set bridge0 up")
+	e.output("sh", "-ec", "ip link set lo up; ip link add bridge0 address 02:00:00:00:00:01 type bridge; ip addr add "+onBridge(gateway)+" dev bridge0; ip link set bridge0 up")
 	e.resolve("localhost", "127.0.0.1")
 	t.Cleanup(func() {
 		for _, c := range e.all {
@@ -88,6 +88,17 @@ func newEngine(t *testing.T, gateway string) *engine {
 	})
 	return e
 }
+
+// onBridge returns the arguments of "ip addr add" for an address in the containers' network.
+func onBridge(ip string) string {
+	if strings.Contains(ip, ":") {
+		return ip + "/64 nodad"
+	}
+	return ip + "/24"
+}
+
+// at returns the address of one of the container's ports.
+func (c *container) at(port int) string { return net.JoinHostPort(c.ip, fmt.Sprint(port)) }
 
 // output runs a program beside the containers, and returns its standard output.
 func (e *engine) output(program string, args ...string) string {
@@ -129,7 +140,7 @@ func (e *engine) volume(name string, uid, gid int, mode os.FileMode) string {
 
 // containerScript runs as the container's process 1, and ends by executing its command.
 const containerScript = `umask 022; read -r _
-ip link set lo up; ip addr add "$IP/24" dev eth0; ip link set eth0 up; hostname "$NAME"
+ip link set lo up; ip addr add $IP dev eth0; ip link set eth0 up; hostname "$NAME"
 mount -t tmpfs -o mode=755 none "$ROOT"; cd "$ROOT"; mkdir -p proc etc dev usr/bin sys/fs/cgroup; mount -t proc none proc
 put() { if [ -d "$1" ]; then mkdir -p ".$2"; elif [ ! -e ".$2" ]; then mkdir -p "$(dirname ".$2")"; touch ".$2"; fi; mount --bind -o "$3" "$1" ".$2"; }
 for path in /dev/null /dev/urandom /lib /lib64 /usr/lib $SYSTEM; do [ ! -e $path ] || put $path $path ro; done
@@ -160,12 +171,12 @@ func (e *engine) start(c *container) *container {
 			script += fmt.Sprintf("put '%s' %s %s\n", m.source, m.target, mode[m.readOnly])
 		}
 	}
-	script += fmt.Sprintf(`mount -o remount,%s "$ROOT"; exec env -i PATH=/usr/bin:/usr/sbin:/bin "$(command -v unshare)" --root=. --setuid=%d --setgid=%d "$@"`, mode[c.readOnly], c.uid, c.gid)
+	script += fmt.Sprintf(`mount -o remount,%s "$ROOT"; exec env -i $VARIABLES PATH=/usr/bin:/usr/sbin:/bin "$(command -v unshare)" --root=. --setuid=%d --setgid=%d "$@"`, mode[c.readOnly], c.uid, c.gid)
 	log, err := os.Create(c.log)
 	check.Must(e.t, err)
 	defer log.Close()
 	c.cmd = exec.Command("sh", append([]string{"-ec", script, "sh"}, c.args...)...)
-	c.cmd.Env = append(os.Environ(), "IP="+c.ip, "NAME="+c.name, "ROOT="+e.volume("root", 0, 0, 0o755), "SYSTEM="+system, fmt.Sprint("MEMORY=", c.memory))
+	c.cmd.Env = append(os.Environ(), "VARIABLES="+strings.Join(c.env, " "), "IP="+onBridge(c.ip), "NAME="+c.name, "ROOT="+e.volume("root", 0, 0, 0o755), "SYSTEM="+system, fmt.Sprint("MEMORY=", c.memory))
 	c.cmd.Stdout, c.cmd.Stderr = log, log
 	c.cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWUTS}
 	release, err := c.cmd.StdinPipe()
@@ -211,14 +222,14 @@ func (c *container) logs() string {
 func (c *container) exec(args ...string) (string, error) {
 	enter := []string{fmt.Sprint("--target=", c.cmd.Process.Pid), "--net", "--mount", "--pid", "--uts", "--root", "--wd", fmt.Sprint("--setuid=", c.uid), fmt.Sprint("--setgid=", c.gid)}
 	cmd := exec.Command("nsenter", append(enter, args...)...)
-	cmd.Env = []string{"PATH=/usr/bin"}
+	cmd.Env = append([]string{"PATH=/usr/bin"}, c.env...)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
 
 // forward passes each connection to a port of the gateway on to the address that pick returns.
 func (e *engine) forward(port int, pick func() string) string {
-	listener, err := net.Listen("tcp", fmt.Sprint(e.gateway, ":", port))
+	listener, err := net.Listen("tcp", net.JoinHostPort(e.gateway, fmt.Sprint(port)))
 	check.Must(e.t, err)
 	var copies sync.WaitGroup
 	e.t.Cleanup(func() { listener.Close(); copies.Wait() })

@@ -74,7 +74,7 @@ func (k *kubelet) startAPIServer() {
 		exec.Command("etcd", "--data-dir="+path("etcd"), "--unsafe-no-fsync"),
 		exec.Command("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1", "--advertise-address="+k.gateway, "--cert-dir="+path("certs"),
 			"--token-auth-file="+path("tokens"), "--service-account-issuer=test", "--service-account-key-file="+path("key"),
-			"--service-account-signing-key-file="+path("key"), "--service-cluster-ip-range=10.96.0.0/24"),
+			"--service-account-signing-key-file="+path("key"), "--service-cluster-ip-range=fd00:96::/112"),
 	} {
 		check.Must(k.t, cmd.Start())
 		k.t.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
@@ -90,7 +90,7 @@ func (k *kubelet) upgrade(values kubeObject) {
 	text, err := yaml.Marshal(values)
 	file := filepath.Join(k.dir, "values.yaml")
 	check.Must(k.t, err, os.WriteFile(file, text, 0o600))
-	k.output("helm", "upgrade", "--install", "--values="+file, "--set=drainDelaySeconds=1", "testudo", packagingDir+"/helm")
+	k.output("helm", "upgrade", "--install", "--values="+file, "--set=drainDelaySeconds=1,masters.storeSecret=keys,workers.storeSecret=keys", "testudo", packagingDir+"/helm")
 	var list kubeObject
 	check.Must(k.t, yaml.Unmarshal([]byte(k.output("kubectl", "get", "-o=yaml", "statefulsets,services,secrets,configmaps")), &list))
 	for _, item := range valueAt[[]any](list, "items") {
@@ -156,6 +156,9 @@ func (k *kubelet) start(pods ...string) {
 		for _, arg := range valueAt[[]any](spec, "containers.args") {
 			c.args = append(c.args, arg.(string))
 		}
+		for _, item := range valueAt[[]any](spec, "containers.env") {
+			c.env = append(c.env, valueAt[string](item.(kubeObject), "name")+"="+valueAt[string](item.(kubeObject), "value"))
+		}
 		for _, item := range valueAt[[]any](spec, "containers.volumeMounts") {
 			name := valueAt[string](item.(kubeObject), "name")
 			m := mount{target: valueAt[string](item.(kubeObject), "mountPath"), readOnly: valueAt[bool](item.(kubeObject), "readOnly")}
@@ -181,7 +184,8 @@ func (k *kubelet) probe(pod, kind string) (string, bool) {
 	_, spec := k.specs(pod)
 	get := valueAt[kubeObject](spec, "containers."+kind+"Probe.httpGet")
 	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
-	answer, err := client.Get(fmt.Sprint("http://", k.pods[pod].ip, ":", itemNamed(spec, "containers.ports", get["port"].(string))["containerPort"], get["path"]))
+	port := valueAt[int](itemNamed(spec, "containers.ports", valueAt[string](get, "port")), "containerPort")
+	answer, err := client.Get("http://" + k.pods[pod].at(port) + valueAt[string](get, "path"))
 	if err != nil {
 		return err.Error(), false
 	}
@@ -215,7 +219,7 @@ func (k *kubelet) settle(step string) string {
 func (k *kubelet) route(pod string, ready bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	address := k.pods[pod].ip + ":1514"
+	address := k.pods[pod].at(1514)
 	k.endpoints = slices.DeleteFunc(k.endpoints, func(a string) bool { return a == address })
 	if ready {
 		k.endpoints = append(k.endpoints, address)
@@ -277,15 +281,19 @@ func podRule(text string) string {
 	return `<group name="pods,"><rule id="100900" level="5"><match>` + text + `</match><description>Pods</description></rule></group>`
 }
 
+// The pods have only IPv6. The tests of Compose have only IPv4.
 func TestHelm(t *testing.T) {
 	need.Kubernetes.Require(t)
-	e := newEngine(t, "10.244.0.1")
+	need.IPv6.Require(t)
+	need.Curl.Require(t)
+	e := newEngine(t, "fd00:244::1")
 	if e == nil {
 		return
 	}
 	k := &kubelet{engine: e, objects: map[string]kubeObject{}, pods: map[string]*container{}}
 	k.output("helm", "lint", "--strict", packagingDir+"/helm")
 	k.startAPIServer()
+	bucket := k.startBucket()
 	values := kubeObject{"workers": kubeObject{"replicas": 1}, "files": kubeObject{"rules/pods.xml": podRule("first")}}
 	k.upgrade(values)
 	secret, all := k.secret("testudo"), []string{"testudo-0", "testudo-1", "testudo-2", "testudo-worker-0"}
@@ -293,6 +301,8 @@ func TestHelm(t *testing.T) {
 	k.settle("installed")
 	k.awaitFile("etc/rules/pods.xml", "first")
 	k.awaitLog("testudo-worker-0", "the cgroup's limit of 512 MiB")
+	k.awaitOutput("WAZUH_MANAGER=testudo-agents.default.svc.cluster.local ", "agents", "setup", "debian")
+	curl := k.checkHTTPInput()
 
 	var homes []string
 	for _, pod := range all {
@@ -342,6 +352,7 @@ func TestHelm(t *testing.T) {
 	k.scaleDownAndUp(master)
 	k.loseMajority()
 	k.lowerMasters(values)
+	k.scaleDownWithBucket(values, bucket, curl)
 	if !maps.Equal(secret, k.secret("testudo")) {
 		t.Error("an upgrade has changed the secrets")
 	}
@@ -407,7 +418,7 @@ func (k *kubelet) checkWorkersSecret(absent string) {
 		invitation, err := identity.NewStanding(role, fileText(dir, "workers"))
 		check.Must(k.t, err)
 		check.Within(k.t, podPatience, func() string {
-			err := identity.Join(k.t.Context(), invitation.Token("wazuh", []string{peer.ip + ":1516"}), identity.JoinRequest{Name: absent}, func(identity.Joined) error {
+			err := identity.Join(k.t.Context(), invitation.Token("wazuh", []string{peer.at(1516)}), identity.JoinRequest{Name: absent}, func(identity.Joined) error {
 				k.t.Fatalf("the workers' secret has joined as %s under a member's name", role)
 				return nil
 			})

@@ -15,3 +15,30 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ if $i }},{{ end }}{{ $name }}-{{ $i }}.{{ $name }}-nodes.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}
 {{- end -}}
 {{- end -}}
+
+{{/* The address that "agents setup" prints. The chart can't know that of a load balancer. */}}
+{{- define "testudo.agentAddress" -}}
+{{- if .Values.agentService.address -}}
+{{ .Values.agentService.address }}
+{{- else if eq .Values.agentService.type "ClusterIP" -}}
+{{ include "testudo.name" . }}-agents.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end -}}
+{{- end -}}
+
+{{/* The Secret's entries with a new certificate for the API's service and apiService.names. */}}
+{{- define "testudo.certificate" -}}
+{{- $service := printf "%s-api" (include "testudo.name" .) -}}
+{{- $qualified := printf "%s.%s" $service .Release.Namespace -}}
+{{- $hosts := list "localhost" $service $qualified (printf "%s.svc" $qualified) (printf "%s.svc.%s" $qualified .Values.clusterDomain) -}}
+{{- $addresses := list "127.0.0.1" "::1" -}}
+{{- range .Values.apiService.names -}}
+{{- if regexMatch "^[0-9.]+$|:" . -}}
+{{- $addresses = append $addresses . -}}
+{{- else -}}
+{{- $hosts = append $hosts . -}}
+{{- end -}}
+{{- end -}}
+{{- $pair := genSelfSignedCert $service $addresses $hosts 3650 -}}
+tls.crt: {{ b64enc $pair.Cert }}
+tls.key: {{ b64enc $pair.Key }}
+{{- end -}}

@@ -10,6 +10,9 @@ metadata:
   labels: {{- include "testudo.labels" . | nindent 4 }}
 data:
   testudo.yaml: {{ with .Values.settings }}{{ printf "%s\n" (toYaml .) | toJson }}{{ else }}"# No settings. An empty file would be held back.\n"{{ end }}
+  {{- if not (kindIs "invalid" .Values.workers.replicas) }}
+  worker-pods: "{{ $name }}-worker {{ int .Values.workers.replicas }}" # the master forgets further ones
+  {{- end }}
   {{- range $path, $content := .Values.files }}
   {{- if not (kindIs "invalid" $content) }}
   {{- if not (kindIs "string" $content) }}
@@ -20,16 +23,26 @@ data:
   {{- end }}
 {{- end }}
 {{- if not .Values.existingSecret }}
-{{- $kept := (lookup "v1" "Secret" .Release.Namespace $name).data | default dict }}
+{{- $earlier := lookup "v1" "Secret" .Release.Namespace $name }}
+{{- $kept := $earlier.data | default dict }}
+{{- $names := join "," .Values.apiService.names }}
+{{- $earlierNames := dig "metadata" "annotations" "testudo/api-names" "" $earlier }}
 ---
 apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}
   labels: {{- include "testudo.labels" . | nindent 4 }}
-  annotations: {helm.sh/resource-policy: keep} # like the volumes
+  annotations:
+    helm.sh/resource-policy: keep # like the volumes
+    testudo/api-names: {{ quote $names }}
 data:
   {{- range list "masters" "workers" "authd.pass" }}
   {{ . }}: {{ get $kept . | default (randAlphaNum 40 | b64enc) | quote }}
+  {{- end }}
+  {{- if or (not $kept) (ne $names $earlierNames) }}
+  {{- include "testudo.certificate" . | nindent 2 }}
+  {{- else if hasKey $kept "tls.crt" }}
+  {{- pick $kept "tls.crt" "tls.key" | toYaml | nindent 2 }}
   {{- end }}
 {{- end }}

@@ -30,7 +30,13 @@ spec:
   template:
     metadata:
       labels: {{- $labels | nindent 8 }}
-      annotations: {{- toYaml $values.podAnnotations | nindent 8 }}
+      annotations:
+        {{- if $eligible }}
+        testudo/api-names: {{ join "," $.Values.apiService.names | quote }} # a new certificate needs a restart
+        {{- end }}
+        {{- with $values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
     spec:
       automountServiceAccountToken: false
       {{- with $values.serviceAccountName }}
@@ -64,6 +70,9 @@ spec:
             {{- if $eligible }}
             - --settings=/etc/testudo
             {{- end }}
+          env:
+            - {name: TESTUDO_AGENT_ADDRESS, value: {{ include "testudo.agentAddress" $ | quote }}}
+            - {name: TESTUDO_SERVICE_URL, value: "https://{{ $name }}-api.{{ $.Release.Namespace }}.svc:55000"}
           ports:
             - {name: agents, containerPort: 1514}
             - {name: enrolment, containerPort: 1515}

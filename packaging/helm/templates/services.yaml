@@ -21,6 +21,9 @@ metadata:
   annotations: {{ toJson .Values.agentService.annotations }}
 spec:
   type: {{ .Values.agentService.type }}
+  {{- with .Values.agentService.ipFamilyPolicy }}
+  ipFamilyPolicy: {{ . }}
+  {{- end }}
   {{- if ne .Values.agentService.type "ClusterIP" }}
   externalTrafficPolicy: Local # keeps the agents' source addresses
   {{- end }}
@@ -37,10 +40,13 @@ metadata:
   annotations: {{ toJson .Values.apiService.annotations }}
 spec:
   type: {{ .Values.apiService.type }}
+  {{- with .Values.apiService.ipFamilyPolicy }}
+  ipFamilyPolicy: {{ . }}
+  {{- end }}
   {{- if ne .Values.apiService.type "ClusterIP" }}
   externalTrafficPolicy: Local # the limits of logins count by address
   {{- end }}
-  sessionAffinity: ClientIP # each node has its own certificate
+  sessionAffinity: {{ .Values.apiService.sessionAffinity | default "ClientIP" }} # --reuse-values of chart 0.1 has none
   selector: {{- $labels | nindent 4 }}
     app.kubernetes.io/component: masters # a plain worker mustn't see administrators' passwords
   ports:

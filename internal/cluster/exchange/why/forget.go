@@ -47,19 +47,29 @@ func (m *Master) Forget(ctx context.Context, payload []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	result := ForgetResult{Node: name, Outcome: IsMaster}
-	if name != m.cfg.Name {
-		if m.cfg.Revoke != nil {
-			if result.Revoked, err = m.cfg.Revoke(ctx, name); err != nil {
-				return nil, err
-			}
+	result, err := m.ForgetNode(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(result)
+}
+
+// ForgetNode revokes a node's identity, and deletes the master's records of the node.
+func (m *Master) ForgetNode(ctx context.Context, name string) (result ForgetResult, err error) {
+	result = ForgetResult{Node: name, Outcome: IsMaster}
+	if name == m.cfg.Name {
+		return result, nil
+	}
+	if m.cfg.Revoke != nil {
+		if result.Revoked, err = m.cfg.Revoke(ctx, name); err != nil {
+			return result, err
 		}
-		if result.Outcome, err = m.cfg.Forget(ctx, name); err != nil {
-			return nil, err
-		}
-		if result.Revoked != "" { // a node that has never connected has no other records
-			result.Outcome = Forgotten
-		}
+	}
+	if result.Outcome, err = m.cfg.Forget(ctx, name); err != nil {
+		return result, err
+	}
+	if result.Revoked != "" { // a node that has never connected has no other records
+		result.Outcome = Forgotten
 	}
 	if result.Outcome == Forgotten && m.cfg.GoneWith != nil {
 		result.Alerts = m.cfg.GoneWith(name)
@@ -69,7 +79,7 @@ func (m *Master) Forget(ctx context.Context, payload []byte) ([]byte, error) {
 			result.Absent = append(result.Absent, d.Name)
 		}
 	}
-	return json.Marshal(result)
+	return result, nil
 }
 
 // Forget passes ForgetCommand on to the master.
