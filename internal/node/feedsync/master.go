@@ -43,10 +43,8 @@ type Master struct {
 	store    *Store
 	name     string
 	expected func() []string
+	peers    rollcall.Peers[peer]
 	taking   sync.Mutex // held while the master fetches files, so that it takes each from one worker
-
-	mu    sync.Mutex
-	peers map[string]*peer
 }
 
 // peer is a connected worker.
@@ -59,7 +57,7 @@ type peer struct {
 // caller runs the Supplier.
 func NewMaster(s *Supplier, name string, expected func() []string) *Master {
 	s.Store.setRole(true)
-	return &Master{supplier: s, store: s.Store, name: name, expected: expected, peers: map[string]*peer{}}
+	return &Master{supplier: s, store: s.Store, name: name, expected: expected}
 }
 
 // Offer implements member.Exchange.
@@ -73,18 +71,12 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	}))
 	return func(ctx context.Context) {
 		p := &peer{s, make(chan chan<- error)}
-		m.mu.Lock()
-		m.peers[s.Name()] = p
-		m.mu.Unlock()
+		remove := m.peers.Add(s.Name(), p)
+		defer remove()
 		if s.WaitPeerHas(ctx, feature) {
 			m.serve(ctx, p)
 		}
 		<-ctx.Done()
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if m.peers[s.Name()] == p {
-			delete(m.peers, s.Name())
-		}
 	}
 }
 
@@ -92,13 +84,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 func (p *peer) isIntroducing() bool { return !p.PeerIsTestudo() && time.Since(p.Opened()) < reportWait }
 
 func (p *peer) send(ctx context.Context, r Request) (Answer, error) {
-	return nodeCommand.Call(ctx, func(ctx context.Context, payload []byte) ([]byte, error) {
-		reply, err := p.Request(ctx, nodeCommand.Name, payload)
-		if len(reply) > maxMessage {
-			return nil, errors.New("its answer is too long")
-		}
-		return reply, err
-	}, r)
+	return nodeCommand.Call(ctx, rollcall.Sender(p.Session, nodeCommand.Name, maxMessage), r)
 }
 
 // serve runs a round with a worker after each change, and at intervals while scanning is on.
@@ -220,9 +206,7 @@ func (m *Master) Handle(ctx context.Context, r Request) (Answer, error) {
 func (m *Master) stragglers(ctx context.Context) []Straggler {
 	ctx, cancel := context.WithTimeout(ctx, reportWait)
 	defer cancel()
-	m.mu.Lock()
-	peers := maps.Clone(m.peers)
-	m.mu.Unlock()
+	peers := m.peers.All()
 	names := slices.AppendSeq(m.expected(), maps.Keys(peers))
 	slices.Sort(names)
 	names = slices.Compact(names)

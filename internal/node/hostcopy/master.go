@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/db/hostfacts"
 	"testudo/internal/agents/vulnerability/finding"
+	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/lifecycle"
@@ -50,10 +51,8 @@ type Master struct {
 	c        MasterConfig
 	copies   *copies
 	pool     hostfacts.Pool
+	workers  rollcall.Peers[link]
 	failures logging.Recurring
-
-	mu      sync.Mutex
-	workers map[string]*link
 }
 
 // link is the connection to one worker.
@@ -66,7 +65,7 @@ type link struct {
 // NewMaster returns a Master without copies. The caller must call Run.
 func NewMaster(c MasterConfig) *Master {
 	c.Log = logging.OrDiscard(c.Log)
-	return &Master{c: c, copies: newCopies(c.Holder), workers: map[string]*link{}}
+	return &Master{c: c, copies: newCopies(c.Holder)}
 }
 
 // Offer implements member.Exchange.
@@ -74,15 +73,9 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	mux.Offer(feature)
 	return func(ctx context.Context) {
 		l := &link{Session: s, open: make(chan struct{}, maxOpen)}
-		m.mu.Lock()
-		m.workers[s.Name()] = l
-		m.mu.Unlock()
+		remove := m.workers.Add(s.Name(), l)
+		defer remove()
 		<-ctx.Done()
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if m.workers[s.Name()] == l {
-			delete(m.workers, s.Name())
-		}
 	}
 }
 
@@ -108,9 +101,7 @@ func (m *Master) gather(ctx context.Context, topic hostfacts.Topics, ids []agent
 }
 
 func (m *Master) askNode(ctx context.Context, node string, topic hostfacts.Topics, ids []agent.ID, deadline time.Time) []hostfacts.Entry {
-	m.mu.Lock()
-	l := m.workers[node]
-	m.mu.Unlock()
+	l := m.workers.Get(node)
 	switch {
 	case node == m.c.Name:
 		return m.c.Own.entries(ctx, topic, ids, deadline)

@@ -141,13 +141,7 @@ func ask(ctx context.Context, s *session.Session, o daily.Order) Result {
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	result, err := nodeCommand.Call(ctx, func(ctx context.Context, payload []byte) ([]byte, error) {
-		answer, err := s.Request(ctx, nodeCommand.Name, payload)
-		if len(answer) > rollcall.MaxState {
-			return nil, errors.New("its answer is too long")
-		}
-		return answer, err
-	}, o)
+	result, err := nodeCommand.Call(ctx, rollcall.Sender(s, nodeCommand.Name, rollcall.MaxState), o)
 	if err != nil {
 		return Result{Failure: "it gave no usable answer: " + logging.Quote(err.Error())}
 	}

@@ -122,9 +122,7 @@ func (r Request) notFound() error {
 // callNodes brings all workers in sync, and returns the cluster's counts. It notes in the report
 // which nodes took no part.
 func (m *Master) callNodes(ctx context.Context, report *Report) map[string]httpinput.Counts {
-	m.mu.Lock()
-	links := maps.Clone(m.links)
-	m.mu.Unlock()
+	links := m.links.All()
 	report.Unreached = slices.DeleteFunc(m.cfg.Expected(), func(name string) bool { return name == m.cfg.Name || links[name] != nil })
 	counts := m.cfg.Counts()
 	var mu sync.Mutex

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/lifecycle"
@@ -32,10 +33,8 @@ type MasterConfig struct {
 // Master is the master's end of the exchange.
 type Master struct {
 	cfg    MasterConfig
+	links  rollcall.Peers[link]
 	damage error // why a fixed master has no tokens; it then leaves its workers' copies alone
-
-	mu    sync.Mutex
-	links map[string]*link
 }
 
 // link is the connection to one worker.
@@ -46,7 +45,7 @@ type link struct {
 
 // NewMaster returns a Master. An elected one first merges the ledger and its own copy.
 func NewMaster(ctx context.Context, cfg MasterConfig) (*Master, error) {
-	m := &Master{cfg: cfg, links: map[string]*link{}}
+	m := &Master{cfg: cfg}
 	if own, _ := cfg.Table.current(); cfg.Lease == nil && own == nil && cfg.Table.failure != nil {
 		m.damage = fmt.Errorf("%w. %s", cfg.Table.failure, repairAdvice)
 		return m, nil //nolint:nilerr // the node must start; the commands for senders report the damage
@@ -154,18 +153,12 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	}))
 	return func(ctx context.Context) {
 		l := &link{Session: s}
-		m.mu.Lock()
-		m.links[s.Name()] = l
-		m.mu.Unlock()
+		remove := m.links.Add(s.Name(), l)
+		defer remove()
 		if s.WaitPeerHas(ctx, feature) && m.damage == nil {
 			m.keepInSync(ctx, l)
 		}
 		<-ctx.Done()
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if m.links[s.Name()] == l {
-			delete(m.links, s.Name())
-		}
 	}
 }
 

@@ -2,13 +2,13 @@ package sourcewatch
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"testudo/internal/analysis/input/source"
+	"testudo/internal/cluster/exchange/rollcall"
 )
 
 // askTime is how long a node may take to send all its rows, or all shapes.
@@ -66,12 +66,10 @@ func readTable(ctx context.Context, ask asker) (answer, error) {
 	case err != nil:
 		return answer{}, err
 	case len(table.Rows) > source.MaxSources:
-		return answer{}, errTooLong
+		return answer{}, rollcall.ErrTooLong
 	}
 	return table, nil
 }
-
-var errTooLong = errors.New("its answer is too long")
 
 func (c *census) add(node string, table answer) {
 	for _, row := range table.Rows {

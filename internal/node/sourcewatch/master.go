@@ -89,13 +89,7 @@ func (m *Master) census(ctx context.Context) *census {
 
 // askWorker returns the asker for a worker. s is nil if the worker isn't connected.
 func askWorker(s *session.Session) asker {
-	send := func(ctx context.Context, payload []byte) ([]byte, error) {
-		reply, err := s.Request(ctx, nodeCommand.Name, payload)
-		if len(reply) > maxAnswerBytes {
-			return nil, errTooLong
-		}
-		return reply, err
-	}
+	send := rollcall.Sender(s, nodeCommand.Name, maxAnswerBytes)
 	return func(ctx context.Context, q question) (answer, error) {
 		switch {
 		case s == nil:

@@ -5,10 +5,7 @@ package rollcall
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"maps"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -56,10 +53,9 @@ func (p Protocol) Ask(ctx context.Context, s *session.Session, request, state an
 	ctx, cancel := context.WithTimeout(ctx, stateTime)
 	defer cancel()
 	text, _ := json.Marshal(request) // can't fail
-	answer, err := s.Request(ctx, p.NodeCommand, text)
-	if err == nil && len(answer) > MaxState {
-		err = errors.New("its answer is too long")
-	} else if err == nil {
+	send := Sender(s, p.NodeCommand, MaxState)
+	answer, err := send(ctx, text)
+	if err == nil {
 		err = json.Unmarshal(answer, state)
 	}
 	if err != nil {
@@ -80,8 +76,7 @@ func (p Protocol) whyUnsupported(s *session.Session) string {
 
 // Master tracks the master's sessions. The zero value is ready to use.
 type Master struct {
-	mu      sync.Mutex
-	workers map[string]*session.Session
+	workers Peers[session.Session]
 }
 
 // Offer does the work of member.Exchange. answer handles the commands that the worker passes on.
@@ -89,27 +84,14 @@ func (m *Master) Offer(p Protocol, s *session.Session, mux *session.Mux, answer 
 	mux.Offer(p.Feature)
 	HandleSlow(mux, p.Command, MaxRequest, answer)
 	return func(ctx context.Context) {
-		m.mu.Lock()
-		if m.workers == nil {
-			m.workers = map[string]*session.Session{}
-		}
-		m.workers[s.Name()] = s
-		m.mu.Unlock()
+		remove := m.workers.Add(s.Name(), s)
+		defer remove()
 		<-ctx.Done()
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if m.workers[s.Name()] == s {
-			delete(m.workers, s.Name())
-		}
 	}
 }
 
 // Workers returns the sessions of the connected workers, by name.
-func (m *Master) Workers() map[string]*session.Session {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return maps.Clone(m.workers)
-}
+func (m *Master) Workers() map[string]*session.Session { return m.workers.All() }
 
 // Worker tracks a worker's session with its master. The zero value is ready to use.
 type Worker struct {
