@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"runtime"
 	"strings"
 	"time"
@@ -105,7 +104,7 @@ func (d *daemonReader) ruleset(section *ossecxml.Element) {
 			d.errorf(option.Line, printable(path), "there is no such option%s", didYouMean(option.Name, rulesetOptions))
 			continue
 		}
-		d.config.sources[path] = fmt.Sprintf("%s:%d", d.file, option.Line)
+		d.config.sources[path] = d.source(option.Line)
 		d.config.sources[path+"="+text] = d.config.sources[path] // also record the line of each entry, so that a warning can point to it
 	}
 	if set.Lists == nil && d.rulesetLine > 0 {
@@ -157,7 +156,7 @@ func (d *daemonReader) labels(section *ossecxml.Element) {
 			continue
 		}
 		d.addLabel(label, option.Line)
-		d.config.sources["labels"] = fmt.Sprintf("%s:%d", d.file, section.Line)
+		d.config.sources["labels"] = d.source(section.Line)
 	}
 }
 
@@ -185,7 +184,7 @@ func (d *daemonReader) ruleTest(section *ossecxml.Element) {
 	test := &d.config.Analysis.RuleTest
 	for _, option := range section.Children {
 		if option.Name == "threads" && strings.TrimSpace(option.Text) == "auto" {
-			test.Threads, d.config.sources[ruleTestThreads] = runtime.GOMAXPROCS(0), fmt.Sprintf("%s:%d", d.file, option.Line)
+			test.Threads, d.config.sources[ruleTestThreads] = runtime.GOMAXPROCS(0), d.source(option.Line)
 			continue
 		}
 		d.setOption(option, "rule_test."+option.Name, at)

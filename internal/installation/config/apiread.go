@@ -200,7 +200,7 @@ func newAPIDecoder(r *report, c *Config) *decoder {
 	for path, list := range map[string]*[]string{"localfile": &commands.LocalFile.Exceptions, "wodle_command": &commands.Module.Exceptions} {
 		path = "upload_configuration.remote_commands." + path + ".exceptions"
 		d.special[path] = func(n *node) {
-			c.sources[path] = fmt.Sprintf("%s:%d", r.file, n.line)
+			c.sources[path] = r.source(n.line)
 			if texts, ok := n.texts(); ok {
 				*list = texts
 			} else if n.kind != kindNull {
@@ -210,7 +210,7 @@ func newAPIDecoder(r *report, c *Config) *decoder {
 	}
 	for path, headers := range map[string]*HeaderNames{"cors.expose_headers": &c.API.CORS.Expose, "cors.allow_headers": &c.API.CORS.Allow} {
 		d.special[path] = func(n *node) {
-			c.sources[path] = fmt.Sprintf("%s:%d", r.file, n.line)
+			c.sources[path] = r.source(n.line)
 			if texts, ok := n.texts(); ok {
 				*headers = HeaderNames{list: texts}
 			} else if n.kind != kindObject && n.kind != kindList && n.kind != kindNull {

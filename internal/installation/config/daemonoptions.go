@@ -89,7 +89,7 @@ func (c *Config) readLenientOptions(fields []field, shipped, local *optionFile) 
 				file.ifEnabled(c).warnf(value.line, f.path, "%s; the line is ignored", err)
 				continue
 			}
-			c.sources[f.path] = fmt.Sprintf("%s:%d", file.file, value.line)
+			c.sources[f.path] = file.source(value.line)
 		}
 	}
 }
@@ -98,7 +98,7 @@ func (c *Config) readLenientOptions(fields []field, shipped, local *optionFile) 
 func (o *optionFile) apply(c *Config, f *field, value optionValue) bool {
 	switch err := f.setOption(c, value.text); {
 	case err == nil:
-		c.sources[f.path] = fmt.Sprintf("%s:%d", o.file, value.line)
+		c.sources[f.path] = o.source(value.line)
 	case strings.Contains("\n"+o.saved, "\n"+f.path+"="):
 		o.errorf(value.line, f.path, "%s", err)
 	default: // the line isn't exactly NAME=VALUE; only warn, because earlier releases skipped it

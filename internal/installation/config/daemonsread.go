@@ -23,6 +23,21 @@ type daemonReader struct {
 	labelAt     map[string]int // index in Analysis.Labels, by key
 }
 
+// takes reports whether an element of ossec.conf decides a setting, and records it as the setting's
+// source. It returns false if from is nil, or if the setting already has a source, such as testudo.yaml.
+func (d *daemonReader) takes(setting string, from *ossecxml.Element) bool {
+	if from == nil || !d.config.IsBuiltIn(setting) {
+		return false
+	}
+	d.config.sources[setting] = d.source(from.Line)
+	return true
+}
+
+// dropDemand keeps Unattended from warning that no daemon handles a section.
+func (d *daemonReader) dropDemand(section string) {
+	d.config.demands = slices.DeleteFunc(d.config.demands, func(m demand) bool { return m.path == section })
+}
+
 // tableOf indexes fields by their paths.
 func tableOf(fields []field) map[string]*field {
 	at := make(map[string]*field, len(fields))
@@ -107,7 +122,7 @@ func (d *daemonReader) set(f *field, text string, line int) bool {
 		d.errorf(line, f.path, "%s", err)
 		return false
 	}
-	d.config.sources[f.path] = fmt.Sprintf("%s:%d", d.file, line)
+	d.config.sources[f.path] = d.source(line)
 	return true
 }
 

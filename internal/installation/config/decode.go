@@ -76,7 +76,7 @@ func (d *decoder) field(f *field, n *node) {
 	if earlier, line := d.config.place(0, f.path); earlier.file == d.file && n.line < overrideLine { // set twice in this file, for example as the key "a.b" and as "b" inside "a"
 		d.warnf(n.line, f.path, "overrides the value on line %d; remove one of the two", line)
 	}
-	d.config.sources[f.path] = fmt.Sprintf("%s:%d", d.file, n.line)
+	d.config.sources[f.path] = d.source(n.line)
 }
 
 // suggest returns a "did you mean" hint for an unknown key, or "".

@@ -118,7 +118,7 @@ func (r *report) readHAProxy(c *Config, cluster *ossecxml.Element, roots []*osse
 	}
 	h := DefaultHAProxy()
 	h.AgentPort, c.Cluster.HAProxy = agentPort(roots), h
-	c.sources[HAProxySetting] = fmt.Sprintf("%s:%d", r.file, section.Line)
+	c.sources[HAProxySetting] = r.source(section.Line)
 	options := h.options()
 	names := make([]string, len(options))
 	for i, o := range options {
@@ -129,7 +129,7 @@ func (r *report) readHAProxy(c *Config, cluster *ossecxml.Element, roots []*osse
 		if i < 0 {
 			r.unknownOption(e, path, names)
 		} else if e.Text != "" || len(e.Children) > 0 {
-			c.sources[path] = fmt.Sprintf("%s:%d", r.file, e.Line)
+			c.sources[path] = r.source(e.Line)
 			if want := options[i].set(e); want != "" {
 				r.add(SeverityError, fault.ClusterConfig, e.Line, path, "Invalid value for "+e.Name+". It must be "+want+".")
 			}

@@ -139,23 +139,16 @@ func (d *daemonReader) indexer(sections []*ossecxml.Element) {
 	}
 	c, section := d.config, sections[len(sections)-1]
 	c.Indexer.Enabled = childText(section, "enabled") == "yes"
-	takes := func(name string, from *ossecxml.Element) bool {
-		if from == nil || !c.IsBuiltIn("indexer."+name) {
-			return false
-		}
-		c.sources["indexer."+name] = fmt.Sprintf("%s:%d", d.file, from.Line)
-		return true
-	}
-	if c.handlesInventory() && takes("inventory", section.Child("enabled")) {
+	if c.handlesInventory() && d.takes("indexer.inventory", section.Child("enabled")) {
 		c.Indexer.Inventory, c.Indexer.inventoryImplied = c.Indexer.Enabled, true
 	}
 	mayTakeFindings := c.Indexer.Enabled && c.handlesInventory() && c.Vulnerabilities.Index
 	if !c.Indexer.IsUsed() && !mayTakeFindings {
 		return
 	}
-	c.demands = slices.DeleteFunc(c.demands, func(m demand) bool { return m.path == "indexer" })
+	d.dropDemand("indexer")
 	client := &c.Indexer.Client
-	if hosts := section.Child("hosts"); takes("hosts", hosts) {
+	if hosts := section.Child("hosts"); d.takes("indexer.hosts", hosts) {
 		for _, host := range hosts.Children {
 			if err := checkIndexerHost(strings.TrimSpace(host.Text)); err != nil {
 				d.warnf(host.Line, "indexer.hosts", "%s; the host is ignored", err)
@@ -168,12 +161,12 @@ func (d *daemonReader) indexer(sections []*ossecxml.Element) {
 	if ssl == nil {
 		return
 	}
-	if authorities := ssl.Child("certificate_authorities"); takes("ca_files", authorities) {
+	if authorities := ssl.Child("certificate_authorities"); d.takes("indexer.ca_files", authorities) {
 		for _, ca := range authorities.Children {
 			client.TLS.CAFiles = append(client.TLS.CAFiles, strings.TrimSpace(ca.Text))
 		}
 	}
-	if c.IsBuiltIn("indexer.key") && takes("certificate", ssl.Child("certificate")) && takes("key", ssl.Child("key")) {
+	if c.IsBuiltIn("indexer.key") && d.takes("indexer.certificate", ssl.Child("certificate")) && d.takes("indexer.key", ssl.Child("key")) {
 		client.TLS.Certificate, client.TLS.Key = childText(ssl, "certificate"), childText(ssl, "key")
 	}
 }

@@ -85,7 +85,7 @@ func (d *itemsDecoder) directory(m member, at string, before []manifest.Item) {
 			d.errorf(m.line, at, "%s is missing", needed)
 		}
 	}
-	d.config.sources[at] = fmt.Sprintf("%s:%d", d.file, m.line)
+	d.config.sources[at] = d.source(m.line)
 	if i := slices.IndexFunc(d.items.List, func(i manifest.Item) bool { return i.Key == m.key }); i >= 0 {
 		d.items.List[i] = item
 		return
@@ -158,7 +158,7 @@ func (d *itemsDecoder) names(n *node, at string, to *[]string) bool {
 		names = append(names, e.text)
 	}
 	*to = names
-	d.config.sources[at] = fmt.Sprintf("%s:%d", d.file, n.line)
+	d.config.sources[at] = d.source(n.line)
 	return true
 }
 

@@ -53,7 +53,7 @@ func (d *decoder) lists(n *node) {
 			d.errorf(entry.line, listsSetting, "the name %s is used twice", s.Name)
 		default:
 			all = append(all, s)
-			d.config.sources[listsSetting+"."+s.Name] = fmt.Sprintf("%s:%d", d.file, entry.line)
+			d.config.sources[listsSetting+"."+s.Name] = d.source(entry.line)
 		}
 	}
 	d.config.Testudo.Lists = all

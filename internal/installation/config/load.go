@@ -101,6 +101,9 @@ func Load(o LoadOptions) (*Config, []Problem) {
 		c.authRelations(), c.remoteRelations(), c.analysisRelations(), c.retentionRelations(), c.finishIndexer(), c.finishStores(), c.finishSSO(), apiProblems, c.unusedSettings()))
 }
 
+// source names a line of the report's file, as Config.sources does.
+func (r *report) source(line int) string { return fmt.Sprintf("%s:%d", r.file, line) }
+
 // in returns a new report for a file of the home.
 func (c *Config) in(name string) *report {
 	r := &report{file: filepath.Join(c.Home, name)}

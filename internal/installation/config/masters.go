@@ -116,9 +116,9 @@ func (d *decoder) masters(n *node) {
 			continue
 		}
 		*list = append(*list, entry)
-		d.config.sources[masterPath(entry.Name)] = fmt.Sprintf("%s:%d", d.file, element.line)
+		d.config.sources[masterPath(entry.Name)] = d.source(element.line)
 	}
-	d.config.sources[MastersSetting] = fmt.Sprintf("%s:%d", d.file, n.line)
+	d.config.sources[MastersSetting] = d.source(n.line)
 }
 
 func masterPath(name string) string { return MastersSetting + "." + name }

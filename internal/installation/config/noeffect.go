@@ -163,7 +163,7 @@ func (c *Config) unusedInternalOptions(shipped, local *optionFile) {
 		for _, name := range sortedKeys(values) {
 			line := values[name].line
 			prefix, _, _ := strings.Cut(name, ".")
-			daemon, isRead := optionDaemons[prefix], c.sources[name] == fmt.Sprintf("%s:%d", file.file, line)
+			daemon, isRead := optionDaemons[prefix], c.sources[name] == file.source(line)
 			switch {
 			case slices.ContainsFunc(file.problems, func(p Problem) bool { return p.Line == line }), strings.EqualFold(name, debugOption):
 			case isRead && (!isOnlyShown(name) || !slices.Contains(changed, name)):
@@ -252,6 +252,6 @@ func (d *daemonReader) unusedOnlineServices(global *ossecxml.Element, sections m
 		all := sections["indexer"]
 		d.warnf(all[len(all)-1].Line, "indexer", "<indexer> has no effect on the agents of this node, because only wazuh-remoted passes their inventory to wazuh-modulesd; "+
 			"set <enabled> to no, or %s to external", ListenerService.Setting())
-		d.config.demands = slices.DeleteFunc(d.config.demands, func(m demand) bool { return m.path == "indexer" }) // keep Unattended from warning about the section again
+		d.dropDemand("indexer")
 	}
 }

@@ -150,7 +150,7 @@ func (r *destinationReader) rejectAt(line int, name, format string, args ...any)
 // for Explain; index is the section's number among the usable ones.
 func (r *destinationReader) accept(index int) bool {
 	if !r.failed {
-		r.config.sources[numbered(r.section.Name, index)] = fmt.Sprintf("%s:%d", r.file, r.section.Line)
+		r.config.sources[numbered(r.section.Name, index)] = r.source(r.section.Line)
 		r.list(numbered(r.section.Name, index), r.section)
 	}
 	return !r.failed

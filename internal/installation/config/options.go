@@ -40,7 +40,7 @@ func (c *Config) readDebug(shipped, local *optionFile) {
 			r.warnf(value.line, debugOption, "%.32q is not 0, 1 or 2; the log level is info", value.text)
 		default:
 			c.Debug = int(value.text[0] - '0')
-			c.sources[debugOption] = fmt.Sprintf("%s:%d", r.file, value.line)
+			c.sources[debugOption] = r.source(value.line)
 		}
 		return
 	}

@@ -167,7 +167,7 @@ func (cr *clusterReader) option(option *ossecxml.Element) {
 // note records the line of an option.
 func (cr *clusterReader) note(name string, line int) {
 	cr.lines[name] = line
-	cr.config.sources["cluster."+name] = fmt.Sprintf("%s:%d", cr.file, line)
+	cr.config.sources["cluster."+name] = cr.source(line)
 }
 
 // keep stores an option's text in the Config. It skips <port> and <disabled>, which

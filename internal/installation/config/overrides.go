@@ -117,7 +117,7 @@ func (c *Config) overrideOptions() {
 			o.errorf(m.line, m.key, "%s", err)
 			continue
 		}
-		c.sources[m.key] = fmt.Sprintf("%s:%d", o.file, m.line)
+		c.sources[m.key] = o.source(m.line)
 		c.DebugUnusable = c.DebugUnusable && m.key != debugOption
 	}
 }

@@ -57,7 +57,7 @@ func (d *daemonReader) remote(section *ossecxml.Element) {
 		r.line.Port = cmp.Or(r.line.Port, securePort)
 		remote.Secure, path = &r.line, "remote.secure"
 	}
-	d.config.sources[path] = fmt.Sprintf("%s:%d", d.file, section.Line)
+	d.config.sources[path] = d.source(section.Line)
 }
 
 // connection reads <connection>, which says whether the section is for agents
@@ -181,7 +181,7 @@ func (r *remoteReader) peers(option *ossecxml.Element) {
 	if option.Name == "denied-ips" {
 		list = &r.config.Remote.Denied
 	}
-	r.config.sources["remote."+option.Name] = fmt.Sprintf("%s:%d", r.file, option.Line)
+	r.config.sources["remote."+option.Name] = r.source(option.Line)
 	if option.Text == "any" {
 		*list = append(*list, netip.PrefixFrom(netip.IPv4Unspecified(), 0), netip.PrefixFrom(netip.IPv6Unspecified(), 0))
 		return

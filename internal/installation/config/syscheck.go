@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
@@ -42,7 +41,7 @@ func (d *daemonReader) syscheckFlag(option *ossecxml.Element, flag *bool) {
 	if _, line := d.config.Source(path); line > 0 && *flag != (text == "yes") {
 		d.warnf(option.Line, path, "overrides the value on line %d; remove one of the two", line)
 	}
-	*flag, d.config.sources[path] = text == "yes", fmt.Sprintf("%s:%d", d.file, option.Line)
+	*flag, d.config.sources[path] = text == "yes", d.source(option.Line)
 }
 
 func (d *daemonReader) syscheckAttribute(option *ossecxml.Element, name string, low, high int64, number *int) {

@@ -91,16 +91,15 @@ func (d *daemonReader) vulnerabilities(sections map[string][]*ossecxml.Element) 
 		v.HasDetection = v.HasDetection || isEnabled && name == detectionSection
 		if isEnabled && v.Enabled == Auto {
 			v.Enabled = "true"
-			c.sources[ScanSetting] = fmt.Sprintf("%s:%d", d.file, section.Child("enabled").Line)
+			c.sources[ScanSetting] = d.source(section.Child("enabled").Line)
 		}
-		if childText(section, "index-status") == "no" && c.IsBuiltIn("vulnerabilities.index") {
+		if childText(section, "index-status") == "no" && d.takes("vulnerabilities.index", section.Child("index-status")) {
 			v.Index = false
-			c.sources["vulnerabilities.index"] = fmt.Sprintf("%s:%d", d.file, section.Child("index-status").Line)
 		}
 		if c.WazuhScans() {
 			continue
 		}
-		c.demands = slices.DeleteFunc(c.demands, func(m demand) bool { return m.path == name })
+		d.dropDemand(name)
 		if isEnabled && v.Enabled == "true" {
 			d.scannerOptions(section)
 		}
@@ -110,14 +109,7 @@ func (d *daemonReader) vulnerabilities(sections map[string][]*ossecxml.Element) 
 // scannerOptions applies the options of an enabled section, and names the options without effect.
 // An option that Wazuh ships only gets a notice.
 func (d *daemonReader) scannerOptions(section *ossecxml.Element) {
-	c, v := d.config, &d.config.Vulnerabilities
-	takes := func(setting string, from *ossecxml.Element) bool {
-		if !c.IsBuiltIn(setting) {
-			return false
-		}
-		c.sources[setting] = fmt.Sprintf("%s:%d", d.file, from.Line)
-		return true
-	}
+	v := &d.config.Vulnerabilities
 	notice := func(name, reason string) {
 		if option := section.Child(name); option != nil {
 			text := fmt.Sprintf("<%s> has no effect, because %s", name, reason)
@@ -126,13 +118,14 @@ func (d *daemonReader) scannerOptions(section *ossecxml.Element) {
 	}
 	notice("feed-update-interval", "each download is a whole feed; vulnerabilities.interval in testudo.yaml sets the time between two")
 	notice("provider", "the master takes the feeds that its agents need")
-	for _, name := range []string{"interval", "min_full_scan_interval", "retry_interval", "run_on_start"} {
+	timings := []string{"interval", "min_full_scan_interval", "retry_interval", "run_on_start"}
+	for _, name := range timings {
 		notice(name, "the node scans whenever packages or feeds change")
 	}
-	known := []string{"enabled", "index-status", "feed-update-interval", "provider", "interval", "min_full_scan_interval", "retry_interval", "run_on_start"}
+	known := append([]string{"enabled", "index-status", "feed-update-interval", "provider"}, timings...)
 	for _, option := range section.Children {
 		switch {
-		case namesOwnFeed(option) && v.URLs == FeedURLs{} && takes("vulnerabilities.download", option):
+		case namesOwnFeed(option) && v.URLs == FeedURLs{} && d.takes("vulnerabilities.download", option):
 			v.Download = false // the operator has chosen not to contact the publishers
 			d.warnf(option.Line, section.Name+"."+option.Name, "<%s> names a feed in a format that the node can't read, so it downloads none; "+
 				"use 'testudo vulnerabilities import FILE', and set vulnerabilities.download in testudo.yaml", option.Name)

@@ -24,7 +24,7 @@ var (
 func (d *daemonReader) listSections(sections map[string][]*ossecxml.Element) {
 	for _, section := range slices.Concat(sections["agent-upgrade"], sections["global"], sections["task-manager"]) {
 		for _, option := range section.Children {
-			d.config.sources[section.Name+"."+option.Name] = fmt.Sprintf("%s:%d", d.file, option.Line)
+			d.config.sources[section.Name+"."+option.Name] = d.source(option.Line)
 		}
 	}
 	for _, name := range knownSections {
@@ -59,7 +59,7 @@ func (d *daemonReader) list(path string, e *ossecxml.Element) {
 		if isSecretOption(option.Name) {
 			value = masked
 		}
-		d.config.written = append(d.config.written, Setting{at, value, fmt.Sprintf("%s:%d", d.file, option.Line)})
+		d.config.written = append(d.config.written, Setting{at, value, d.source(option.Line)})
 	}
 }
 
