@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"time"
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/analysis/spool"
@@ -37,12 +36,4 @@ func (b *base) ending() forward.Ending {
 		return forward.Stopped
 	}
 	return forward.Finished
-}
-
-// analysisBacklog returns how far the analysis is behind. It must not be called before Run.
-func (n *Node) analysisBacklog() time.Duration {
-	if n.analyser() == nil {
-		return 0
-	}
-	return n.analyser().Backlog()
 }

@@ -59,8 +59,8 @@ func TestDrops_OfAnAgentThatMoves(t *testing.T) {
 		leave = s.background(a.Run)
 		want := fmt.Sprintf(`"agent_id":"001","agent_name":"web","lines":"%d"`, []int{900, 42}[i])
 		check.Eventually(t, "an alert has "+want, func() bool {
-			alerts, _ := os.ReadFile(filepath.Join(homes[0].Home, "logs/alerts/alerts.json"))
-			return strings.Contains(string(alerts), want) && len(dropAlert.FindAll(alerts, -1)) == i+1
+			alerts := contentOf(homes[0], layout.AlertsJSON)
+			return strings.Contains(alerts, want) && len(dropAlert.FindAllString(alerts, -1)) == i+1
 		})
 	}
 	for _, c := range homes {

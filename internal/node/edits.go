@@ -41,8 +41,6 @@ func editConfig(b *base, state nodeState, rules editapi.RulesetStore, groups edi
 	}
 }
 
-func (n *Node) alertSearch() *alertsearch.Service { return n.http.alerts }
-
 // editor returns a role's functions that edit files and silences.
 func (s *apiFunctions) editor(r *role) *editapi.API {
 	cfg := s.edits

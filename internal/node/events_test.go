@@ -272,8 +272,7 @@ func TestSyslog_RelayKeepsItsOrder(t *testing.T) {
 	check.Must(t, err)
 	var alerts []string
 	check.Eventually(t, "all alerts", func() bool {
-		data, _ := os.ReadFile(filepath.Join(c.Home, "logs/alerts/alerts.json"))
-		alerts = strings.Split(string(data), "alarm #")[1:]
+		alerts = strings.Split(contentOf(c, layout.AlertsJSON), "alarm #")[1:]
 		return len(alerts) >= events && strings.HasSuffix(alerts[len(alerts)-1], "\n")
 	})
 	for i, alert := range alerts {

@@ -24,7 +24,6 @@ import (
 	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/analysis/respond/firewall"
 	"testudo/internal/analysis/respond/response"
-	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/access/password"
 	"testudo/internal/cluster/exchange/balance"
@@ -186,9 +185,8 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	n.db.observe(n.election.controller.Feed())
 	n.functions = newFunctions(b, n.files, n.db, n.tokens, n, roles, n.remoteHandlers()) // Late: n reports on the listener, analysis and HTTP API, which are built later
 	n.add(n.functions)
-	counter := func() *analyser.Service { return n.analysis.analyser } // Late: n.analysis is built later
-	n.sightings = newSightingQueue(b, counter)
-	n.logins = newLoginQueue(b, counter)
+	n.sightings = newSightingQueue(b, n.analyser) // Late: n.analysis is built later
+	n.logins = newLoginQueue(b, n.analyser)
 	senders := newSenders(b, func() map[string]httpinput.Counts { return n.input.input.Counts() }) // Late: n.input is built later
 	backups := newBackups(b)
 	n.add(backups)

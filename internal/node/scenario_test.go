@@ -39,8 +39,7 @@ func TestScenarios_OverThreeNodes(t *testing.T) {
 	}
 	count := func(text string) (n int) {
 		for _, node := range nodes {
-			alerts, _ := os.ReadFile(filepath.Join(node.cfg.Home, "logs/alerts/alerts.json"))
-			n += strings.Count(string(alerts), text)
+			n += strings.Count(contentOf(node.cfg, "logs/alerts/alerts.json"), text)
 		}
 		return n
 	}

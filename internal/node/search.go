@@ -80,9 +80,6 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 	s.run("index of alerts", b.alertIndex.Run)
 }
 
-// analyser returns the embedded analysis.
-func (n *Node) analyser() *analyser.Service { return n.analysis.analyser }
-
 // masterHoldings builds the master's record of which node holds which alerts.
 func (s *roleRunner) masterHoldings(ctx context.Context, r *role, lease ledger.Lease) {
 	m := r.master

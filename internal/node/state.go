@@ -3,8 +3,11 @@ package node
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	"testudo/internal/analysis/rules/ruleset"
+	analyser "testudo/internal/analysis/service"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/home"
@@ -80,6 +83,20 @@ func (n *Node) isCatchingUp() bool { return !n.gate.HasGroups() && n.roles.lates
 
 // restarter returns the function that asks for a restart of the node, or nil if it can't restart.
 func (n *Node) restarter() func() { return n.execd.restart }
+
+// analyser returns the embedded analysis, or nil.
+func (n *Node) analyser() *analyser.Service { return n.analysis.analyser }
+
+// analysisBacklog returns how far the analysis is behind. It must not be called before Run.
+func (n *Node) analysisBacklog() time.Duration {
+	if n.analyser() == nil {
+		return 0
+	}
+	return n.analyser().Backlog()
+}
+
+// alertSearch returns the search in the alerts of all nodes.
+func (n *Node) alertSearch() *alertsearch.Service { return n.http.alerts }
 
 // receivedEvents returns how many events the embedded analysis has received.
 func (n *Node) receivedEvents() uint64 { return n.analysis.analyser.Statistics().Received }

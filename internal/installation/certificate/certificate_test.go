@@ -20,8 +20,6 @@ import (
 	"testudo/internal/testkit/need"
 )
 
-var nobody = Place{}
-
 func home(t *testing.T) (*os.Root, string) {
 	dir := t.TempDir()
 	root, err := os.OpenRoot(dir)
@@ -37,7 +35,7 @@ func home(t *testing.T) (*os.Root, string) {
 
 func TestMake(t *testing.T) {
 	root, dir := home(t)
-	fingerprint, err := Make(root, nobody, "manager.example", "192.0.2.1", "2001:db8::1", "a node", "", "-.", "..")
+	fingerprint, err := Make(root, Place{}, "manager.example", "192.0.2.1", "2001:db8::1", "a node", "", "-.", "..")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,11 +71,11 @@ func TestMake(t *testing.T) {
 
 func TestMake_NeverReplaces(t *testing.T) {
 	root, dir := home(t)
-	if _, err := Make(root, nobody); err != nil {
+	if _, err := Make(root, Place{}); err != nil {
 		t.Fatal(err)
 	}
 	before, _ := root.ReadFile(layout.EnrolCertificate)
-	if _, err := Make(root, nobody); !errors.Is(err, ErrExists) {
+	if _, err := Make(root, Place{}); !errors.Is(err, ErrExists) {
 		t.Error(err)
 	}
 	// A key that a crash left without a certificate is reused.
@@ -85,7 +83,7 @@ func TestMake_NeverReplaces(t *testing.T) {
 	if err := root.Remove(layout.EnrolCertificate); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Make(root, nobody); err != nil {
+	if _, err := Make(root, Place{}); err != nil {
 		t.Fatal(err)
 	}
 	again, _ := root.ReadFile(layout.EnrolPrivateKey)
@@ -101,7 +99,7 @@ func TestMake_NeverReplaces(t *testing.T) {
 	if err := root.WriteFile(layout.EnrolPrivateKey, []byte("precious"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Make(root, nobody); !errors.Is(err, ErrNoKey) {
+	if _, err := Make(root, Place{}); !errors.Is(err, ErrNoKey) {
 		t.Error(err)
 	}
 	if text, _ := root.ReadFile(layout.EnrolPrivateKey); string(text) != "precious" {
@@ -130,7 +128,7 @@ func TestReadPair_Refusals(t *testing.T) {
 	one, dir := home(t)
 	other, otherDir := home(t)
 	for _, root := range []*os.Root{one, other} {
-		if _, err := Make(root, nobody); err != nil {
+		if _, err := Make(root, Place{}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -192,7 +190,7 @@ func TestReadPair_OneFile(t *testing.T) {
 func TestMake_OpenSSL(t *testing.T) {
 	openssl := need.OpenSSL.Require(t)
 	root, dir := home(t)
-	fingerprint, err := Make(root, nobody, "manager.example")
+	fingerprint, err := Make(root, Place{}, "manager.example")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -224,7 +222,7 @@ func FuzzReadPair(f *testing.F) {
 // A named pipe gives an error instead of blocking.
 func TestRead_Pipe(t *testing.T) {
 	root, dir := home(t)
-	if _, err := Make(root, nobody, "manager.example"); err != nil {
+	if _, err := Make(root, Place{}, "manager.example"); err != nil {
 		t.Fatal(err)
 	}
 	const pipe = "etc/pipe"

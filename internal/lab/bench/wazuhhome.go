@@ -8,11 +8,11 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/owned"
 )
 
 // wazuhConf leaves everything but the address at the values of a new manager. It takes the port
@@ -101,7 +101,7 @@ func (w *wazuhCopy) ownLike(model string) error {
 	if err != nil {
 		return fmt.Errorf("find Wazuh's account: %w", err)
 	}
-	owner := info.Sys().(*syscall.Stat_t)
+	owner := owned.Of(info)
 	root, err := os.OpenRoot(w.home)
 	if err != nil {
 		return err
@@ -116,6 +116,6 @@ func (w *wazuhCopy) ownLike(model string) error {
 		case name == "bin":
 			return fs.SkipDir
 		}
-		return root.Lchown(name, int(owner.Uid), int(owner.Gid))
+		return root.Lchown(name, owner.UID, owner.GID)
 	})
 }

@@ -47,7 +47,7 @@ type Faults struct {
 // Counts is a server's traffic since its start. Bytes are those of bodies.
 type Counts struct {
 	Requests, Writes, Reads, Lists int64
-	BytesIn, BytesOut              int64
+	BytesOut                       int64
 	Connections                    int64
 }
 
@@ -191,7 +191,6 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var a answer
 	s.locked(func() {
 		a = s.answer(r, body)
-		s.counts.BytesIn += int64(len(body))
 		s.counts.BytesOut += int64(len(a.body))
 		w.Header().Set("Date", s.now().Format(http.TimeFormat))
 	})

@@ -218,9 +218,14 @@ func (m *Mock) mappings(dir string) (status int, answer any) {
 		}
 	}
 	if len(byIndex) == 0 && !strings.Contains(pattern, "*") {
-		return http.StatusNotFound, object{"error": Failure{Type: "index_not_found_exception", Reason: "no such index [" + pattern + "]"}}
+		return noSuchIndex(pattern)
 	}
 	return http.StatusOK, byIndex
+}
+
+func noSuchIndex(name string) (status int, answer any) {
+	failure := Failure{Type: "index_not_found_exception", Reason: "no such index [" + name + "]"}
+	return http.StatusNotFound, object{"error": failure}
 }
 
 // templates returns the rows of _cat/templates?format=json.

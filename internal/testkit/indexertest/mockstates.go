@@ -15,7 +15,7 @@ func (m *Mock) states(r *http.Request, body []byte) (status int, answer any) {
 	case r.Method == http.MethodPut:
 		m.stored[r.URL.Path] = body
 	case m.stored["/"+index] == nil:
-		return http.StatusNotFound, object{"error": Failure{Type: "index_not_found_exception", Reason: "no such index [" + index + "]"}}
+		return noSuchIndex(index)
 	case action == "":
 		return http.StatusOK, object{index: m.stored[r.URL.Path]}
 	case action == "_search":
