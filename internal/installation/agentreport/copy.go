@@ -127,9 +127,11 @@ func AppendCopies(dst []byte, copies ...Copy) []byte {
 		dst = order.AppendUint32(dst, uint32(c.ID))
 		dst = append(dst, byte(slices.Index(copyStatuses, c.Status)), byte(c.Alert))
 		dst = order.AppendUint32(dst, uint32(c.Code))
-		for _, n := range [...]uint64{uint64(c.Keepalive), uint64(c.DisconnectedAt), c.Key, c.Description, c.Fingerprint} {
-			dst = order.AppendUint64(dst, n)
-		}
+		dst = order.AppendUint64(dst, uint64(c.Keepalive))
+		dst = order.AppendUint64(dst, uint64(c.DisconnectedAt))
+		dst = order.AppendUint64(dst, c.Key)
+		dst = order.AppendUint64(dst, c.Description)
+		dst = order.AppendUint64(dst, c.Fingerprint)
 		dst = order.AppendUint32(dst, uint32(len(c.Row)))
 		dst = append(dst, c.Row...)
 	}
@@ -156,11 +158,16 @@ func ParseCopies(data []byte) (copies []Copy, err error) {
 		copies = append(copies, Copy{
 			ID: id,
 			Connection: Connection{
-				Status: copyStatuses[status], Alert: alert, Code: int32(order.Uint32(data[6:])),
-				Keepalive: int64(order.Uint64(data[10:])), DisconnectedAt: int64(order.Uint64(data[18:])),
+				Status:         copyStatuses[status],
+				Alert:          alert,
+				Code:           int32(order.Uint32(data[6:])),
+				Keepalive:      int64(order.Uint64(data[10:])),
+				DisconnectedAt: int64(order.Uint64(data[18:])),
 			},
-			Key: order.Uint64(data[26:]), Description: order.Uint64(data[34:]), Fingerprint: order.Uint64(data[42:]),
-			Row: data[copySize:end],
+			Key:         order.Uint64(data[26:]),
+			Description: order.Uint64(data[34:]),
+			Fingerprint: order.Uint64(data[42:]),
+			Row:         data[copySize:end],
 		})
 		data = data[end:]
 	}

@@ -39,7 +39,8 @@ var listName = lazyregexp.New(`^\w[\w-]{0,99}(?:\.mmdb)?$`)
 
 // lists reads the setting "lists". Its errors never quote a URL, which may hold a secret.
 func (d *decoder) lists(n *node) {
-	if n.kind != kindNull && n.kind != kindList || len(n.list) > maxListSources {
+	isList := n.kind == kindNull || n.kind == kindList
+	if !isList || len(n.list) > maxListSources {
 		d.errorf(n.line, listsSetting, "must be a list of at most %d entries such as {name: NAME, url: URL}", maxListSources)
 		return
 	}

@@ -96,9 +96,18 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	c.unusedInternalOptions(shipped, local)
 	apiProblems := c.readAPI()
 
-	return c, c.locateOverrides(slices.Concat(installed.problems, own.problems, c.clusterRelations(), conf.problems, c.overrides.problems,
-		shipped.problems, local.problems, settings.problems, c.settingsRelations(), c.mastersRelations(),
-		c.authRelations(), c.remoteRelations(), c.analysisRelations(), c.retentionRelations(), c.finishIndexer(), c.finishStores(), c.finishSSO(), apiProblems, c.unusedSettings()))
+	problems := slices.Concat(
+		installed.problems, own.problems, c.clusterRelations(),
+		conf.problems, c.overrides.problems, shipped.problems, local.problems, settings.problems,
+		c.settingsRelations(), c.mastersRelations(), c.authRelations(),
+		c.remoteRelations(), c.analysisRelations(), c.retentionRelations(),
+	)
+	problems = append(problems, c.finishIndexer()...)
+	problems = append(problems, c.finishStores()...)
+	problems = append(problems, c.finishSSO()...)
+	problems = append(problems, apiProblems...)
+	problems = append(problems, c.unusedSettings()...)
+	return c, c.locateOverrides(problems)
 }
 
 // source names a line of the report's file, as Config.sources does.

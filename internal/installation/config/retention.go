@@ -54,7 +54,8 @@ func (l SizeLimit) parse() (size ByteSize, percent float64, err error) {
 	}
 	if number, isShare := strings.CutSuffix(string(l), "%"); isShare {
 		percent, err = strconv.ParseFloat(strings.TrimRight(number, " "), 64)
-		if isValid := err == nil && percent >= 1 && percent <= maxPercent; !isValid {
+		isValid := err == nil && percent >= 1 && percent <= maxPercent
+		if !isValid {
 			return 0, 0, fmt.Errorf("%.40q is not a share between 1%% and %d%%", l, maxPercent)
 		}
 		return 0, percent, nil
@@ -111,9 +112,13 @@ func (l SizeLimit) Limit() Limit { return Limit{MaxSizeSetting, string(l)} }
 
 // Limits returns the limits that are set.
 func (r RetentionSettings) Limits() (set []Limit) {
-	for _, l := range []Limit{
-		DaysLimit(AlertDaysSetting, r.AlertDays), DaysLimit(ArchiveDaysSetting, r.ArchiveDays), DaysLimit(FirewallDaysSetting, r.FirewallDays), r.MaxSize.Limit(),
-	} {
+	all := []Limit{
+		DaysLimit(AlertDaysSetting, r.AlertDays),
+		DaysLimit(ArchiveDaysSetting, r.ArchiveDays),
+		DaysLimit(FirewallDaysSetting, r.FirewallDays),
+		r.MaxSize.Limit(),
+	}
+	for _, l := range all {
 		if l.Value != "" && l.Value != "0" {
 			set = append(set, l)
 		}

@@ -60,8 +60,9 @@ func OptionsOf(section string) (options []string, isSection bool) {
 
 // YAMLKeys returns the keys that testudo.yaml and api.yaml may have, at any depth.
 func YAMLKeys() []string {
-	keys := strings.Fields("masters name witness allow_headers exceptions expose_headers path use_only_authd") // these have no field
-	keys = append(keys, listsSetting, "url_file", "every", "min_entries")                                      // without url, which may hold a secret
+	// These keys have no field. A list's url is left out, because it may hold a secret.
+	keys := strings.Fields("masters name witness allow_headers exceptions expose_headers path use_only_authd")
+	keys = append(keys, listsSetting, "url_file", "every", "min_entries")
 	for _, f := range slices.Concat(settingFields(), apiFields()) {
 		keys = append(keys, strings.Split(f.path, ".")...)
 	}

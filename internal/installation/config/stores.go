@@ -58,8 +58,12 @@ func (b Bucket) Holds(store storeconfig.Config) bool {
 
 // serverOf returns "" for AWS, where a bucket is the same at every endpoint.
 func serverOf(store storeconfig.Config) string {
-	endpoint, err := storeconfig.ParseEndpoint(cmp.Or(store.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL")))
-	if err != nil || strings.HasSuffix(strings.TrimSuffix(endpoint.Host, ".cn"), ".amazonaws.com") {
+	address := cmp.Or(store.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
+	endpoint, err := storeconfig.ParseEndpoint(address)
+	if err != nil {
+		return ""
+	}
+	if strings.HasSuffix(endpoint.Host, ".amazonaws.com") || strings.HasSuffix(endpoint.Host, ".amazonaws.com.cn") {
 		return ""
 	}
 	return endpoint.Host
@@ -74,7 +78,8 @@ func defaultDailyBackup() DailyBackup {
 }
 
 func bucketFields() []field {
-	return append(storeFields("bucket", "Where each node uploads its alerts", func(c *Config) *storeconfig.Config { return &c.Bucket.Store }),
+	store := func(c *Config) *storeconfig.Config { return &c.Bucket.Store }
+	return append(storeFields("bucket", "Where each node uploads its alerts", store),
 		field{path: "bucket.archives", at: func(c *Config) any { return &c.Bucket.Archives },
 			doc: "Upload archives.json too, which <logall_json> turns on."},
 		field{path: "bucket.interval", min: 0.1, max: 600, at: func(c *Config) any { return &c.Bucket.Interval },
@@ -82,7 +87,8 @@ func bucketFields() []field {
 }
 
 func backupFields() []field {
-	return append(storeFields("backup", "Where the master stores a daily backup", func(c *Config) *storeconfig.Config { return &c.DailyBackup.Store }),
+	store := func(c *Config) *storeconfig.Config { return &c.DailyBackup.Store }
+	return append(storeFields("backup", "Where the master stores a daily backup", store),
 		field{path: "backup.time", check: checkTimeOfDay, at: func(c *Config) any { return &c.DailyBackup.Time },
 			doc: "The master's local time for the backup. A missed one is made up for."},
 		field{path: "backup.alerts", at: func(c *Config) any { return &c.DailyBackup.Alerts },
@@ -127,7 +133,9 @@ func checkTimeOfDay(text string) error {
 
 // finishStores resolves the paths of both sections, and checks them for conflicts.
 func (c *Config) finishStores() []Problem {
-	problems := append(c.finishStore("bucket", &c.Bucket.Store), c.finishStore("backup", &c.DailyBackup.Store)...)
+	problems := c.finishStore("bucket", &c.Bucket.Store)
+	problems = append(problems, c.finishStore("backup", &c.DailyBackup.Store)...)
+
 	r, line := c.place(0, "bucket.url")
 	if c.Bucket.IsUsed() && c.Runs(AnalysisService) {
 		if !c.Analysis.JSONAlerts {
@@ -166,7 +174,8 @@ func (c *Config) finishStore(section string, s *storeconfig.Config) (problems []
 		return problems
 	}
 	home, _ := filepath.Abs(c.Home) // without a working directory, nothing is inside
-	warnIf(at.IsDirectory() && storeconfig.Location{Path: home}.Contains(at), "url", "lies inside the home, and would be lost with it; name a directory on a share")
+	isInHome := at.IsDirectory() && storeconfig.Location{Path: home}.Contains(at)
+	warnIf(isInHome, "url", "lies inside the home, and would be lost with it; name a directory on a share")
 	warnIf(at.IsDirectory() && s.Endpoint != "", "endpoint", "has no effect on a file:// URL")
 	warnIf(!at.IsDirectory() && isPlainRemote(s.Endpoint), "endpoint", "the data is sent unencrypted; use https")
 	warnIf(s.CloudRole && s.CredentialsFile != "", "credentials_file", "has no effect, because cloud_role is true")

@@ -80,8 +80,11 @@ func settingFields() []field {
 		{path: "log.format", check: oneOf("text", "json"), at: func(c *Config) any { return &c.Testudo.Log.Format },
 			doc: "Format of logs/cluster.log: \"text\" (as in Wazuh) or \"json\"."},
 	}
-	return slices.Concat(general, serviceFields(), componentFields(), historyFields(), sourceFields(), notificationFields(), mailFields(), indexerFields(),
-		bucketFields(), backupFields(), ssoFields(), vulnerabilityFields(), retentionFields(), agentlessFields(), execdFields(), limitFields())
+	return slices.Concat(
+		general, serviceFields(), componentFields(), historyFields(), sourceFields(),
+		notificationFields(), mailFields(), indexerFields(), bucketFields(), backupFields(),
+		ssoFields(), vulnerabilityFields(), retentionFields(), agentlessFields(), execdFields(), limitFields(),
+	)
 }
 
 // componentFields returns the settings in those sections of testudo.yaml that configure

@@ -73,8 +73,12 @@ func vulnerabilityFields() []field {
 // daemons' pid files.
 func (c *Config) WazuhScans() bool {
 	v := &c.Vulnerabilities
-	isAsked := v.HasDetector && !c.Installed.HasIndexer() || (v.HasDetector || v.HasDetection) && !c.Runs(ListenerService)
-	return isAsked && (c.leftToDaemon[UpgradeService] || FindProcesses(c.Home).IsRunning(modulesDaemon))
+	scansDatabases := v.HasDetector && !c.Installed.HasIndexer()
+	getsInventory := (v.HasDetector || v.HasDetection) && !c.Runs(ListenerService)
+	if !scansDatabases && !getsInventory {
+		return false
+	}
+	return c.leftToDaemon[UpgradeService] || FindProcesses(c.Home).IsRunning(modulesDaemon)
 }
 
 // vulnerabilities takes the settings that testudo.yaml doesn't have from the sections of Wazuh's

@@ -118,7 +118,8 @@ func AddRevived(good, failed *config.Config) error {
 func AddAll(dir string) error {
 	// Other problems of the files don't affect these settings.
 	own, _ := config.Load(config.LoadOptions{Home: dir})
-	shared, _ := config.Load(config.LoadOptions{Home: dir, Files: map[string][]byte{layout.Overrides: nil}}) // for the followers
+	withoutOverrides := map[string][]byte{layout.Overrides: nil} // as the followers get the settings
+	shared, _ := config.Load(config.LoadOptions{Home: dir, Files: withoutOverrides})
 	return Add(dir, slices.Concat(own.RetentionLimits(), shared.RetentionLimits()))
 }
 
@@ -130,7 +131,8 @@ func Begin(dir string) (Waits, error) {
 	until := time.Now().Add(period)
 	isChanged := false
 	for i, w := range waits {
-		if w.Until.IsZero() || w.Until.After(until) { // the latter if the clock was set back
+		wasClockSetBack := w.Until.After(until)
+		if w.Until.IsZero() || wasClockSetBack {
 			waits[i].Until = until
 			isChanged = true
 		}

@@ -38,7 +38,9 @@ func HandOver(cfg *config.Config) error {
 		openRuleset(cfg.Home, to.GID)
 	}
 	h := handover{root: root, to: to}
-	if info, err := root.Stat("."); err == nil && isOrdinary(to) && owned.Of(info).UID == to.UID {
+	top, err := root.Stat(".")
+	isUsersHome := err == nil && isOrdinary(to) && owned.Of(top).UID == to.UID
+	if isUsersHome {
 		h.giveLeftovers()
 	}
 	if err := h.giveRows(cfg.CanEnrol()); err != nil {
@@ -99,7 +101,10 @@ func (h handover) giveRows(enrols bool) error {
 func (h handover) giveLeftovers() {
 	h.alsoFrom = account().UID
 	h.skip = confine.Mounts()
-	for _, tree := range []string{layout.APIConfigDir, "etc", "logs", "queue", "ruleset", "stats", layout.MultigroupsDir, layout.RunDir} {
+	trees := []string{
+		layout.APIConfigDir, "etc", "logs", "queue", "ruleset", "stats", layout.MultigroupsDir, layout.RunDir,
+	}
+	for _, tree := range trees {
 		_ = h.giveTree(tree)
 	}
 }

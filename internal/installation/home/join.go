@@ -105,12 +105,12 @@ func Rejoin(dir, master string, finish func() error) error {
 	}
 	defer root.Close()
 	old, readErr := root.ReadFile(config.ConfPath)
-	text, err := JoinedConf(dir, master)
-	durable := atomicfile.Options{Sync: true}
-	if err = errors.Join(readErr, err); err == nil {
-		err = atomicfile.Write(root, config.ConfPath, text, durable)
+	text, joinErr := JoinedConf(dir, master)
+	if err := errors.Join(readErr, joinErr); err != nil {
+		return err
 	}
-	if err != nil {
+	durable := atomicfile.Options{Sync: true}
+	if err := atomicfile.Write(root, config.ConfPath, text, durable); err != nil {
 		return err
 	}
 	if err := finish(); err != nil {
@@ -139,7 +139,9 @@ func SetClusterAddresses(root confine.Dir, bind, master string) error {
 		return section
 	})
 	got, _ := config.CheckJoinedConf(config.ConfPath, bytes.NewReader(text)) // the node's start reports other problems
-	if bind != "" && got.BindAddr != bind || master != "" && got.MasterAddress() != master {
+	lacksBind := bind != "" && got.BindAddr != bind
+	lacksMaster := master != "" && got.MasterAddress() != master
+	if lacksBind || lacksMaster {
 		return fmt.Errorf("can't edit <cluster> in %s; set its <bind_addr> and <node> by hand, and restart the node", config.ConfPath)
 	}
 	return atomicfile.Write(root, config.ConfPath, text, atomicfile.Options{Sync: true})
@@ -157,7 +159,7 @@ func WriteIdentity(dir string, text []byte) error {
 	}
 	defer root.Close()
 	if _, err := root.Lstat(config.ConfPath); errors.Is(err, fs.ErrNotExist) {
-		if _, err := makeDirectory(root, directory{"etc", 0o750, true}); err != nil {
+		if _, err := makeDirectory(root, directory{path: "etc", mode: 0o750, own: true}); err != nil {
 			return err
 		}
 		if err := claimTop(ForNode(root)); err != nil {

@@ -120,7 +120,8 @@ func MakeFor(dir string, isNew, isWitness bool) error {
 	}
 	defer root.Close()
 	if isNew && os.Geteuid() == 0 && !Owner(dir).IsRoot() {
-		if err := errors.Join(claimTop(viewFor(root, isWitness)), root.Chmod(".", topMode)); err != nil {
+		view := viewFor(root, isWitness)
+		if err := errors.Join(claimTop(view), root.Chmod(".", topMode)); err != nil {
 			return fmt.Errorf("make directory of home: %w", err)
 		}
 	}

@@ -116,9 +116,11 @@ func IsInUsersHome(dir, path string) bool {
 // NodeIdentity returns the user and group of the node in dir: those of the running process, else
 // the home's Owner. ok is false for a stopped node whose Owner is root.
 func NodeIdentity(dir string) (uid, gid int, ok bool) {
-	var stat syscall.Stat_t
-	if pid, _ := LockOwner(dir); pid > 0 && !WasReserved(dir) && syscall.Stat("/proc/"+strconv.Itoa(pid), &stat) == nil {
-		return int(stat.Uid), int(stat.Gid), true
+	if pid, _ := LockOwner(dir); pid > 0 && !WasReserved(dir) {
+		var process syscall.Stat_t
+		if syscall.Stat("/proc/"+strconv.Itoa(pid), &process) == nil {
+			return int(process.Uid), int(process.Gid), true
+		}
 	}
 	owner := Owner(dir)
 	return owner.UID, owner.GID, !owner.IsRoot()

@@ -38,10 +38,11 @@ type Files map[string][]byte
 func Read(cfg *config.Config) Files {
 	files := Files{}
 	for _, name := range paths {
-		if info, err := os.Stat(locate(cfg, name)); err == nil && info.Size() > maxBytes {
+		file := locate(cfg, name)
+		if info, err := os.Stat(file); err == nil && info.Size() > maxBytes {
 			continue
 		}
-		if content, err := os.ReadFile(locate(cfg, name)); err == nil || errors.Is(err, fs.ErrNotExist) {
+		if content, err := os.ReadFile(file); err == nil || errors.Is(err, fs.ErrNotExist) {
 			files[name] = content
 		}
 	}
@@ -69,7 +70,8 @@ func (f Files) Equal(other Files) bool { return maps.EqualFunc(f, other, bytes.E
 
 // Changed returns the names of the files that differ in other.
 func (f Files) Changed(other Files) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(f)), func(name string) bool { return bytes.Equal(f[name], other[name]) })
+	names := slices.Sorted(maps.Keys(f))
+	return slices.DeleteFunc(names, func(name string) bool { return bytes.Equal(f[name], other[name]) })
 }
 
 // Saved is the content of layout.LastGoodSettings.
@@ -104,7 +106,7 @@ func Load(dir string) (Saved, error) {
 // Update lets change edit the saved files of the home dir. It writes them only if they differ afterwards.
 func Update(dir string, change func(*Saved)) error {
 	old, _ := Load(dir) // an unusable file is replaced
-	next := Saved{savedFile.Version, maps.Clone(old.Proven), maps.Clone(old.Accepted)}
+	next := Saved{Version: savedFile.Version, Proven: maps.Clone(old.Proven), Accepted: maps.Clone(old.Accepted)}
 	change(&next)
 	if next.Proven.Equal(old.Proven) && next.Accepted.Equal(old.Accepted) {
 		return nil

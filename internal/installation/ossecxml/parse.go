@@ -80,8 +80,9 @@ var secretName = lazyregexp.New(`^(.*(key|password|secret|token|_url)|options|ar
 func (p *parser) withoutSecret(err error) error {
 	for _, open := range p.stack {
 		e := open.element
-		isInSecret := e.Line == p.line && secretName.MatchString(e.Name) && strings.HasSuffix(p.stack[0].element.Name, "_config")
-		if isInSecret && !errors.Is(err, ErrLimit) {
+		isInSecret := e.Line == p.line && secretName.MatchString(e.Name)
+		isConfiguration := strings.HasSuffix(p.stack[0].element.Name, "_config")
+		if isInSecret && isConfiguration && !errors.Is(err, ErrLimit) {
 			return p.errorf("element <%s> is not well-formed; check its closing tag, and write a '<' in its text as &lt;", open.written)
 		}
 	}

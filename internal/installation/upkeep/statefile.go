@@ -21,8 +21,10 @@ type StateFile struct {
 // Write replaces the file. If the text is unchanged, it only sets the file's time, by which
 // monitoring tools tell that the daemon is alive.
 func (f *StateFile) Write(text []byte) error {
-	if bytes.Equal(text, f.written) && unix.Lutimes(filepath.Join(f.Dir.Name(), f.Name), nil) == nil {
-		return nil
+	if bytes.Equal(text, f.written) {
+		if err := unix.Lutimes(filepath.Join(f.Dir.Name(), f.Name), nil); err == nil {
+			return nil
+		}
 	}
 	if err := atomicfile.Write(f.Dir, f.Name, text, atomicfile.Options{Mode: 0o640}); err != nil {
 		return err

@@ -90,7 +90,11 @@ func (k *Keeper) Run(ctx context.Context) error {
 // added without a reload.
 func (k *Keeper) paths() []string {
 	root := k.cfg.Home.Name()
-	paths := []string{filepath.Join(root, layout.Lock), filepath.Join(root, layout.RunDir, "*.pid"), filepath.Join(root, layout.SocketDir, "*")} //nolint:prealloc // it runs rarely
+	paths := []string{ //nolint:prealloc // it runs rarely
+		filepath.Join(root, layout.Lock),
+		filepath.Join(root, layout.RunDir, "*.pid"),
+		filepath.Join(root, layout.SocketDir, "*"),
+	}
 	for _, d := range k.dirs {
 		paths = append(paths, filepath.Join(root, d.Path))
 	}
