@@ -72,7 +72,8 @@ func Bucket(ctx context.Context, o BucketOptions) (r *BucketReport, err error) {
 func useBucket(n *fleet.Node, server *mocks3.Server, interval time.Duration) (bucketout.Settings, error) {
 	store := objectstore.Config{URL: "s3://" + mocks3.Bucket + "/bench", Endpoint: server.Endpoint(), CredentialsFile: filepath.Join(n.Home, "etc/bucket.keys")}
 	set := bucketout.Settings{Store: store, Dir: n.Home, Node: n.Name, Interval: interval}
-	if err := appendTo(store.CredentialsFile, []byte(server.Grant(mocks3.Policy{}).File())); err != nil {
+	keys := server.Grant(mocks3.Policy{})
+	if err := appendTo(store.CredentialsFile, []byte(keys.File())); err != nil {
 		return set, err
 	}
 	section := fmt.Appendf(nil, "\nbucket: {url: %q, endpoint: %q, credentials_file: etc/bucket.keys, interval: %s}\n", store.URL, store.Endpoint, interval)

@@ -52,12 +52,14 @@ func (s *BucketSearch) measure(ctx context.Context, o BucketOptions) (err error)
 	if err != nil {
 		return err
 	}
-	if _, err := b.history.sample(ctx, b.node.Home, messages[:min(len(messages), o.Alerts+searchAgents)]); err != nil {
+	messages = messages[:min(len(messages), o.Alerts+searchAgents)]
+	if _, err := b.history.sample(ctx, b.node.Home, messages); err != nil {
 		return err
 	}
 	if err := b.node.Stop(ctx); err != nil {
 		return err
 	}
+
 	set, err := useBucket(b.node, server, time.Minute)
 	if err != nil {
 		return err
@@ -71,6 +73,7 @@ func (s *BucketSearch) measure(ctx context.Context, o BucketOptions) (err error)
 			s.Stored += int64(len(data))
 		}
 	}
+
 	if err := f.Start(ctx, nil); err != nil {
 		return err
 	}
@@ -83,7 +86,6 @@ func (s *BucketSearch) measure(ctx context.Context, o BucketOptions) (err error)
 
 // fill uploads the history as a node that has since left the cluster.
 func (s *BucketSearch) fill(ctx context.Context, o BucketOptions, h *searchHistory, set bucketout.Settings) error {
-	const minutes = 24 * 60
 	set.Node, set.Dir = "former", filepath.Join(set.Dir, "tmp/former")
 	if err := os.MkdirAll(set.Dir, 0o750); err != nil {
 		return err
@@ -96,24 +98,35 @@ func (s *BucketSearch) fill(ctx context.Context, o BucketOptions, h *searchHisto
 	u := bucketout.New(bucketout.Options{Settings: set, Home: home}, false)
 	u.Open(forward.Reporter{})
 	h.days = o.Days
-	perDay := o.Alerts / o.Days
+	err = s.uploadDays(ctx, u, h, set.Dir, o.Alerts/o.Days)
+	return errors.Join(err, u.Close(ctx, forward.Finished))
+}
+
+// uploadDays writes and uploads one day after another. It keeps only the last day's file in dir.
+func (s *BucketSearch) uploadDays(ctx context.Context, u *bucketout.Uploader, h *searchHistory, dir string, perDay int) error {
+	const minutes = 24 * 60
 	parts := min(minutes, perDay)
 	if s.IsBacklog {
 		parts = 1
 	}
-	var paths []string
-	for day := h.start(); day.Before(h.end) && err == nil; day = day.AddDate(0, 0, 1) {
+	var previous string
+	for day := h.start(); day.Before(h.end); day = day.AddDate(0, 0, 1) {
 		var text bytes.Buffer
-		if err = h.writeAlerts(ctx, &text, day, perDay); err != nil {
-			break
+		if err := h.writeAlerts(ctx, &text, day, perDay); err != nil {
+			return err
 		}
-		paths = append(paths, filepath.Join(set.Dir, h.dir.Name(h.file(day))))
-		err = uploadInParts(ctx, u, paths[len(paths)-1], text.Bytes(), parts)
-		if err == nil && len(paths) > 1 {
-			err = os.Remove(paths[len(paths)-2])
+		path := filepath.Join(dir, h.dir.Name(h.file(day)))
+		if err := uploadInParts(ctx, u, path, text.Bytes(), parts); err != nil {
+			return err
 		}
+		if previous != "" {
+			if err := os.Remove(previous); err != nil {
+				return err
+			}
+		}
+		previous = path
 	}
-	return errors.Join(err, u.Close(ctx, forward.Finished))
+	return nil
 }
 
 func uploadInParts(ctx context.Context, u *bucketout.Uploader, path string, text []byte, parts int) error {
@@ -121,7 +134,9 @@ func uploadInParts(ctx context.Context, u *bucketout.Uploader, path string, text
 		return err
 	}
 	for i := range parts { // the uploader leaves an unfinished line for the next part
-		if err := appendTo(path, text[len(text)*i/parts:len(text)*(i+1)/parts]); err != nil {
+		from := len(text) * i / parts
+		to := len(text) * (i + 1) / parts
+		if err := appendTo(path, text[from:to]); err != nil {
 			return err
 		}
 		if err := u.Flush(ctx); err != nil {

@@ -44,6 +44,7 @@ func (d *comparedDay) measure(ctx context.Context, report *CompareReport) (err e
 	if report.Wazuh, err = d.start(ctx, &row); err != nil {
 		return err
 	}
+
 	day, cancel := context.WithDeadline(ctx, d.zone.midnight)
 	defer cancel()
 	err = d.runAll(day)
@@ -87,6 +88,7 @@ func (d *comparedDay) start(ctx context.Context, row *CompareRow) (version strin
 		}
 		version, d.o.Ruleset = w.version(ctx), w.ruleset()
 	}
+
 	f, err := newComparedFleet(ctx, dir, d.o, d.zone, d.keys)
 	if err != nil {
 		return "", err

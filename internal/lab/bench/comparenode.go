@@ -42,7 +42,10 @@ func newComparedFleet(ctx context.Context, dir string, o CompareOptions, z zone,
 			return err
 		}
 		// The lists replace a new home's examples, which Wazuh doesn't get.
-		ruleset := strings.NewReplacer("<decoder_dir>"+layout.DecodersDir+"</decoder_dir>", "", "<rule_dir>"+layout.RulesDir+"</rule_dir>", lists)
+		ruleset := strings.NewReplacer(
+			"<decoder_dir>"+layout.DecodersDir+"</decoder_dir>", "",
+			"<rule_dir>"+layout.RulesDir+"</rule_dir>", lists,
+		)
 		if err := rewrite(filepath.Join(n.Home, config.ConfPath), ruleset); err != nil {
 			return err
 		}
@@ -91,7 +94,8 @@ func (n comparedNode) isIndexed() bool {
 			return false
 		}
 		f.ReadIndex()
-		isDone := f.IsIndexed() || !f.Compressed && f.Stored-f.Indexed() < blockgzip.BlockSize // a block waits until it is full
+		awaitsFullBlock := !f.Compressed && f.Stored-f.Indexed() < blockgzip.BlockSize
+		isDone := f.IsIndexed() || awaitsFullBlock
 		f.Close()
 		if !isDone {
 			return false

@@ -67,7 +67,8 @@ func (r *CompareReport) add(row CompareRow) {
 			r.Problems = append(r.Problems, fmt.Sprintf("%s: Wazuh raised %d alerts, and Testudo %d.", row.Title, w.Alerts, t.Alerts))
 		}
 		row.ByDay, row.WithNight = w.Day/t.Day, w.total()/t.total()
-		if !slices.ContainsFunc(r.Rows, func(other CompareRow) bool { return other.lowerRatio() < row.lowerRatio() }) {
+		isWeaker := func(other CompareRow) bool { return other.lowerRatio() < row.lowerRatio() }
+		if !slices.ContainsFunc(r.Rows, isWeaker) {
 			r.Weakest = row.Name
 		}
 	}
@@ -99,7 +100,9 @@ func (r *CompareReport) Table(width int) string {
 		runs = append(runs, row.runCells("Testudo", row.Testudo))
 	}
 	runColumns := tableColumns(2, "row", "manager", "runs x events", "a run", "us by day", "analysed", "alerts", "files")
-	return screen.Table(columns, costs, width) + "\n" + screen.Table(runColumns, runs, width) + "\n" + strings.Join(r.notes(), "\n") + "\n"
+	return screen.Table(columns, costs, width) + "\n" +
+		screen.Table(runColumns, runs, width) + "\n" +
+		strings.Join(r.notes(), "\n") + "\n"
 }
 
 func (r CompareRow) costCells() []string {
@@ -119,9 +122,13 @@ func (r CompareRow) costCells() []string {
 }
 
 func (r CompareRow) runCells(manager string, m *CompareResult) []string {
+	extremes := []string{rounded(slices.Min(m.Runs)), rounded(slices.Max(m.Runs))}
 	cells := []string{
-		r.Name, manager, fmt.Sprintf("%d x %d", len(m.Runs), r.Events), rounded(m.Seconds.Median()) + "s",
-		strings.Join(slices.Compact([]string{rounded(slices.Min(m.Runs)), rounded(slices.Max(m.Runs))}), "-"),
+		r.Name,
+		manager,
+		fmt.Sprintf("%d x %d", len(m.Runs), r.Events),
+		rounded(m.Seconds.Median()) + "s",
+		strings.Join(slices.Compact(extremes), "-"),
 	}
 	if r.Events > 0 {
 		cells = append(cells, fmt.Sprint(m.Analysed), fmt.Sprint(m.Alerts), screen.Size(m.Bytes))

@@ -65,7 +65,8 @@ func (s *side) connect(ctx context.Context) error {
 		}
 		s.agents = append(s.agents, a)
 		runs[i] = func(ctx context.Context) {
-			if poll.Sleep(ctx, scaled(s.load.ramp(), float64(i)/float64(len(keys)))) == nil {
+			delay := scaled(s.load.ramp(), float64(i)/float64(len(keys)))
+			if poll.Sleep(ctx, delay) == nil {
 				a.Run(ctx)
 			}
 		}
@@ -103,7 +104,8 @@ func (s *side) run(ctx context.Context, events []eventmix.Event) error {
 	if s.load.isFlood() && len(s.result.Runs) > 0 {
 		cpu += between
 	}
-	if s.load.rate > 0 && took > s.load.time+s.load.time/10+time.Second {
+	tolerance := s.load.time/10 + time.Second
+	if s.load.rate > 0 && took > s.load.time+tolerance {
 		s.result.FellBehind = true
 	}
 	s.result.addRun(micros(cpu)/units, took)
@@ -171,7 +173,8 @@ func (s *side) sendSteadily(ctx context.Context, events []eventmix.Event) error 
 	began, interval := time.Now(), time.Duration(s.load.burst)*time.Second/time.Duration(s.load.rate)
 	for i, event := range events {
 		turn := i / s.load.burst
-		if err := poll.Sleep(ctx, time.Until(began.Add(time.Duration(turn)*interval))); err != nil {
+		due := began.Add(time.Duration(turn) * interval)
+		if err := poll.Sleep(ctx, time.Until(due)); err != nil {
 			return err
 		}
 		message = event.Append(message[:0])

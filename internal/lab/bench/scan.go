@@ -2,7 +2,6 @@ package bench
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -95,7 +94,7 @@ func (b *scanBench) prepare(ctx context.Context) error {
 		b.base = slices.DeleteFunc(b.base, func(a advisory) bool { return a.source >= kernelSource })
 	}
 	b.feed = scanFeed{base: b.scratch("base.zip"), modified: time.Now().Add(-time.Hour).Truncate(time.Second)}
-	first := scanFeed{b.o.Feed, b.base, b.feed.modified}
+	first := scanFeed{base: b.o.Feed, advisories: b.base, modified: b.feed.modified}
 	if err := first.write(ctx, b.feed.base); err != nil {
 		return err
 	}
@@ -130,7 +129,10 @@ func (b *scanBench) measure(work func() error) (ScanStep, error) {
 
 func (b *scanBench) measureIdle(ctx context.Context) (err error) {
 	for _, n := range b.cluster.Nodes() {
-		if err := errors.Join(waitForRules(ctx, n.Home), waitUntilIdle(ctx, n)); err != nil {
+		if err := waitForRules(ctx, n.Home); err != nil {
+			return err
+		}
+		if err := waitUntilIdle(ctx, n); err != nil {
 			return err
 		}
 	}
@@ -179,7 +181,7 @@ func timeQuestion(ctx context.Context, ask func(context.Context) error) (Questio
 		}
 		ms[i] = time.Since(began).Seconds() * 1000
 	}
-	return QuestionTime{ms[0], figure(ms[1:])}, nil
+	return QuestionTime{First: ms[0], Repeated: figure(ms[1:])}, nil
 }
 
 // askAll returns the first screen of an answer, which must cover all agents.

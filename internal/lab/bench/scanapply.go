@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -65,7 +64,7 @@ func importFeed(ctx context.Context, n *fleet.Node, path string) (FeedImport, er
 	}
 	began := time.Now()
 	usage, err := n.Measure(ctx, "vulnerabilities", "import", path)
-	return FeedImport{size, time.Since(began).Seconds(), micros(usage.CPU), usage.PeakRSS}, err
+	return FeedImport{Unpacked: size, Seconds: time.Since(began).Seconds(), CPU: micros(usage.CPU), PeakRSS: usage.PeakRSS}, err
 }
 
 // writeEdition writes a feed with one more CVE, and returns its path.
@@ -142,7 +141,10 @@ func (b *scanBench) awaitAlerts(ctx context.Context, cve string) error {
 func (b *scanBench) disturb(ctx context.Context) error {
 	master := b.cluster.Master()
 	messages, err := eventMessages(indexerMix, min(b.o.Agents, searchAgents))
-	if err := errors.Join(err, b.cluster.Workers()[0].Stop(ctx)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := b.cluster.Workers()[0].Stop(ctx); err != nil {
 		return err
 	}
 	target, err := newEventTarget(ctx, master.Home)
@@ -182,11 +184,18 @@ func sampleRate(ctx context.Context, load *eventBench, rates *Samples) error {
 // has installed the edition.
 func (b *scanBench) loadDuringFeed(ctx context.Context, load *eventBench, rates *scanRates) error {
 	master := b.cluster.Master()
-	path, writeErr := b.writeEdition(ctx)
-	before, err := readScanStatus(ctx, master)
-	if err := errors.Join(writeErr, err, waitUntilIdle(ctx, master)); err != nil {
+	path, err := b.writeEdition(ctx)
+	if err != nil {
 		return err
 	}
+	before, err := readScanStatus(ctx, master)
+	if err != nil {
+		return err
+	}
+	if err := waitUntilIdle(ctx, master); err != nil {
+		return err
+	}
+
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		_, err := master.Run(ctx, "", "vulnerabilities", "import", path)

@@ -95,7 +95,10 @@ func (f scanFeed) write(ctx context.Context, path string) (err error) {
 		}
 	}
 	for _, a := range f.advisories {
-		if err := errors.Join(ctx.Err(), a.write(archive, f.modified)); err != nil {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := a.write(archive, f.modified); err != nil {
 			return err
 		}
 	}

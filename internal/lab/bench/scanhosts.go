@@ -77,7 +77,9 @@ func (h hostImage) fill(c *sqlitedb.Conn) error {
 			name, version, source, fmt.Sprintf("%.20x", sha256.Sum256([]byte(name+version))))
 	}
 	for _, n := range h.packages() {
-		if err := insert(fmt.Sprint("libpart", n), sourceName(n/2), sourceVersion(n/2, h.level(n/2))); err != nil {
+		source := n / 2
+		version := sourceVersion(source, h.level(source))
+		if err := insert(fmt.Sprint("libpart", n), sourceName(source), version); err != nil {
 			return err
 		}
 	}
@@ -86,7 +88,8 @@ func (h hostImage) fill(c *sqlitedb.Conn) error {
 	if err := insert("linux-image-"+kernel, "linux-signed-amd64", sourceVersion(kernelSource, level)); err != nil {
 		return err
 	}
-	if err := sqlitedb.Exec(c, `UPDATE sync_info SET last_attempt = 1, last_completion = 1, n_attempts = 1, n_completions = 1`); err != nil {
+	const markInSync = `UPDATE sync_info SET last_attempt = 1, last_completion = 1, n_attempts = 1, n_completions = 1`
+	if err := sqlitedb.Exec(c, markInSync); err != nil {
 		return err
 	}
 	return sqlitedb.Exec(c, `INSERT INTO sys_osinfo (scan_id, hostname, architecture, os_name, os_version, os_major, os_platform, sysname, release, checksum)
@@ -136,7 +139,10 @@ func seedHosts(ctx context.Context, nodes []*fleet.Node, agents int) error {
 }
 
 func registerHosts(ctx context.Context, n *fleet.Node, agents int, nodeOf func(id int) *fleet.Node) error {
-	if err := errors.Join(makeGroups(n.Home, seedGroups, seedGroup), writeSeedKeys(filepath.Join(n.Home, layout.Keys), agents)); err != nil {
+	if err := makeGroups(n.Home, seedGroups, seedGroup); err != nil {
+		return err
+	}
+	if err := writeSeedKeys(filepath.Join(n.Home, layout.Keys), agents); err != nil {
 		return err
 	}
 	path := filepath.Join(n.Home, layout.GlobalDB)

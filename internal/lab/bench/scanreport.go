@@ -79,15 +79,22 @@ func (r *ScanReport) compared(rate Figure) string {
 // Table renders the report for a terminal of the given width.
 func (r *ScanReport) Table(width int) string {
 	title := fmt.Sprintf("%d agents of %d packages", r.Agents, hostPackages)
-	steps := screen.Table(tableColumns(1, title, "time", "CPU: master", "worker", "peak memory: master", "worker"), [][]string{
-		r.Idle.row("idle, scanning off"), r.Reading.row("first reading"), r.FirstFeed.row("first feed, with its import"),
-		r.NewFeed.row("new feed, with its import"), r.Answers.row("20 questions"),
+	stepColumns := tableColumns(1, title, "time", "CPU: master", "worker", "peak memory: master", "worker")
+	steps := screen.Table(stepColumns, [][]string{
+		r.Idle.row("idle, scanning off"),
+		r.Reading.row("first reading"),
+		r.FirstFeed.row("first feed, with its import"),
+		r.NewFeed.row("new feed, with its import"),
+		r.Answers.row("20 questions"),
 	}, width)
 	imports := screen.Table(tableColumns(1, "the command import", "unpacked", "time", "CPU", "peak memory"), [][]string{
-		r.Import.row("the feed"), r.LargeImport.row("ten times the made-up feed"),
+		r.Import.row("the feed"),
+		r.LargeImport.row("ten times the made-up feed"),
 	}, width)
 	questions := screen.Table(tableColumns(1, "question", "first", "repeated"), [][]string{
-		r.Screen.row("what to upgrade"), r.Package.row("who has this package"), r.PackageOff.row("the same, scanning off"),
+		r.Screen.row("what to upgrade"),
+		r.Package.row("who has this package"),
+		r.PackageOff.row("the same, scanning off"),
 	}, width)
 	return steps + "\n" + imports + "\n" + questions +
 		fmt.Sprintf("%d updates fix %d findings; %d are unfixed. The counts of the made-up CVEs are right.\n", r.Updates, r.Findings.Fixable, r.Findings.Unfixed) +

@@ -90,23 +90,23 @@ func Search(ctx context.Context, o SearchOptions) (r *SearchReport, err error) {
 	defer func() { err = errors.Join(err, f.Close()) }()
 	b, r := &searchBench{node: f.Master()}, &SearchReport{Machine: thisMachine()}
 	messages, err := eventMessages(indexerMix, searchAgents)
-	if err == nil {
-		r.AlertBytes, err = b.history.sample(ctx, b.node.Home, messages)
+	if err != nil {
+		return nil, err
+	}
+	if r.AlertBytes, err = b.history.sample(ctx, b.node.Home, messages); err != nil {
+		return nil, err
 	}
 	for _, alerts := range o.Alerts {
 		run := SearchRun{Alerts: alerts, MS: map[string]Figure{}}
 		o.Progress(fmt.Sprintf("writing and indexing %d alerts", alerts))
-		if err == nil {
-			err = b.grow(ctx, &run)
-		}
-		o.Progress("searching")
-		if err == nil {
-			err = b.searchAll(ctx, &run)
-		}
-		r.Runs = append(r.Runs, run)
-		if err != nil {
+		if err := b.grow(ctx, &run); err != nil {
 			return nil, err
 		}
+		o.Progress("searching")
+		if err := b.searchAll(ctx, &run); err != nil {
+			return nil, err
+		}
+		r.Runs = append(r.Runs, run)
 	}
 	o.Progress("events at full load, with and without scans")
 	return r, b.disturb(ctx, r, messages, o.Time)

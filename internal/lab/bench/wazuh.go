@@ -136,6 +136,7 @@ func (w *wazuhCopy) launch(ctx context.Context, d daemon, z zone, flags ...strin
 	if err := cmd.Start(); err != nil {
 		return 0, err
 	}
+
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	w.running.Go(func() {
@@ -166,10 +167,14 @@ func (w *wazuhCopy) register(ctx context.Context, keys []agent.Key) error {
 	defer db.Close()
 	commands := make([]string, 0, 1+2*len(keys))
 	commands = append(commands, "insert-agent-group "+agent.DefaultGroup)
+	const (
+		insert   = `insert-agent {"id":%d,"name":%q,"register_ip":"any","date_add":%d}`
+		setGroup = `set-agent-groups {"mode":"override","sync_status":"synced","data":[{"id":%d,"groups":[%q]}]}`
+	)
 	for _, key := range keys {
 		commands = append(commands,
-			fmt.Sprintf(`insert-agent {"id":%d,"name":%q,"register_ip":"any","date_add":%d}`, int(key.ID), key.Name, time.Now().Unix()),
-			fmt.Sprintf(`set-agent-groups {"mode":"override","sync_status":"synced","data":[{"id":%d,"groups":[%q]}]}`, int(key.ID), agent.DefaultGroup))
+			fmt.Sprintf(insert, int(key.ID), key.Name, time.Now().Unix()),
+			fmt.Sprintf(setGroup, int(key.ID), agent.DefaultGroup))
 	}
 	for _, command := range commands {
 		if err := db.Do(ctx, "global "+command); err != nil {
@@ -181,7 +186,8 @@ func (w *wazuhCopy) register(ctx context.Context, keys []agent.Key) error {
 
 // version returns a text such as "4.14.7".
 func (w *wazuhCopy) version(ctx context.Context) string {
-	text, _ := exec.CommandContext(ctx, w.path(analysisd.program), "-V").CombinedOutput() //nolint:gosec // as in launch; the exit code is always 1
+	cmd := exec.CommandContext(ctx, w.path(analysisd.program), "-V") //nolint:gosec // as in launch
+	text, _ := cmd.CombinedOutput()                                  // the exit code is always 1
 	_, rest, found := strings.Cut(string(text), "Wazuh v")
 	if !found {
 		return "unknown"

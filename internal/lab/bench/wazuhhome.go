@@ -92,7 +92,10 @@ func (w *wazuhCopy) copyFrom(from string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(os.Symlink(libraries, w.path("lib")), os.Symlink(w.path(layout.ListsDir), filepath.Join(w.ruleset(), "lists")))
+	if err := os.Symlink(libraries, w.path("lib")); err != nil {
+		return err
+	}
+	return os.Symlink(w.path(layout.ListsDir), filepath.Join(w.ruleset(), "lists"))
 }
 
 // ownLike gives the daemons' data to the owner of model. The programs, which root starts, stay root's.

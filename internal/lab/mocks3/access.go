@@ -27,7 +27,8 @@ func (s *Server) authorise(r *http.Request, subject string) (refused answer, ok 
 	adds := r.Method == http.MethodPut || r.Method == http.MethodPost
 	switch {
 	case !strings.HasSuffix(scope, "/"+region+"/s3/aws4_request"):
-		return document(http.StatusBadRequest, "Error", struct{ Code, Region string }{"AuthorizationHeaderMalformed", region}), false
+		wrongRegion := struct{ Code, Region string }{"AuthorizationHeaderMalformed", region}
+		return document(http.StatusBadRequest, "Error", wrongRegion), false
 	case !isKnown:
 		return refusal(http.StatusForbidden, "InvalidAccessKeyId"), false
 	case s.now().Sub(signedAt).Abs() > 15*time.Minute:
@@ -44,7 +45,8 @@ func (s *Server) authorise(r *http.Request, subject string) (refused answer, ok 
 
 func sign(r *http.Request, secret, scope, headers string) string {
 	canonical := sha256.New()
-	fmt.Fprintf(canonical, "%s\n%s\n%s\n", r.Method, r.URL.EscapedPath(), strings.ReplaceAll(r.URL.Query().Encode(), "+", "%20"))
+	query := strings.ReplaceAll(r.URL.Query().Encode(), "+", "%20")
+	fmt.Fprintf(canonical, "%s\n%s\n%s\n", r.Method, r.URL.EscapedPath(), query)
 	for name := range strings.SplitSeq(headers, ";") {
 		value := r.Header.Get(name)
 		if name == "host" {

@@ -89,13 +89,15 @@ func Start() (*Server, error) {
 		endpoint: "http://" + listener.Addr().String(), changed: make(chan struct{}),
 		grants: map[string]grant{}, objects: map[string]object{}, uploads: map[string]map[int][]byte{},
 	}
-	s.http = &http.Server{Handler: s, ReadHeaderTimeout: time.Minute, ConnState: func(_ net.Conn, state http.ConnState) {
-		if state == http.StateNew {
-			s.locked(func() { s.counts.Connections++ })
-		}
-	}}
+	s.http = &http.Server{Handler: s, ReadHeaderTimeout: time.Minute, ConnState: s.countConnection}
 	s.serving.Go(func() { _ = s.http.Serve(listener) }) // it ends only with Close
 	return s, nil
+}
+
+func (s *Server) countConnection(_ net.Conn, state http.ConnState) {
+	if state == http.StateNew {
+		s.locked(func() { s.counts.Connections++ })
+	}
 }
 
 // Close stops the server.

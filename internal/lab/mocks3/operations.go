@@ -182,9 +182,13 @@ func (s *Server) list(query url.Values) answer {
 		CommonPrefixes        []struct{ Prefix string }
 	}
 	prefix, after := query.Get("prefix"), query.Get("start-after")
-	i, _ := slices.BinarySearch(s.keys, max(prefix, after+"\x00", query.Get("continuation-token")))
+	first := max(prefix, after+"\x00", query.Get("continuation-token"))
+	i, _ := slices.BinarySearch(s.keys, first)
+
+	const maxKeys = 1000
 	wanted, _ := strconv.Atoi(query.Get("max-keys")) // it is optional
-	for room := min(cmp.Or(wanted, 1000), 1000); i < len(s.keys) && strings.HasPrefix(s.keys[i], prefix); room-- {
+	pageSize := min(cmp.Or(wanted, maxKeys), maxKeys)
+	for room := pageSize; i < len(s.keys) && strings.HasPrefix(s.keys[i], prefix); room-- {
 		key := s.keys[i]
 		if room == 0 {
 			page.IsTruncated, page.NextContinuationToken = true, key
@@ -192,7 +196,8 @@ func (s *Server) list(query url.Values) answer {
 		}
 		name, _, isDeeper := strings.Cut(key[len(prefix):], "/")
 		if !isDeeper || !query.Has("delimiter") {
-			page.Contents = append(page.Contents, content{key, len(s.objects[key].data), s.objects[key].modified})
+			o := s.objects[key]
+			page.Contents = append(page.Contents, content{Key: key, Size: len(o.data), LastModified: o.modified})
 			i++
 			continue
 		}
