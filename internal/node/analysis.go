@@ -55,6 +55,7 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 		s.show(snapshotOf("analysis", report.ExternalOf(cfg.Home, config.AnalysisService, "Another program analyses events")))
 		return s, nil
 	}
+
 	rules, err := filetree.Open(cfg.Home, filetree.Options{Items: ruleFiles()})
 	if err != nil {
 		return s, fmt.Errorf("open files of the ruleset: %w", err)
@@ -68,6 +69,7 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 		env.Database, env.Policies, env.WaitMemory = stay.Watched{Keeper: keeper, Database: db.queries}, keeper, keeper.WaitMemory
 	}
 	modules := builtin.New(builtin.Options{Env: env, Settings: &cfg.Analysis, Home: cfg.Home})
+
 	reloads := &analysisReloads{base: b, settings: files.settings}
 	c := analyser.Config{
 		Home: cfg.Home, Settings: b.analysisSettings(cfg), NodeName: cfg.Cluster.NodeName,
@@ -86,6 +88,7 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 	if cfg.Cluster.Hidden != "yes" {
 		c.Cluster = &alert.Cluster{Name: cfg.Cluster.Name, Node: cfg.Cluster.NodeName}
 	}
+
 	if s.analyser, err = analyser.New(c); err != nil {
 		return s, fmt.Errorf("analyse events: %w", err)
 	}

@@ -227,13 +227,13 @@ func newReloads(b *base, all []*service, reloadUnlessHeld func(context.Context) 
 			})
 	}
 	// The identity and settings.follow need no work here, because their users read the files.
-	s.applies("cluster", func(c *config.Config) []any {
+	owns := func(c *config.Config) []any {
 		return []any{&c.HasIdentity, &c.Testudo.Follow, &c.Testudo.RefuseSharedKey, &c.Testudo.AutoRebalance, &c.Testudo.Lists}
-	},
-		func(_ context.Context, next *config.Config) error {
-			b.key.SetRefuses(next.Testudo.RefuseSharedKey)
-			return nil
-		})
+	}
+	s.applies("cluster", owns, func(_ context.Context, next *config.Config) error {
+		b.key.SetRefuses(next.Testudo.RefuseSharedKey)
+		return nil
+	})
 	s.applies("single sign-on", func(c *config.Config) []any { return []any{&c.SSO} }, nil)
 	l.mu.Lock()
 	defer l.mu.Unlock()

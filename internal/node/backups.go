@@ -20,11 +20,11 @@ func newBackups(b *base) *backups {
 	}
 	s.keeper = dailybackup.New(dailybackup.Config{Home: b.home, Settings: b.cfg.DailyBackup, Save: b.options.BackUp, Pacer: &b.upkeepPacer, Log: b.taskLog("Backup")})
 	s.show(snapshotOf("backup", s.keeper.Status))
-	s.applies("daily backup", func(c *config.Config) []any { return []any{&c.DailyBackup} },
-		func(_ context.Context, next *config.Config) error {
-			s.keeper.Use(next.DailyBackup)
-			return nil
-		})
+	owns := func(c *config.Config) []any { return []any{&c.DailyBackup} }
+	s.applies("daily backup", owns, func(_ context.Context, next *config.Config) error {
+		s.keeper.Use(next.DailyBackup)
+		return nil
+	})
 	return s
 }
 

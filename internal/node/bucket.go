@@ -16,7 +16,8 @@ func newBucket(b *base, bucket *alertapi.Bucket, e *election, destinations *forw
 	hasRun := false
 	s.run("check of the bucket", func(ctx context.Context) error {
 		hasRun = true
-		bucket.Watch(ctx, func() bool { return b.isMaster.Load() || e.view() != nil }, b.health)
+		mayLead := func() bool { return b.isMaster.Load() || e.view() != nil }
+		bucket.Watch(ctx, mayLead, b.health)
 		return nil
 	})
 	s.onClose(always(func() {

@@ -91,16 +91,17 @@ func (w *workerRole) handlers(refuse operator.Handler) operator.Handlers {
 // handlers returns the node's handlers of operators' commands. Most pass a request to the role that
 // is current at that moment. The others answer in any role, and outlast a change of role.
 func (n *Node) handlers() operator.Handlers {
+	upload := func(ctx context.Context, _ struct{}) (drain.Uploaded, error) {
+		return drain.Upload(ctx, n.notify.pool.Hurry), nil // Late: n.notify is built later
+	}
 	own := operator.Handlers{
 		alertsearch.Command.Name: func(ctx context.Context, request []byte) ([]byte, error) {
 			return n.http.alerts.Handle(ctx, request) // Late: n.http is built later
 		},
-		drain.UploadCommand.Name: drain.UploadCommand.Handler(func(ctx context.Context, _ struct{}) (drain.Uploaded, error) {
-			return drain.Upload(ctx, n.notify.pool.Hurry), nil // Late: n.notify is built later
-		}),
-		failover.Command.Name: failover.Command.Handler(n.election.controller.Handle),
-		pruning.Command.Name:  n.pruner().Handler(n.roles.handler(pruning.Command.Name)),
-		rollout.Command.Name:  rollout.ServeLocal(n.cfg.Cluster.NodeName, n.restarts, n.roles.handler(rollout.Command.Name)),
+		drain.UploadCommand.Name: drain.UploadCommand.Handler(upload),
+		failover.Command.Name:    failover.Command.Handler(n.election.controller.Handle),
+		pruning.Command.Name:     n.pruner().Handler(n.roles.handler(pruning.Command.Name)),
+		rollout.Command.Name:     rollout.ServeLocal(n.cfg.Cluster.NodeName, n.restarts, n.roles.handler(rollout.Command.Name)),
 	}
 	h := operator.Handlers{}
 	for _, c := range operatorCommands {

@@ -21,11 +21,11 @@ func newFeeds(b *base) *feedService {
 	s.run("feeds of vulnerabilities", s.store.Run)
 	s.onClose(always(s.store.Close))
 	s.show(snapshotOf("vulnerability_feeds", s.store.Status))
-	s.applies("vulnerabilities", func(c *config.Config) []any { return []any{&c.Vulnerabilities} },
-		func(_ context.Context, next *config.Config) error {
-			s.store.Configure(next)
-			return nil
-		})
+	owns := func(c *config.Config) []any { return []any{&c.Vulnerabilities} }
+	s.applies("vulnerabilities", owns, func(_ context.Context, next *config.Config) error {
+		s.store.Configure(next)
+		return nil
+	})
 	return s
 }
 
@@ -59,8 +59,9 @@ func (db *database) externalSystems() func(context.Context) ([]feedsync.System, 
 			return systems, nil
 		}
 		asked = time.Now()
-		answer, err := db.queries.Query(ctx, "global sql SELECT DISTINCT os_platform, substr(ifnull(os_version, ''), 1, 5) AS os_version "+
-			"FROM agent WHERE id > 0 AND os_platform <> '' LIMIT 500")
+		const query = "global sql SELECT DISTINCT os_platform, substr(ifnull(os_version, ''), 1, 5) AS os_version " +
+			"FROM agent WHERE id > 0 AND os_platform <> '' LIMIT 500"
+		answer, err := db.queries.Query(ctx, query)
 		if err != nil {
 			return nil, err
 		}

@@ -70,7 +70,9 @@ func newFiles(ctx context.Context, b *base) (s *files, err error) {
 	if err := groups.CleanRemoved(b.home); err != nil { // not fatal: leftover files only waste space
 		b.log.Warn("Can't delete the files of removed groups; remove etc/.testudo-removed-* by hand.", slog.Any("error", err))
 	}
-	if s.states, err = filestate.Open(ctx, b.path(layout.ClusterDB), b.log, filestate.WithHealth(b.health), filestate.WithNotifier(b.notifier)); err != nil {
+	s.states, err = filestate.Open(ctx, b.path(layout.ClusterDB), b.log,
+		filestate.WithHealth(b.health), filestate.WithNotifier(b.notifier))
+	if err != nil {
 		return s, fmt.Errorf("open file states: %w", err)
 	}
 	s.onClose(quietly(s.states))

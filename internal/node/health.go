@@ -25,13 +25,14 @@ func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() str
 	s.show(snapshotOf("", b.checks.Forecast))
 	s.run("reserve of disk space", func(ctx context.Context) error { return reserve.Keep(ctx, b.cfg.Home, b.taskLog("Health")) })
 	s.run("checks", b.checks.Run)
+	round := func(ctx context.Context) (why.Assessment, why.Duty) {
+		if w := roles.latest().worker; w != nil {
+			return w.reasons.Round(ctx)
+		}
+		return roles.latest().master.reasons.Own(), why.Duty{}
+	}
 	s.run("own alerts", func(ctx context.Context) error {
-		return alarm.WatchNode(ctx, b.alarmConfig(events.Submit), func(ctx context.Context) (why.Assessment, why.Duty) {
-			if w := roles.latest().worker; w != nil {
-				return w.reasons.Round(ctx)
-			}
-			return roles.latest().master.reasons.Own(), why.Duty{}
-		})
+		return alarm.WatchNode(ctx, b.alarmConfig(events.Submit), round)
 	})
 	s.run("farewell", func(ctx context.Context) error {
 		<-ctx.Done()

@@ -44,7 +44,8 @@ func (db *database) agentsHere(ctx context.Context, b *base, ids []agent.ID) (he
 
 // platformOf returns the platform in an agent's row, or "" if it can't be read.
 func (db *database) platformOf(ctx context.Context, id agent.ID) (platform string) {
-	_ = db.store.QueryAgents(ctx, []agent.ID{id}, "SELECT os_platform FROM agent WHERE id = ?1", []any{int64(id)}, func(row *sqlitedb.Stmt) error {
+	const query = "SELECT os_platform FROM agent WHERE id = ?1"
+	_ = db.store.QueryAgents(ctx, []agent.ID{id}, query, []any{int64(id)}, func(row *sqlitedb.Stmt) error {
 		platform = row.ColumnText(0)
 		return nil
 	})

@@ -22,13 +22,17 @@ func (n *Node) LeaveBalancers(ctx context.Context, hasOthers func() bool) {
 	if agents, _ := port.Count(); agents == 0 || !hasOthers() {
 		return
 	}
+
 	n.taskLog("Agents").Info("Waiting for the load balancer to notice the restart.", "wait", notice.Round(time.Second))
 	n.isLeaving.Store(true)
 	lifecycle.Sleep(ctx, notice)
 	port.Shed(math.MaxInt, false, true)
+
 	ctx, cancel := context.WithTimeout(ctx, moveTime)
 	defer cancel()
-	for leaving := 1; leaving > 0 && lifecycle.Sleep(ctx, moveStep); {
-		_, leaving = port.Count()
+	for lifecycle.Sleep(ctx, moveStep) {
+		if _, leaving := port.Count(); leaving <= 0 {
+			return
+		}
 	}
 }

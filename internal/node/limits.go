@@ -63,7 +63,8 @@ func fitted(set, usual config.ByteSize, queues float64) int64 {
 	if set != usual {
 		return int64(set)
 	}
-	return int64(min(float64(set), queues*float64(garbage.Fit[int64](math.MaxInt64))))
+	queueBytes := garbage.Fit[int64](math.MaxInt64)
+	return int64(min(float64(set), queues*float64(queueBytes)))
 }
 
 // answerBytes returns the memory for answers of the API.

@@ -36,9 +36,10 @@ func (q *loginQueue) masterEnd() []member.Exchange {
 		return nil
 	}
 	q.Drain() // this node has counted them already
-	return []member.Exchange{sightings.NewLoginMaster(func(records [][]byte, skew time.Duration) ([][]byte, error) {
+	count := func(records [][]byte, skew time.Duration) ([][]byte, error) {
 		return q.analyser().CountLogins(records, skew)
-	})}
+	}
+	return []member.Exchange{sightings.NewLoginMaster(count)}
 }
 
 // workerEnd returns the exchange that sends this worker's logins, or none if q is nil.

@@ -109,7 +109,9 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	if err := s.masterMounted(ctx, r, spec.lease); err != nil {
 		return err
 	}
-	r.master.feeds = feedsync.NewMaster(s.feedSupplier(r), s.cfg.Cluster.NodeName, func() []string { return s.expectedNodes(r.master) })
+	expected := func() []string { return s.expectedNodes(r.master) }
+	r.master.feeds = feedsync.NewMaster(s.feedSupplier(r), s.cfg.Cluster.NodeName, expected)
+
 	agents := s.masterAgents(r)
 	agents = append(agents, s.db.stays.masterEnd(s.base, r)...)
 	agents = append(agents, s.masterHosts(r))

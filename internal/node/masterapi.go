@@ -57,6 +57,7 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	m.pruning = &pruning.Master{Own: s.pruner(), Expected: func() []string { return s.expectedNodes(m) }}
 	m.reasons = s.masterWhy(r)
 	r.survey = s.functions.surveyOf(r, &survey.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: m.reasons.All}, nil)
+
 	alerts := alertapi.Functions{Store: s.functions.alerts, Nodes: func() []alertapi.Node { return s.alertNodes(m) }, Losses: m.holdings.Losses, Saved: m.holdings.Saved}
 	registry, err := s.functions.registry(s.base, r, functions.Deps{
 		Nodes: m.nodes, Files: workersFiles{m.files, m}, Parts: []functions.Part{securityapi.New(m.users, m.hasher), alerts, m.inbox, r.survey, m.sources, s.fleet(r)},
@@ -64,12 +65,14 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	nodes := func() []string { return nodeNames(cfg.Cluster.NodeName, m.members()) }
 	requestsConfig := s.functions.requestsConfig(s.base)
 	requestsConfig.Settle, requestsConfig.Writing = m.settle, m.history.Writing
 	requestsConfig.MayHaveWritten = s.files.tree.InvalidateAll
 	m.restarts = s.masterRestarts(r)
-	requestsConfig.Guard = guard.New(guard.Config{Node: cfg.Cluster.NodeName, Tokens: s.tokens, Audit: s.audit.trail, Calls: s.roles, Nodes: nodes, Relays: s.relays}).Check
+	workerGuard := guard.New(guard.Config{Node: cfg.Cluster.NodeName, Tokens: s.tokens, Audit: s.audit.trail, Calls: s.roles, Nodes: nodes, Relays: s.relays})
+	requestsConfig.Guard = workerGuard.Check
 	requests := dapi.NewMaster(requestsConfig, registry, s.db.nodeOf, nodes)
 	r.requests, r.nodeNames = requests, m.nodes.Names
 	r.commands = localsock.Commands{
@@ -80,7 +83,8 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 		},
 	}
 	return []member.Exchange{
-		m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, m.reasons, m.authority, m.restarts, m.balance, m.drops, m.holdings, m.pruning, m.sources, m.inbox,
+		m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, m.reasons, m.authority,
+		m.restarts, m.balance, m.drops, m.holdings, m.pruning, m.sources, m.inbox,
 		relayedTo(r.commands.Operator), // last, because it takes the commands that the others leave
 	}, nil
 }

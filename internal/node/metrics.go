@@ -63,9 +63,14 @@ var metricsUnserved = status.Declaration{
 // alike. A service that isn't listed here declares its metrics in its builder.
 func NewRegistry(name, role string) *status.Registry {
 	r := status.NewRegistry("testudo")
-	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, keysync.Metrics, dapi.Metrics, auth.Metrics, localsock.Metrics, journal.Metrics, alertindex.Metrics, daily.Metrics, agentless.Metrics,
-		agentdb.Metrics, wdb.Metrics, census.Metrics, reconcile.Metrics, groups.Metrics, registrar.Metrics, enrolport.Metrics, httpapi.Metrics,
-		replica.Metrics, masterport.Metrics, haproxy.Metrics, localfile.Metrics, proxy.Metrics, dropped.Metrics)
+	r.Declare(
+		nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, keysync.Metrics,
+		dapi.Metrics, auth.Metrics, localsock.Metrics,
+		journal.Metrics, alertindex.Metrics, daily.Metrics, agentless.Metrics,
+		agentdb.Metrics, wdb.Metrics, census.Metrics, reconcile.Metrics, groups.Metrics,
+		registrar.Metrics, enrolport.Metrics, httpapi.Metrics,
+		replica.Metrics, masterport.Metrics, haproxy.Metrics, localfile.Metrics, proxy.Metrics, dropped.Metrics,
+	)
 	r.Set(nodeInfo, 1, name, role)
 	return r
 }
@@ -82,7 +87,8 @@ func newMetrics(ctx context.Context, b *base, files *files, election *election, 
 	s.show(snapshotOf("conditions", b.health.All))
 	s.show(snapshotOf("", func() report.Vitals { return report.Vitals{Home: b.cfg.Home, Ready: ready, Identity: b.identity} }))
 	export.SampleLocks(b.cfg.Testudo.Metrics.Profiles)
-	s.applies("profiles", func(c *config.Config) []any { return []any{&c.Testudo.Metrics.Profiles} }, func(_ context.Context, next *config.Config) error {
+	owns := func(c *config.Config) []any { return []any{&c.Testudo.Metrics.Profiles} }
+	s.applies("profiles", owns, func(_ context.Context, next *config.Config) error {
 		export.SampleLocks(next.Testudo.Metrics.Profiles)
 		return nil
 	})

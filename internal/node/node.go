@@ -183,29 +183,46 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 		return err
 	}
 	n.db.observe(n.election.controller.Feed())
-	n.functions = newFunctions(b, n.files, n.db, n.tokens, n, roles, n.remoteHandlers()) // Late: n reports on the listener, analysis and HTTP API, which are built later
+
+	// Late: n reports on the listener, analysis and HTTP API, which are built later.
+	n.functions = newFunctions(b, n.files, n.db, n.tokens, n, roles, n.remoteHandlers())
 	n.add(n.functions)
 	n.sightings = newSightingQueue(b, n.analyser) // Late: n.analysis is built later
 	n.logins = newLoginQueue(b, n.analyser)
-	senders := newSenders(b, func() map[string]httpinput.Counts { return n.input.input.Counts() }) // Late: n.input is built later
+	counts := func() map[string]httpinput.Counts { return n.input.input.Counts() } // Late: n.input is built later
+	senders := newSenders(b, counts)
 	backups := newBackups(b)
 	n.add(backups)
+
 	n.runner, err = newRoleRunner(ctx, b, roles, roleParts{
-		files: n.files, election: n.election, tokens: n.tokens, audit: n.audit, db: n.db, functions: n.functions, sightings: n.sightings, logins: n.logins, senders: senders, feeds: feeds.store, backups: backups.keeper,
-		whyTurnsAway: func() string { return n.listen.whyTurnsAway() },                                      // Late: n.listen is built later
-		agentPort:    func(o balance.Order) balance.State { return n.drain.apply(o) },                       // Late: n.drain is built later
-		sampleAgents: n.sampleAgents,                                                                        // Late: n.listen is built later
-		isReady:      n.takesAgents,                                                                         // Late: it uses n.listen and n.analysis, which are built later
-		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) }, // Late: n.listen is built later
-		relays:       func(c response.Command) bool { return n.analysis.relays(b, c) },                      // Late: n.analysis is built later
-		submit:       func(ctx context.Context, m []byte) error { return n.analysis.events.Submit(ctx, m) }, // Late: n.analysis is built later
-		setRevoked:   func(is bool) { n.gate.SetRevoked(is) },                                               // Late: n.gate is built later
-		showCommands: func(r *role) { n.local.follow(r) },                                                   // Late: n.local is built later
+		files:     n.files,
+		election:  n.election,
+		tokens:    n.tokens,
+		audit:     n.audit,
+		db:        n.db,
+		functions: n.functions,
+		sightings: n.sightings,
+		logins:    n.logins,
+		senders:   senders,
+		feeds:     feeds.store,
+		backups:   backups.keeper,
+
+		// Late: these use n.listen, n.drain, n.analysis, n.gate and n.local, which are built later.
+		whyTurnsAway: func() string { return n.listen.whyTurnsAway() },
+		agentPort:    func(o balance.Order) balance.State { return n.drain.apply(o) },
+		sampleAgents: n.sampleAgents,
+		isReady:      n.takesAgents,
+		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) },
+		relays:       func(c response.Command) bool { return n.analysis.relays(b, c) },
+		submit:       func(ctx context.Context, m []byte) error { return n.analysis.events.Submit(ctx, m) },
+		setRevoked:   func(is bool) { n.gate.SetRevoked(is) },
+		showCommands: func(r *role) { n.local.follow(r) },
 	})
 	n.add(n.runner)
 	if err != nil {
 		return err
 	}
+
 	n.local, err = newLocalSocket(b, n.functions, roles, n.handlers())
 	n.add(n.local)
 	return err
@@ -219,14 +236,18 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	n.notify, err = newNotifications(b, n.functions.bucket, n.analysisBacklog) // before the analysis, so that a new destination gets the first alert of a new level
+
+	// Before the analysis, so that a new destination gets the first alert of a new level.
+	n.notify, err = newNotifications(b, n.functions.bucket, n.analysisBacklog)
 	n.add(n.notify)
 	if err != nil {
 		return err
 	}
 	n.add(newBucket(b, n.functions.bucket, n.election, &n.notify.pool))
 	n.add(newInventoryIndex(b, n.db, roles))
-	n.analysis, err = newAnalysis(b, n.files, n.db, n.sightings, n.logins, roles, func(is bool) { n.listen.setStalled(is) }) // Late: n.listen is built later
+
+	stalled := func(is bool) { n.listen.setStalled(is) } // Late: n.listen is built later
+	n.analysis, err = newAnalysis(b, n.files, n.db, n.sightings, n.logins, roles, stalled)
 	n.add(n.analysis)
 	if err != nil {
 		return err
@@ -240,7 +261,9 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	n.add(n.monitor)
 	n.add(newDaily(b, &n.notify.pool))
 	n.add(newAgentless(b, events))
-	n.listen, err = newListener(b, n.db, events, tooNew, roles, func() []*syslogport.Port { return n.syslog.ports.servers() }) // Late: n.syslog is built later
+
+	syslog := func() []*syslogport.Port { return n.syslog.ports.servers() } // Late: n.syslog is built later
+	n.listen, err = newListener(b, n.db, events, tooNew, roles, syslog)
 	n.add(n.listen)
 	if err != nil {
 		return err
@@ -270,7 +293,8 @@ func (n *Node) buildOperations(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.add(newHealth(b, roles, n.analysis.events, n.whyNotReady, func() bool { return wakeup.IsClosed(n.stopWanted) }))
+	isStopWanted := func() bool { return wakeup.IsClosed(n.stopWanted) }
+	n.add(newHealth(b, roles, n.analysis.events, n.whyNotReady, isStopWanted))
 	n.add(newReloads(b, n.services, n.ReloadUnlessHeld))
 	return nil
 }

@@ -65,16 +65,20 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 		RetentionDays: func(archives bool) int { return grace.DaysInForce(b.current(), archives) },
 	})
 	s.onClose(s.alerts.Close)
-	s.shelf = holdings.NewShelf(b.cfg.Home, b.cfg.Cluster.NodeName, func() int { return grace.DaysInForce(b.current(), false) })
+
+	alertDays := func() int { return grace.DaysInForce(b.current(), false) }
+	s.shelf = holdings.NewShelf(b.cfg.Home, b.cfg.Cluster.NodeName, alertDays)
 	s.shelf.UseNotifier(b.notifier)
 	if analyses {
 		s.shelf.Spool = func() (time.Duration, time.Time) { return analysis().Backlog(), analysis().Spool().DamagedAt() }
 	}
+
 	host, _ := os.Hostname() // without it the analysis doesn't start, so no alert has it
 	s.indexed = alertapi.NewIndexer(alertapi.IndexerConfig{
 		Settings: func() *config.Indexer { return &b.current().Indexer }, Store: s.alerts, Cluster: b.cfg.Cluster.Name, Host: host,
 	})
 	s.onClose(s.indexed.Close)
+
 	b.upkeepPacer.Analysis, b.upkeepPacer.IsUpkeep = pacer.Analysis, true
 	b.alertIndex = &alertindex.Indexer{Home: b.cfg.Home, Pacer: &b.upkeepPacer, Metrics: b.metrics, Log: b.log.With(logging.Task("Search")), Health: b.health}
 	s.run("index of alerts", b.alertIndex.Run)

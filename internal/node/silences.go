@@ -35,7 +35,8 @@ func (s *roleRunner) masterSilences(r *role) {
 
 func (s silenceSweeper) run(ctx context.Context) error {
 	changed := make(chan struct{}, 1)
-	defer s.master.files.Subscribe(changed)()
+	unsubscribe := s.master.files.Subscribe(changed)
+	defer unsubscribe()
 	var failures logging.Recurring
 	for lifecycle.Sleep(ctx, minSweepPause) {
 		next, err := s.sweep(ctx)

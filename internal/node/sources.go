@@ -8,12 +8,13 @@ import (
 
 // ownSources gives a role access to this node's table of sources.
 func (s *roleRunner) ownSources() sourcewatch.Node {
-	return sourcewatch.Node{Name: s.cfg.Cluster.NodeName, Table: func() (*source.Table, bool) {
+	table := func() (*source.Table, bool) {
 		if analysis := s.functions.analyser(); analysis != nil {
 			return analysis.Sources()
 		}
 		return nil, false
-	}}
+	}
+	return sourcewatch.Node{Name: s.cfg.Cluster.NodeName, Table: table}
 }
 
 // masterSources builds the master's watch over the sources of all nodes.

@@ -44,8 +44,11 @@ func (db *database) keepStays(b *base) {
 		Home: b.home, Databases: db.inventory, Agents: s, Analysis: s, Cluster: s, Log: b.taskLog("Database"),
 		Registered: func(id agent.ID) bool { return db.store.Has(id) || b.mayHaveKey(id) },
 		WasHere: func(ctx context.Context, id agent.ID) (was bool) {
-			_ = db.nodeOf(ctx, []agent.ID{id}, func(_ agent.ID, node string) { was = node == name }) // fails only if ctx ends
-			return was || b.isWorker() && b.cfg.DistributedAPI                                       // the master asks a worker only for its agents
+			_ = db.nodeOf(ctx, []agent.ID{id}, func(_ agent.ID, node string) { // fails only if ctx ends
+				was = node == name
+			})
+			isAskedOnlyForOwn := b.isWorker() && b.cfg.DistributedAPI // the master asks a worker only for its agents
+			return was || isAskedOnlyForOwn
 		},
 		Moved:   func(id agent.ID) { db.scanner.Moved(id) },
 		Earlier: db.store.KeepalivesAt(name), LastKeepalive: db.store.LastKeepalive,
@@ -76,7 +79,8 @@ func (s *stays) masterEnd(b *base, r *role) []member.Exchange {
 	if s == nil {
 		return nil
 	}
-	end := agentdata.NewMaster(b.cfg.Cluster.NodeName, s.keeper.Answer, func() bool { return len(r.master.absent()) > 0 })
+	hasAbsent := func() bool { return len(r.master.absent()) > 0 }
+	end := agentdata.NewMaster(b.cfg.Cluster.NodeName, s.keeper.Answer, hasAbsent)
 	r.group.Add("handover of agents' data", func(ctx context.Context) error {
 		s.ask.Store(new(askNodes(end.Ask)))
 		defer s.ask.Store(nil)

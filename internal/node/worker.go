@@ -87,7 +87,9 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 	if r.worker.keySync != nil {
 		agents = append(agents, r.worker.keySync)
 	}
-	s.workerCluster(r, slices.Concat(agents, []member.Exchange{r.worker.files, r.worker.settings, senders.Worker(s.senders), r.worker.feeds, s.election.controller.Follower()}, api, s.sightings.workerEnd(), s.logins.workerEnd()))
+	files := []member.Exchange{r.worker.files, r.worker.settings, senders.Worker(s.senders), r.worker.feeds, s.election.controller.Follower()}
+	exchanges := slices.Concat(agents, files, api, s.sightings.workerEnd(), s.logins.workerEnd())
+	s.workerCluster(r, exchanges)
 	s.workerKeys(r)
 	return nil
 }
@@ -192,7 +194,8 @@ func (s *roleRunner) workerKeys(r *role) {
 	w.keys = keystore.OpenLocal(s.home, s.keys)
 	w.keys.Log = s.taskLog("Enrolment")
 	if s.election.controller.Replica() != nil {
-		r.group.Add("edited keys", keystore.KeepEdits(s.home, keystore.Options{Table: s.keys, Log: s.taskLog("Enrolment")}, r.hasFiles))
+		options := keystore.Options{Table: s.keys, Log: s.taskLog("Enrolment")}
+		r.group.Add("edited keys", keystore.KeepEdits(s.home, options, r.hasFiles))
 	}
 	forwarder := registrar.NewWorker(registrar.WorkerConfig{
 		Ask: w.enrolments.Ask, NextMaster: w.daemons.NextMaster, Learn: w.learnKey,

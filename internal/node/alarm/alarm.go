@@ -58,9 +58,13 @@ func (w *watcher) run(ctx context.Context, look func() view) error {
 	w.warn(ctx, err)
 	b, err := openBook(store.All())
 	w.warn(ctx, err)
+
+	commit := func(changes map[string][]byte) error { return store.Commit(ctx, changes) }
 	for {
-		w.warn(ctx, w.announce(ctx, b, look()))
-		w.warn(ctx, b.save(func(changes map[string][]byte) error { return store.Commit(ctx, changes) }))
+		err := w.announce(ctx, b, look())
+		w.warn(ctx, err)
+		err = b.save(commit)
+		w.warn(ctx, err)
 		if !lifecycle.WaitTick(ctx, why.RoundInterval) {
 			return nil
 		}

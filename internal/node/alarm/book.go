@@ -90,6 +90,7 @@ func (b *book) update(now time.Time, v view, submit func(event.Health) error) er
 	for _, p := range v.Hidden {
 		exists[keyOf(p)] = true
 	}
+
 	var failure error
 	for _, p := range v.Problems {
 		if err := b.begin(now, v, p, submit); err != nil {
@@ -129,7 +130,8 @@ func (b *book) begin(now time.Time, v view, p why.Problem, submit func(event.Hea
 	key := keyOf(p)
 	old := b.records[key]
 	severity, isDue := v.rate(p, b.ages[key])
-	if !isDue || old.isOpen() && old.Severity >= severity {
+	isAnnounced := old.isOpen() && old.Severity >= severity
+	if !isDue || isAnnounced {
 		return nil
 	}
 	if old == nil && !b.hasRoom(p) {
@@ -157,7 +159,8 @@ func (b *book) hasRoom(p why.Problem) bool {
 // end announces that the problem of a record has stayed away, and later deletes the record.
 func (b *book) end(now time.Time, v view, key string, exists bool, submit func(event.Health) error) error {
 	r := b.records[key]
-	isOrphan := !exists && !v.lists(r.Nodes) && !v.wouldShow(r, now)
+	isVisible := v.wouldShow(r, now)
+	isOrphan := !exists && !v.lists(r.Nodes) && !isVisible
 	r.isRemoved = isOrphan && (r.isRemoved || b.last.lists(r.Nodes))
 	switch {
 	case !r.isOpen():
@@ -166,7 +169,7 @@ func (b *book) end(now time.Time, v view, key string, exists bool, submit func(e
 		}
 	case isOrphan && !r.isRemoved && now.Sub(r.Since) > orphanTime:
 		b.forget(key)
-	case exists, !v.wouldShow(r, now) && !r.isRemoved:
+	case exists, !isVisible && !r.isRemoved: // it goes on, or nobody can tell
 		r.awaySince = time.Time{}
 	case r.awaySince.IsZero():
 		r.awaySince = now

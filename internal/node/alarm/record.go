@@ -99,6 +99,7 @@ func (r *record) ended() event.Health {
 		title = "The master answers again"
 	}
 	e := r.event(event.HealthEnded, title)
-	e.Detail = fmt.Sprintf("The problem %s lasted %s.", r.Name, max(r.awaySince.Sub(r.Since), 0).Round(time.Second))
+	lasted := max(r.awaySince.Sub(r.Since), 0)
+	e.Detail = fmt.Sprintf("The problem %s lasted %s.", r.Name, lasted.Round(time.Second))
 	return e
 }

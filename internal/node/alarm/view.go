@@ -32,7 +32,8 @@ func ownView(a why.Assessment, duty why.Duty) view {
 	v := view{a, duty.Rank}
 	v.Problems = nil
 	for _, p := range a.Problems {
-		if duty.Own || p.Name == why.NoMaster.Name || duty.Mute && p.Name == why.MasterMute.Name {
+		isAboutMaster := p.Name == why.NoMaster.Name || duty.Mute && p.Name == why.MasterMute.Name
+		if duty.Own || isAboutMaster {
 			v.Problems = append(v.Problems, p)
 		} else {
 			v.Hidden = append(v.Hidden, p)
@@ -48,8 +49,9 @@ func (v view) rate(p why.Problem, age time.Duration) (severity why.Severity, isD
 	if p.Name == why.NoMaster.Name {
 		age -= time.Duration(v.rank)*rankDelay + why.RoundInterval // an election takes its time
 	}
+	isCrash := p.Sudden && !p.Planned
 	switch {
-	case isLoss(p.Name) && (p.Sudden && !p.Planned || age >= overdueAfter):
+	case isLoss(p.Name) && (isCrash || age >= overdueAfter):
 		return why.Critical, age >= criticalAfter
 	case p.Planned:
 		return why.Note, age >= plannedAfter

@@ -101,7 +101,10 @@ func (c Certificate) Conditions(now time.Time) status.Conditions {
 // identityConditions warns if the master should long have renewed the node's certificate.
 func identityConditions(holder *identity.Holder, lifetime time.Duration, now time.Time) status.Conditions {
 	self, ok := holder.Self()
-	if !ok || self.Role.Votes() || self.Expires.Sub(now) > min(lifetime/3, expiryNotice) { // voters' certificates never lapse
+	if !ok || self.Role.Votes() { // voters' certificates never lapse
+		return nil
+	}
+	if self.Expires.Sub(now) > min(lifetime/3, expiryNotice) {
 		return nil
 	}
 	return status.Conditions{identityExpires.With(

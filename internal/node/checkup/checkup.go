@@ -107,21 +107,25 @@ func (c *Checker) check(maxAge time.Duration) {
 	raised := c.cfg.Health.All()
 	c.disk.refresh(running, maxAge == 0)
 	c.readSettings(running, maxAge)
+
 	found := settingsConditions(c.problems, c.unread, raised)
 	found = append(found, c.disk.undone...)
 	found = append(found, startConditions(c.obstacles, c.cfg.Identity, running.Home)...)
 	found = append(found, c.disk.unprotected...)
+
 	disks := c.forecasts.disks(running, maxAge)
 	c.forecast.Store(new(forecastOf(disks)))
 	for _, disk := range disks {
 		found = append(found, disk.Conditions()...)
 	}
+
 	// A renewed file doesn't help until it is loaded.
 	for _, certificate := range slices.Concat(c.loaded, c.disk.certificates) {
 		found = append(found, certificate.Conditions(now)...)
 	}
 	found = append(found, identityConditions(c.cfg.Identity, running.Testudo.Limits.CertificateLifetime, now)...)
 	found = append(found, c.readiness(now)...)
+
 	for i := range found {
 		found[i].Detail = WithoutHome(found[i].Detail, running.Home)
 	}
@@ -131,7 +135,8 @@ func (c *Checker) check(maxAge time.Duration) {
 // WithoutHome makes the paths in text relative to the home, whose place the API doesn't reveal.
 func WithoutHome(text, home string) string {
 	prefix := filepath.Clean(home) + "/"
-	return strings.NewReplacer(" "+prefix, " ", `"`+prefix, `"`).Replace(strings.TrimPrefix(text, prefix))
+	text = strings.TrimPrefix(text, prefix)
+	return strings.NewReplacer(" "+prefix, " ", `"`+prefix, `"`).Replace(text)
 }
 
 func (c *Checker) readSettings(running *config.Config, maxAge time.Duration) {

@@ -51,20 +51,24 @@ type Disk struct {
 // listDisks is like Disks, without the forecasts.
 func listDisks(home string) (disks []Disk) {
 	seen := map[uint64]bool{}
-	for _, dir := range []string{
-		".", "etc", "queue", layout.DatabaseDir, layout.ClusterDir, layout.EventSpoolDir, "logs", layout.AlertsDir, layout.ArchivesDir, layout.FirewallDir,
-		layout.DatabaseBackupDir,
-	} {
+	dirs := []string{
+		".", "etc", "queue", layout.DatabaseDir, layout.ClusterDir, layout.EventSpoolDir,
+		"logs", layout.AlertsDir, layout.ArchivesDir, layout.FirewallDir, layout.DatabaseBackupDir,
+	}
+	for _, dir := range dirs {
 		path := filepath.Join(home, dir)
 		var file syscall.Stat_t
+		if syscall.Stat(path, &file) != nil || seen[file.Dev] {
+			continue
+		}
 		var fs syscall.Statfs_t
-		if syscall.Stat(path, &file) != nil || seen[file.Dev] || syscall.Statfs(path, &fs) != nil {
+		if syscall.Statfs(path, &fs) != nil {
 			continue
 		}
 		seen[file.Dev] = true
 		size := uint64(fs.Bsize)
 		disks = append(disks, Disk{
-			Dir: dir, device: file.Dev, Bytes: Room{int64(fs.Bavail * size), int64(fs.Blocks * size)}, Inodes: Room{int64(fs.Ffree), int64(fs.Files)},
+			Dir: dir, device: file.Dev, Bytes: Room{Free: int64(fs.Bavail * size), Total: int64(fs.Blocks * size)}, Inodes: Room{Free: int64(fs.Ffree), Total: int64(fs.Files)},
 		})
 	}
 	return disks

@@ -38,7 +38,9 @@ func Unprotected(home string) (found status.Conditions) {
 	for _, name := range TrustedFiles() {
 		info, err := os.Stat(filepath.Join(home, name))
 		if err == nil && info.Mode().IsRegular() && info.Mode().Perm()&0o002 != 0 {
-			found = append(found, fileUnprotected.For(name).With("Any user can write the file "+name+".", "Run chmod o-w "+name+" in the node's home."))
+			detail := "Any user can write the file " + name + "."
+			remedy := "Run chmod o-w " + name + " in the node's home."
+			found = append(found, fileUnprotected.For(name).With(detail, remedy))
 		}
 	}
 	return found
@@ -48,10 +50,12 @@ func Unprotected(home string) (found status.Conditions) {
 func startConditions(obstacles []config.Problem, holder *identity.Holder, home string) status.Conditions {
 	switch {
 	case len(obstacles) > 0:
-		return status.Conditions{StartBlocked.With("The next start would fail: "+firstOf(obstacles),
+		return status.Conditions{StartBlocked.With(
+			"The next start would fail: "+firstOf(obstacles),
 			"Correct that before the node stops, and check it with 'testudo node -t'.")}
 	case isIdentityGone(holder, home):
-		return status.Conditions{StartBlocked.With("The node's identity, "+identity.Path+", is gone, so it couldn't join the cluster after a restart.",
+		return status.Conditions{StartBlocked.With(
+			"The node's identity, "+identity.Path+", is gone, so it couldn't join the cluster after a restart.",
 			"Restore the file from a backup before the node stops.")}
 	}
 	return nil

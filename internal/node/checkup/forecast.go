@@ -20,7 +20,8 @@ var diskFilling = status.Declaration{Name: "disk-filling:", Subject: "DIRECTORY"
 const (
 	fewDays = 14
 
-	// routineRest is the pause between routine scans of the dated files, as a multiple of a scan's duration.
+	// The pause between scans of the dated files, as a multiple of a scan's duration.
+	leastRest   = 20
 	routineRest = 20_000
 
 	// The space that other files take is sampled every hour, for a week.
@@ -62,7 +63,9 @@ type forecaster struct {
 func (f *forecaster) disks(cfg *config.Config, maxAge time.Duration) []Disk {
 	now := time.Now()
 	// Scanning years of files is slow, so a routine scan may wait for up to 10*maxAge.
-	isDue := now.Sub(f.measured) >= max(maxAge, 20*f.cost, min(routineRest*f.cost, 10*maxAge))
+	routinePause := min(routineRest*f.cost, 10*maxAge)
+	pause := max(maxAge, leastRest*f.cost, routinePause)
+	isDue := now.Sub(f.measured) >= pause
 	if isDue {
 		f.growth = daily.MeasureGrowth(cfg, now)
 		f.measured = now
@@ -100,10 +103,13 @@ func daysLeft(space reserve.Space, ownGrowth func(days float64) int64, otherPerD
 	if space.Total == 0 {
 		return nil
 	}
-	return new(reserve.Days(sort.Search(int(reserve.MaxDays), func(passed int) bool {
+	fillsNextDay := func(passed int) bool {
 		days := float64(passed + 1)
-		return space.Room() <= 0 || ownGrowth(days)+int64(otherPerDay*days) > space.Room()
-	})))
+		growth := ownGrowth(days) + int64(otherPerDay*days)
+		return space.Room() <= 0 || growth > space.Room()
+	}
+	left := reserve.Days(sort.Search(int(reserve.MaxDays), fillsNextDay))
+	return &left
 }
 
 // Disks returns each file system of a home once.
@@ -111,8 +117,12 @@ func Disks(cfg *config.Config) []Disk { return new(forecaster).disks(cfg, 0) }
 
 // remedy says how to get more space on the disk.
 func (d Disk) remedy() string {
-	fitting := (d.Stored + reserve.Space(d.Bytes).Room()) * 80 / max(d.Bytes.Total, 1)
-	if isNegligible := d.Stored*100 < d.Bytes.Total-d.Bytes.Free; isNegligible || fitting < 1 {
+	const suggestedPercent = 80 // of the space that alerts could take
+	available := d.Stored + reserve.Space(d.Bytes).Room()
+	fitting := available * suggestedPercent / max(d.Bytes.Total, 1)
+	used := d.Bytes.Total - d.Bytes.Free
+	isNegligible := d.Stored*100 < used
+	if isNegligible || fitting < 1 {
 		return freeSpace
 	}
 	return fmt.Sprintf("Alerts and archives take %s. Enlarge the disk, or set %s to at most %d%% and run 'testudo reload'; that deletes the oldest.",

@@ -57,13 +57,15 @@ func settingsConditions(problems []config.Problem, unread []string, raised statu
 		}
 	}
 	if errs != nil {
-		return append(found, SettingsInvalid.With("The settings have an error, so the running ones stay in force: "+firstOf(errs), remedy))
+		detail := "The settings have an error, so the running ones stay in force: " + firstOf(errs)
+		return status.Conditions{SettingsInvalid.With(detail, remedy)}
 	}
 	if warnings != nil {
 		found = append(found, SettingsDoubtful.With(firstOf(warnings), remedy))
 	}
 	if len(unread) > 0 {
-		found = append(found, settingsUnread.With("The node hasn't applied the changes in "+strings.Join(unread, ", ")+".", "Run 'testudo reload' there."))
+		detail := "The node hasn't applied the changes in " + strings.Join(unread, ", ") + "."
+		found = append(found, settingsUnread.With(detail, "Run 'testudo reload' there."))
 	}
 	return found
 }

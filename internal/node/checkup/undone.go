@@ -32,12 +32,14 @@ func undoneConditions(dir string) (found status.Conditions) {
 		}
 	}
 	if misplaced != nil {
-		found = append(found, filesUndone.With("A local edit was undone, because this node wasn't the master: "+undone.Describe(misplaced)+".",
+		found = append(found, filesUndone.With(
+			"A local edit was undone, because this node wasn't the master: "+undone.Describe(misplaced)+".",
 			"Put the copy in the file's place on the master, which 'testudo ctl nodes' names, or delete the copy."))
 	}
 	if broken != nil {
 		found = append(found, settingsRestored.With(
-			"The node has started with its last good settings, because its files were broken ("+logging.Printable(broken[0].Fault)+"): "+undone.Describe(broken)+".",
+			"The node has started with its last good settings, because its files were broken ("+
+				logging.Printable(broken[0].Fault)+"): "+undone.Describe(broken)+".",
 			"Make the change again without the mistake, or delete the copy."))
 	}
 	return found

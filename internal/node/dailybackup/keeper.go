@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/objectstore"
 	"testudo/internal/platform/pace"
@@ -117,7 +118,9 @@ func (k *Keeper) RunStandby(ctx context.Context, health *status.Board, isEligibl
 			err = k.target.probe(ctx, settings.Store, k.lastIn(settings))
 		}
 		cause := objectstore.CauseOf(err)
-		mayPass := failures < 5 && (cause == objectstore.Unreachable || cause == objectstore.Throttled)
+		const toleratedFailures = 5
+		isTransient := cause == objectstore.Unreachable || cause == objectstore.Throttled
+		mayPass := isTransient && failures < toleratedFailures
 		if err == nil {
 			health.ClearOwn()
 		} else if !mayPass && ctx.Err() == nil {
@@ -132,7 +135,7 @@ func (k *Keeper) RunStandby(ctx context.Context, health *status.Board, isEligibl
 // The round gets the number of the failures directly before it.
 func (k *Keeper) repeat(ctx context.Context, health *status.Board, interval time.Duration, round func(config.DailyBackup, int) error) {
 	defer health.ClearOwn()
-	wakeup.WaitUntil(ctx, nil, time.After(settleTime))
+	lifecycle.Sleep(ctx, settleTime)
 	for failures := 0; ctx.Err() == nil; {
 		wakeup.Clear(k.wake)
 		settings, _ := k.state()
@@ -146,7 +149,8 @@ func (k *Keeper) repeat(ctx context.Context, health *status.Board, interval time
 			failures = 0
 		} else {
 			backoff := min(firstRetry<<min(failures, 10), probeTime)
-			pause = max(backoff, min(restFactor*time.Since(began), maxRest))
+			rest := min(restFactor*time.Since(began), maxRest)
+			pause = max(backoff, rest)
 			failures++
 		}
 		wakeup.WaitUntil(ctx, k.wake, time.After(pause))
@@ -170,7 +174,8 @@ func (k *Keeper) backUpIfDue(ctx context.Context, settings config.DailyBackup) e
 	if errors.Is(limited.Err(), context.DeadlineExceeded) {
 		err = fmt.Errorf("it hasn't finished in %.0f hours", TimeLimit.Hours())
 	}
-	k.update(func() { k.failures[string(objectstore.CauseOf(err))]++ })
+	cause := string(objectstore.CauseOf(err))
+	k.update(func() { k.failures[cause]++ })
 	k.trouble.Fail(k.log, slog.LevelError, "The daily backup has failed, and will be retried. "+remedyFor(err), slog.Any("error", err))
 	return err
 }

@@ -50,8 +50,12 @@ func (r record) in(settings config.DailyBackup) Saved {
 
 // isDue ignores times in the future, which come from a clock that was wrong.
 func (r record) isDue(settings config.DailyBackup, now time.Time) bool {
-	isCurrent := func(t time.Time) bool { return !t.Before(settings.LastDue(now)) && t.Before(now.Add(time.Hour)) }
-	return r.Store != storeOf(settings) || !isCurrent(r.Last.Made) && !isCurrent(r.Restored)
+	if r.Store != storeOf(settings) {
+		return true
+	}
+	lastDue := settings.LastDue(now)
+	isCurrent := func(t time.Time) bool { return !t.Before(lastDue) && t.Before(now.Add(time.Hour)) }
+	return !isCurrent(r.Last.Made) && !isCurrent(r.Restored)
 }
 
 // NoteRestore makes the stopped node in dir wait for the time of the next backup. Otherwise an old

@@ -40,11 +40,13 @@ func conditions(last Saved, err error) (list status.Conditions) {
 		if last.URL != "" {
 			before = "this node's last one is from " + last.Made.Local().Format(timeForm)
 		}
-		list = append(list, condFailing.With(fmt.Sprintf("The daily backup fails, and %s: %s.", before, screen.Printable(err.Error())), remedyFor(err)))
+		detail := fmt.Sprintf("The daily backup fails, and %s: %s.", before, screen.Printable(err.Error()))
+		list = append(list, condFailing.With(detail, remedyFor(err)))
 	}
 	if lacked := slices.Concat(last.Unreadable, last.Links); len(lacked) > 0 {
+		names := screen.Printable(strings.Join(lacked, ", "))
 		list = append(list, condIncomplete.With(
-			fmt.Sprintf("The last daily backup lacks unreadable files or linked directories, such as %.300s.", screen.Printable(strings.Join(lacked, ", "))),
+			fmt.Sprintf("The last daily backup lacks unreadable files or linked directories, such as %.300s.", names),
 			"Let the node's group read the files and replace the links with directories, or move them out of the home. This warning ends with the next backup."))
 	}
 	return list

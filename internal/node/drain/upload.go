@@ -23,8 +23,10 @@ type Uploaded struct {
 func Upload(ctx context.Context, upload func(until time.Time) (lacking string)) Uploaded {
 	ctx, cancel := context.WithTimeout(ctx, uploadTime)
 	defer cancel()
-	for now := time.Now(); ; {
-		if lacking := upload(now); lacking == "" || !lifecycle.Sleep(ctx, uploadStep) {
+	requested := time.Now()
+	for {
+		lacking := upload(requested)
+		if lacking == "" || !lifecycle.Sleep(ctx, uploadStep) {
 			return Uploaded{lacking}
 		}
 	}

@@ -69,7 +69,8 @@ func (a Agents) counts(ctx context.Context, id string) (drops.Counts, error) {
 		if i > 0 && page.Renewed {
 			return c, errRenewed
 		}
-		cmp.Or(page.Data.Global, &page.Data.period).addTo(&c)
+		sinceStart := cmp.Or(page.Data.Global, &page.Data.period)
+		sinceStart.addTo(&c)
 		if !page.Remaining || page.Data.Interval != nil {
 			break
 		}
@@ -105,7 +106,8 @@ func shorten(name string) string {
 // fingerprint returns a number that changes with the drops. It is 0 if there are none.
 func fingerprint(c drops.Counts) (sum uint64) {
 	for name, count := range c.Logs {
-		sum += 1 + uint64(crc32.ChecksumIEEE(fmt.Appendln(nil, c.Start, name, count.Drops)))
+		line := fmt.Appendln(nil, c.Start, name, count.Drops)
+		sum += 1 + uint64(crc32.ChecksumIEEE(line))
 	}
 	return sum
 }

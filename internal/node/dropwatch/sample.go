@@ -85,6 +85,7 @@ func (a Agents) Sample(ctx context.Context) (sample drops.Sample) {
 		sample.Connected++
 		busiest.add(agent)
 	}
+
 	asked := busiest.sorted()
 	answers := make([]*settings, len(asked))
 	var asking sync.WaitGroup
@@ -92,13 +93,15 @@ func (a Agents) Sample(ctx context.Context) (sample drops.Sample) {
 		asking.Go(func() { answers[i] = a.settings(ctx, agent.ID) })
 	}
 	asking.Wait()
+
 	sample.Asked = len(asked)
 	for i, agent := range asked {
 		if answers[i] == nil {
 			continue
 		}
 		sample.Answered++
-		if limit := answers[i].limit(); agent.UDP || limit < max(agent.Rate, safeRate) {
+		limit := answers[i].limit()
+		if agent.UDP || limit < max(agent.Rate, safeRate) {
 			sample.Risks = append(sample.Risks, drops.Risk{ID: agent.ID, Name: agent.Name, Rate: agent.Rate, Limit: limit, UDP: agent.UDP})
 		}
 	}

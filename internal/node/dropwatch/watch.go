@@ -73,7 +73,8 @@ func (q question) newEvents() uint64 { return q.Events - q.state.answeredAt }
 // Run asks agents until ctx ends.
 func (w *Watcher) Run(ctx context.Context) error {
 	w.watched = map[string]*watched{}
-	for lifecycle.Sleep(ctx, lifecycle.Aligned(cmp.Or(w.Interval, roundInterval))) {
+	interval := cmp.Or(w.Interval, roundInterval)
+	for lifecycle.Sleep(ctx, lifecycle.Aligned(interval)) {
 		w.round++
 		var asking errgroup.Group
 		asking.SetLimit(askAtOnce)

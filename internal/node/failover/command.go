@@ -158,7 +158,8 @@ func (c *Controller) change(ctx context.Context, r Request) (string, error) {
 	case OpDisable:
 		return c.disable(ctx, e)
 	case OpBackup:
-		return "Saved the replicated state in " + r.File + ". It holds all keys, so keep it secret.", c.backup(ctx, e.replica, r.File)
+		err := c.backup(ctx, e.replica, r.File)
+		return "Saved the replicated state in " + r.File + ". It holds all keys, so keep it secret.", err
 	case OpRestore:
 		return "Restored the replicated state from " + r.File + ".", c.restore(ctx, e.replica, r.File)
 	}

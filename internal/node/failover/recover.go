@@ -76,7 +76,8 @@ func (c *Controller) backup(ctx context.Context, own *replica.Replica, path stri
 	if home.IsInUsersHome(c.cfg.Node.Home, path) {
 		policy = owned.Inherit()
 	}
-	_, err = atomicfile.WriteFrom(confine.With(dir, policy), filepath.Base(path), r, atomicfile.Options{Mode: 0o600, Sync: true})
+	options := atomicfile.Options{Mode: 0o600, Sync: true}
+	_, err = atomicfile.WriteFrom(confine.With(dir, policy), filepath.Base(path), r, options)
 	r.CloseWithError(err)
 	<-written
 	if err != nil {

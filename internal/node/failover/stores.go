@@ -29,7 +29,11 @@ var storeConditions = []string{"keys-not-written", "agent-database-unwritable", 
 // isProbed is true if probing the paths found the failure. It is false if the failure comes
 // from a health condition, which only a running master raises.
 func (c *Controller) storeFailure() (isProbed bool, failure error) {
-	for _, name := range []string{layout.DatabaseDir, layout.ClusterDir, layout.SpoolDir, layout.Keys, layout.SharedDir, layout.MultigroupsDir, userdb.Dir, layout.MastersDir} {
+	stores := []string{
+		layout.DatabaseDir, layout.ClusterDir, layout.SpoolDir, layout.Keys,
+		layout.SharedDir, layout.MultigroupsDir, userdb.Dir, layout.MastersDir,
+	}
+	for _, name := range stores {
 		if err := probe(c.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) { // a missing path is no failure, because the node recreates it
 			return true, fmt.Errorf("can't write %s: %w", name, err)
 		}

@@ -42,7 +42,8 @@ func RunWitness(ctx context.Context, cfg WitnessConfig) error {
 	}
 	if joined, _ := own.Identity(); joined.Address == cfg.Address {
 		bind, _, _ := net.SplitHostPort(cfg.Listen) // openElection reports an invalid one
-		cfg.Address, err = followMachine(cfg.Dir, bind, cfg.Address, cfg.Log, func(address string) error { return readdressIdentity(own, address) })
+		save := func(address string) error { return readdressIdentity(own, address) }
+		cfg.Address, err = followMachine(cfg.Dir, bind, cfg.Address, cfg.Log, save)
 		if err != nil {
 			return fmt.Errorf("record the witness's address: %w", err)
 		}

@@ -94,9 +94,11 @@ func (s *Supplier) download(ctx context.Context, o origin, force bool) error {
 	}
 	v := s.Store.look()
 	last := v.receiptOf(o)
-	if force || len(last.Files.without(v.present)) > 0 {
+	hasChangedSince := len(last.Files.without(v.present)) > 0
+	if force || hasChangedSince {
 		last.Version = download.Version{}
 	}
+
 	dir := path.Join(layout.FeedsWorkDir, string(o.kind))
 	file := path.Join(dir, "download")
 	defer s.Store.discard(file)
@@ -104,6 +106,7 @@ func (s *Supplier) download(ctx context.Context, o origin, force bool) error {
 	if err != nil {
 		return err
 	}
+
 	inputs := []feed.Input{{Path: s.Store.path(file), Label: "the answer of " + o.server()}}
 	previous := v.feeds
 	if force {
@@ -122,6 +125,7 @@ func (s *Supplier) download(ctx context.Context, o origin, force bool) error {
 			result.Version = download.Version{}
 		}
 	}
+
 	defer s.Store.discard(dir)
 	if !result.IsUnchanged {
 		if err := s.compile(ctx, o, inputs, previous, force); err != nil {
@@ -137,7 +141,7 @@ func (s *Supplier) download(ctx context.Context, o origin, force bool) error {
 func (s *Store) saveReceipt(o origin, version download.Version) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.record.Downloads[o.kind] = receipt{o.hash(), version, time.Now().UTC(), s.viewLocked().present.ofKind(o.kind)}
+	s.record.Downloads[o.kind] = receipt{URLHash: o.hash(), Version: version, Succeeded: time.Now().UTC(), Files: s.viewLocked().present.ofKind(o.kind)}
 	return s.saveLocked()
 }
 
@@ -210,13 +214,14 @@ func (s *Supplier) get(ctx context.Context, client download.Client, o origin, kn
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	silence := time.AfterFunc(maxSilence, cancel)
-	result, err := client.Get(ctx, o.url.Reveal(), known, writerFunc(func(p []byte) (int, error) {
+	guarded := writerFunc(func(p []byte) (int, error) {
 		silence.Reset(maxSilence)
 		if err := s.Store.checkRoom(int64(len(p)) + diskMargin); err != nil {
 			return 0, err
 		}
 		return file.Write(p)
-	}))
+	})
+	result, err := client.Get(ctx, o.url.Reveal(), known, guarded)
 	isSilent := !silence.Stop()
 	if err != nil && isSilent {
 		err = fmt.Errorf("download from %s: the server has sent nothing for %.0f seconds", o.server(), maxSilence.Seconds())

@@ -33,7 +33,12 @@ func (e Edition) supersedes(other Edition) bool {
 	if overrules != isOverruled {
 		return overrules
 	}
-	return cmp.Or(e.Published.Compare(other.Published), e.Installed.Compare(other.Installed), cmp.Compare(e.Digest, other.Digest)) > 0
+	order := cmp.Or(
+		e.Published.Compare(other.Published),
+		e.Installed.Compare(other.Installed),
+		cmp.Compare(e.Digest, other.Digest),
+	)
+	return order > 0
 }
 
 // Editions lists compiled files.

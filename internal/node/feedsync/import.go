@@ -43,6 +43,7 @@ func Import(ctx context.Context, node Sender, scratch string, inputs []feed.Inpu
 		return nil, err
 	}
 	defer previous.Close()
+
 	compiled := filepath.Join(scratch, "compiled")
 	if err := owned.Mkdir(compiled, 0o700); err != nil {
 		return nil, err
@@ -55,6 +56,7 @@ func Import(ctx context.Context, node Sender, scratch string, inputs []feed.Inpu
 	if err != nil {
 		return nil, err
 	}
+
 	files := editionsOf(infos)
 	upload := rand.Text()
 	if err := copyFiles(ctx, directory(compiled).send, node, upload, files); err != nil {

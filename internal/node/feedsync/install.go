@@ -91,7 +91,8 @@ func (s *Store) adopt(upload string, offered Editions) error {
 		return err
 	}
 	defer s.discard(dir)
-	infos, err := s.verify(dir, offered.without(s.look().present).names())
+	uploaded := offered.without(s.look().present)
+	infos, err := s.verify(dir, uploaded.names())
 	if err != nil {
 		return err
 	}
@@ -99,7 +100,8 @@ func (s *Store) adopt(upload string, offered Editions) error {
 	defer s.mu.Unlock()
 	present := s.viewLocked().present
 	later := offered.laterThan(present).filter(func(_ feed.Name, e Edition) bool { return e.Digest != "" })
-	if wrong := later.without(present).without(editionsOf(infos)); len(wrong) > 0 {
+	needed := later.without(present)
+	if wrong := needed.without(editionsOf(infos)); len(wrong) > 0 {
 		return fmt.Errorf("the copy of %s isn't the announced one", wrong.names()[0])
 	}
 	return s.installLocked(dir, later)

@@ -63,12 +63,14 @@ func NewMaster(s *Supplier, name string, expected func() []string) *Master {
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(feature)
-	rollcall.HandleSlow(mux, Command.Name, maxMessage, Command.Handler(func(ctx context.Context, r Request) (Answer, error) {
+	answer := func(ctx context.Context, r Request) (Answer, error) {
 		if s.PeerIsRestricted() && r.Op != OpList {
 			return Answer{}, fault.RunOnMasterOrLogIn(m.name)
 		}
 		return m.Handle(ctx, r)
-	}))
+	}
+	rollcall.HandleSlow(mux, Command.Name, maxMessage, Command.Handler(answer))
+
 	return func(ctx context.Context) {
 		p := &peer{s, make(chan chan<- error)}
 		remove := m.peers.Add(s.Name(), p)
@@ -92,7 +94,8 @@ func (m *Master) serve(ctx context.Context, p *peer) {
 	health := m.supplier.Health.Scope()
 	defer health.ClearOwn()
 	var outcome chan<- error
-	for pause := roundPause; ; {
+	pause := roundPause
+	for {
 		v := m.store.view()
 		err := m.round(ctx, p, v)
 		tick := v.tick(roundPause)
@@ -126,7 +129,8 @@ func raiseDifference(health *status.Board, node string, err error) {
 	if errors.Is(err, errUntrusted) {
 		remedy = "Give the master current feeds with 'testudo vulnerabilities update' or 'testudo vulnerabilities import FILE'."
 	}
-	health.Raise(feedsDiffer.For(node), fmt.Sprintf("The feeds of %s differ from the master's: %s.", node, logging.Printable(err.Error())), remedy)
+	detail := fmt.Sprintf("The feeds of %s differ from the master's: %s.", node, logging.Printable(err.Error()))
+	health.Raise(feedsDiffer.For(node), detail, remedy)
 }
 
 // round tells a worker the master's choice, and makes their files equal.
@@ -210,6 +214,7 @@ func (m *Master) stragglers(ctx context.Context) []Straggler {
 	names := slices.AppendSeq(m.expected(), maps.Keys(peers))
 	slices.Sort(names)
 	names = slices.Compact(names)
+
 	list := make([]Straggler, len(names))
 	var asking sync.WaitGroup
 	for i, name := range names {
@@ -232,16 +237,19 @@ func (m *Master) stragglers(ctx context.Context) []Straggler {
 // awaitRound asks for a new round. It returns "" if that has succeeded.
 func (p *peer) awaitRound(ctx context.Context) (reason string, isPending bool) {
 	outcome := make(chan error, 1)
-	for asks := p.asks; ; asks = nil {
-		select {
-		case asks <- outcome:
-		case <-ctx.Done():
-			return "it hasn't confirmed them yet", true
-		case err := <-outcome:
-			if err != nil {
-				reason = logging.Printable(err.Error())
-			}
-			return reason, false
+	const unconfirmed = "it hasn't confirmed them yet"
+	select {
+	case p.asks <- outcome:
+	case <-ctx.Done():
+		return unconfirmed, true
+	}
+	select {
+	case err := <-outcome:
+		if err != nil {
+			reason = logging.Printable(err.Error())
 		}
+		return reason, false
+	case <-ctx.Done():
+		return unconfirmed, true
 	}
 }

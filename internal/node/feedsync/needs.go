@@ -68,7 +68,8 @@ func (n needs) has(kind feed.Kind) bool {
 func (n needs) used(kind feed.Kind, files Editions) Editions {
 	return files.ofKind(kind).filter(func(name feed.Name, _ Edition) bool {
 		_, release, hasRelease := strings.Cut(string(name), "-")
-		return !hasRelease || slices.ContainsFunc(n[kind], func(version string) bool { return strings.HasPrefix(version, release) })
+		isOfRelease := func(version string) bool { return strings.HasPrefix(version, release) }
+		return !hasRelease || slices.ContainsFunc(n[kind], isOfRelease)
 	})
 }
 
@@ -102,7 +103,8 @@ func conditions(v *view, n needs, downloads []Download) (list status.Conditions)
 	for _, kind := range slices.Sorted(maps.Keys(n)) {
 		failure, remedy := explainDownload(downloads, kind)
 		raise := func(d status.Declaration, format string, args ...any) {
-			list = append(list, d.For(string(kind)).With(fmt.Sprintf(format, args...)+failure, remedy))
+			detail := fmt.Sprintf(format, args...) + failure
+			list = append(list, d.For(string(kind)).With(detail, remedy))
 		}
 		name, found := n.oldest(v, kind)
 		published := v.present[name].Published

@@ -225,7 +225,8 @@ func (s *Store) openLocked() {
 	}
 	s.failures.Recovered(s.log, "The feeds of vulnerabilities are readable again.")
 	s.feeds, s.listing = feeds, listing
-	maps.Copy(s.record.Editions, editionsOf(feeds.Infos()).without(s.record.Editions))
+	unrecorded := editionsOf(feeds.Infos()).without(s.record.Editions)
+	maps.Copy(s.record.Editions, unrecorded)
 	for name, err := range feeds.Damaged() {
 		s.log.Warn("A feed is damaged, and isn't used until another node, a download or an import replaces it.", "feed", name, "error", err)
 		if _, isKnown := s.record.Editions[name]; !isKnown {

@@ -150,11 +150,15 @@ func (j *job) next(v *view, o origin) time.Time {
 func (s *Supplier) startNext(ctx context.Context, v *view, running *sync.WaitGroup) chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	due := slices.DeleteFunc(origins(&v.settings.URLs), func(o origin) bool { return s.jobs[o] == nil || s.jobs[o].next(v, o).After(time.Now()) })
+	next := func(o origin) time.Time { return s.jobs[o].next(v, o) }
+	due := slices.DeleteFunc(origins(&v.settings.URLs), func(o origin) bool {
+		return s.jobs[o] == nil || next(o).After(time.Now())
+	})
 	if len(due) == 0 {
 		return nil
 	}
-	o := slices.MinFunc(due, func(a, b origin) int { return s.jobs[a].next(v, a).Compare(s.jobs[b].next(v, b)) })
+	o := slices.MinFunc(due, func(a, b origin) int { return next(a).Compare(next(b)) })
+
 	j := s.jobs[o]
 	ended := make(chan struct{})
 	asked, force := j.asked, j.force
@@ -240,7 +244,8 @@ func (s *Supplier) handle(ctx context.Context, r Request) (Answer, error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		v := s.Store.view() // under the lock, so that it has the files of each ended download
-		return Answer{Report: Report{Status: v.status(), Lost: v.lost.names(), Missing: s.needs.missing(v), Downloads: s.downloadsLocked(v)}}, nil
+		report := Report{Status: v.status(), Lost: v.lost.names(), Missing: s.needs.missing(v), Downloads: s.downloadsLocked(v)}
+		return Answer{Report: report}, nil
 	}
 	return s.Store.Handle(ctx, r)
 }

@@ -165,7 +165,8 @@ func (s *Store) discard(dir string) {
 // cancels the upload.
 func copyFiles(ctx context.Context, from, to Sender, upload string, files Editions) error {
 	for _, name := range files.names() {
-		if err := copyFile(ctx, from, to, Request{Op: OpWrite, Upload: upload, Name: name}, files[name].Size); err != nil {
+		write := Request{Op: OpWrite, Upload: upload, Name: name}
+		if err := copyFile(ctx, from, to, write, files[name].Size); err != nil {
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 			_, _ = to(ctx, Request{Op: OpCancel, Upload: upload}) // otherwise the upload expires
 			cancel()

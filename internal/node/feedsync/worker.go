@@ -58,9 +58,10 @@ func (w *Worker) Handle(ctx context.Context, r Request) (Answer, error) {
 	case r.Op == OpList && w.link.Master() == nil:
 		note = "These are this worker's own copies, because it isn't connected to a master."
 	default:
-		return Command.Call(ctx, func(ctx context.Context, payload []byte) ([]byte, error) {
+		relay := func(ctx context.Context, payload []byte) ([]byte, error) {
 			return w.link.Relay(ctx, rollcall.Protocol{Feature: feature, Command: Command.Name}, payload)
-		}, r)
+		}
+		return Command.Call(ctx, relay, r)
 	}
 	answer, err := w.supplier.handle(ctx, r)
 	answer.Report.Note = note

@@ -54,7 +54,9 @@ func (c *Checker) Select() func(path string) bool {
 	c.kindOf = c.settings.Kinds(c.cfg.Home)
 	c.oversized = nil
 	return func(file string) bool {
-		return file == layout.Keys || file == accepted.Path || isAgentConf(file) || c.isForeignMerged(file) || ruleset.IsGeoIP(file) || c.kindOf(file) != ruleset.Unused
+		return file == layout.Keys || file == accepted.Path ||
+			isAgentConf(file) || c.isForeignMerged(file) ||
+			ruleset.IsGeoIP(file) || c.kindOf(file) != ruleset.Unused
 	}
 }
 

@@ -29,6 +29,7 @@ func Findings(cfg *config.Config, name string, content []byte) []*rulecheck.Find
 	case kind == ruleset.Sigma:
 		read = ruleset.Read
 	}
+
 	source, err := read(cfg.Home, c.settings)
 	switch {
 	case err != nil:
@@ -40,7 +41,8 @@ func Findings(cfg *config.Config, name string, content []byte) []*rulecheck.Find
 	default:
 		source.Rules = c.withFile(source.Rules, name, content)
 	}
-	isIt := func(file string) bool { return ruleset.HomePath(cfg.Home, file) == name }
+
+	isThisFile := func(file string) bool { return ruleset.HomePath(cfg.Home, file) == name }
 	all := rulecheck.Check(source, rulecheck.Options{RemoteSyslog: len(cfg.Remote.Syslog) > 0})
 	for _, f := range all {
 		f.File = ruleset.HomePath(cfg.Home, f.File)
@@ -48,5 +50,5 @@ func Findings(cfg *config.Config, name string, content []byte) []*rulecheck.Find
 			f.Causes[i].File = ruleset.HomePath(cfg.Home, cause.File)
 		}
 	}
-	return slices.DeleteFunc(all, func(f *rulecheck.Finding) bool { return !f.Concerns(isIt) })
+	return slices.DeleteFunc(all, func(f *rulecheck.Finding) bool { return !f.Concerns(isThisFile) })
 }

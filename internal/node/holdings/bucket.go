@@ -54,9 +54,10 @@ type verdicts struct {
 
 // inBucket returns false if no bucket can have the alerts of a loss.
 func (m *Master) inBucket(node string, l loss) (_ lossIn, ok bool) {
-	in := lossIn{m.cfg.Bucket.Reader(), alertbucket.Lost{
+	lost := alertbucket.Lost{
 		Folder: alertbucket.Folder{Node: node}, From: l.From, Until: l.Until, Started: l.Started, Day: l.File.Day, Key: l.File.Key, Last: l.File.Last,
-	}}
+	}
+	in := lossIn{m.cfg.Bucket.Reader(), lost}
 	return in, in.bucket != nil && l.Cause != alertapi.Unanalysed && node != others
 }
 
@@ -92,7 +93,8 @@ func (m *Master) accepted(node string, l loss) loss {
 // adoptCutOffs records the gaps that only searches have shown, because the node has crashed in an earlier
 // cluster. It does nothing if the operator can mean one of the listed gaps.
 func (m *Master) adoptCutOffs(ctx context.Context, node string, listed []alertapi.Loss) error {
-	if node == "" || slices.ContainsFunc(listed, func(l alertapi.Loss) bool { return l.Node == node && !l.Accepted }) {
+	isOpen := func(l alertapi.Loss) bool { return l.Node == node && !l.Accepted }
+	if node == "" || slices.ContainsFunc(listed, isOpen) {
 		return nil
 	}
 	known := cmp.Or(m.snapshot()[node], &record{facts: facts{HasLeft: true}})
@@ -153,7 +155,8 @@ func (m *Master) awaitUnsaved(ctx context.Context) records {
 		m.verdicts.mu.Lock()
 		checked := m.verdicts.checked.Next()
 		m.verdicts.mu.Unlock()
-		if rest, isChecked := m.unsaved(m.snapshot()); isChecked || !wakeup.Wait(ctx, checked) {
+		rest, isChecked := m.unsaved(m.snapshot())
+		if isChecked || !wakeup.Wait(ctx, checked) {
 			return rest
 		}
 	}
@@ -171,7 +174,11 @@ func (m *Master) Saved(ctx context.Context) *alertapi.Saved {
 		for i := range whole.Losses {
 			whole.Losses[i].AcceptedFrom = 0
 		}
-		s.Accepted = append(s.Accepted, slices.DeleteFunc(whole.periods(node), func(l alertapi.Loss) bool { return !l.Accepted })...)
+		for _, period := range whole.periods(node) {
+			if period.Accepted {
+				s.Accepted = append(s.Accepted, period)
+			}
+		}
 	}
 	return s
 }

@@ -143,5 +143,6 @@ func (m *Master) describeOpen(all records, causes ...alertapi.Cause) string {
 	if len(periods) > most {
 		periods = append(periods[:most], "further periods")
 	}
-	return strings.TrimSpace("No node has the alerts of " + strings.Join(periods, ", or of ") + "; see 'testudo alerts gaps'. " + m.verdicts.caveat())
+	text := "No node has the alerts of " + strings.Join(periods, ", or of ") + "; see 'testudo alerts gaps'."
+	return strings.TrimSpace(text + " " + m.verdicts.caveat())
 }

@@ -93,7 +93,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	handle(mux, cmdAskMe, 1, func(ctx context.Context, _ []byte) (report, error) {
 		return report{}, m.check(ctx, s.Name(), askerOf(s))
 	})
-	track := m.sessions.Offer(rollcall.Protocol{Feature: feature, Command: Command.Name}, s, mux, Command.Handler(m.Handle))
+	protocol := rollcall.Protocol{Feature: feature, Command: Command.Name}
+	track := m.sessions.Offer(protocol, s, mux, Command.Handler(m.Handle))
 	return func(ctx context.Context) {
 		first := time.AfterFunc(introductionTime, func() { wakeup.Notify(m.due) })
 		defer first.Stop()
@@ -184,9 +185,11 @@ func (m *Master) round(ctx context.Context, limit time.Duration) {
 		}
 	}
 	m.followRoster(askers)
+
 	o := m.snapshot().outline(m.cfg.Shelf.node)
 	o.Restored = m.cfg.Shelf.restoredAt
 	digest := o.digest()
+
 	var asking sync.WaitGroup
 	for node, ask := range askers {
 		if node != o.Master {
@@ -222,11 +225,14 @@ func (m *Master) followRoster(askers map[string]asker) {
 		}
 	}
 	for _, d := range m.cfg.Absent() {
-		if r := expect(d.Name); d.Parting == member.Announced && r.Stopped != d.Ended.UnixMilli() {
-			m.records[d.Name] = r.clone()
-			m.records[d.Name].Stopped = d.Ended.UnixMilli()
+		r := expect(d.Name)
+		if d.Parting == member.Announced && r.Stopped != d.Ended.UnixMilli() {
+			stopped := r.clone()
+			stopped.Stopped = d.Ended.UnixMilli()
+			m.records[d.Name] = stopped
 		}
 	}
+
 	for node, r := range m.records {
 		if !expected[node] && !r.HasLeft {
 			r = r.left(time.Now().UnixMilli())
@@ -280,7 +286,8 @@ func (m *Master) check(ctx context.Context, node string, ask asker) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	current := m.records[node]
-	if current == nil || current.Seen != known.Seen || !slices.Equal(current.Files, known.Files) { // another round was faster
+	isOvertaken := current == nil || current.Seen != known.Seen || !slices.Equal(current.Files, known.Files)
+	if isOvertaken { // another round was faster
 		return nil
 	}
 	m.records[node] = current.updated(found)
@@ -312,18 +319,13 @@ func (all records) examine(ctx context.Context, known *record, digest *lastDiges
 	if len(r.Files) > maxFiles || slices.ContainsFunc(r.Files, func(f file) bool { return f.Key == 0 }) {
 		return nil, errors.New("its list of files is invalid")
 	}
+
 	found := &findings{report: r, byKey: make(map[uint64]file, len(r.Files)), kept: map[file]int64{}}
 	for _, f := range r.Files {
 		found.byKey[f.Key] = f
 	}
-	doubtful := slices.Clone(known.Files)
-	for _, other := range all {
-		for _, l := range other.Losses {
-			doubtful = append(doubtful, l.File)
-		}
-	}
-	doubtful = slices.DeleteFunc(doubtful, func(f file) bool { return !found.needsProof(f) })
-	doubtful = doubtful[:min(len(doubtful), 2*maxFiles)]
+
+	doubtful := all.needingProof(known, found)
 	if len(doubtful) == 0 {
 		return found, nil
 	}
@@ -338,4 +340,16 @@ func (all records) examine(ctx context.Context, known *record, digest *lastDiges
 		found.kept[f] = proof.Kept[i]
 	}
 	return found, nil
+}
+
+// needingProof returns the known and the lost files whose ends differ in a node's report.
+func (all records) needingProof(known *record, found *findings) []file {
+	files := slices.Clone(known.Files)
+	for _, r := range all {
+		for _, l := range r.Losses {
+			files = append(files, l.File)
+		}
+	}
+	files = slices.DeleteFunc(files, func(f file) bool { return !found.needsProof(f) })
+	return files[:min(len(files), 2*maxFiles)]
 }

@@ -99,8 +99,18 @@ func (n *findings) keptOf(earlier file) int64 {
 
 // hasPruned reports whether the node has deleted a file on purpose.
 func (n *findings) hasPruned(f file) bool {
+	if f.Day != n.Pruned {
+		return f.Day < n.Pruned
+	}
 	isNoLater := func(left file) bool { return left.Key == f.Key || left.Day == f.Day && left.First < f.First }
-	return f.Day < n.Pruned || f.Day == n.Pruned && !slices.ContainsFunc(n.Files, isNoLater)
+	return !slices.ContainsFunc(n.Files, isNoLater)
+}
+
+// mayOmit reports whether a report can lack a file without a loss: the node may have deleted the file
+// on purpose, or has more files than a report holds.
+func (n *findings) mayOmit(f file) bool {
+	isCutOff := len(n.Files) == maxFiles && f.Day <= n.Files[0].Day
+	return f.Day < n.Horizon || n.hasPruned(f) || isCutOff
 }
 
 // regains reports whether the node is known to have all records of a lost file.
@@ -117,6 +127,7 @@ func (r *record) updated(n *findings) *record {
 			l.From = min(max(l.From, kept+1), l.Until)
 		}
 	}
+
 	next.facts = facts{Started: n.Started, KeepDays: n.KeepDays, Spool: n.Spool}
 	next.Seen = n.Now
 	next.Files = slices.Clone(n.Files)
@@ -125,9 +136,9 @@ func (r *record) updated(n *findings) *record {
 			next.Files[i] = r.earlierState(f)
 		}
 	}
+
 	for i, f := range r.Files {
-		isOutOfSight := f.Day < n.Horizon || n.hasPruned(f) || len(n.Files) == maxFiles && f.Day <= n.Files[0].Day
-		if kept := n.keptOf(f); kept != allKept && !isOutOfSight {
+		if kept := n.keptOf(f); kept != allKept && !n.mayOmit(f) {
 			l := r.lossOf(i, alertapi.Vanished, r.endOfLoss(n))
 			l.From = min(max(l.From, kept+1), l.Until)
 			next.Losses = append(next.Losses, l)
@@ -196,7 +207,11 @@ func (r *record) left(now int64) *record {
 // returned returns the record of a node that belongs to the cluster again. If the node had left
 // without ever reporting its files, isBack decides whether it has brought them along.
 func (r *record) returned(isBack func(loss) bool) *record {
-	next := r.without(func(l loss) bool { return (l.From == 0 || l.IsGuess) && l.Cause != alertapi.Unanalysed && isBack(l) }).clone()
+	next := r.clone()
+	next.Losses = slices.DeleteFunc(next.Losses, func(l loss) bool {
+		isPresumed := l.From == 0 || l.IsGuess
+		return isPresumed && l.Cause != alertapi.Unanalysed && isBack(l)
+	})
 	next.HasLeft = false
 	next.Stopped = 0
 	return next
@@ -237,12 +252,14 @@ func (r *record) periods(node string) (periods []alertapi.Loss) {
 			Node: node, From: timeOf(l.From), Until: timeOf(l.Until), Newest: timeOf(l.File.Last.Time), Cause: l.Cause, Accepted: l.Accepted,
 		}
 		n := len(periods)
-		if n > 0 && isOneRestore(periods[n-1], l) {
+		switch {
+		case n > 0 && isOneRestore(periods[n-1], l):
 			periods[n-1].Cause = alertapi.Restored
-		} else if n == 0 || n < maxPeriods && !r.continues(periods[n-1], l) {
+		case n == 0, n < maxPeriods && !r.continues(periods[n-1], l):
 			periods = append(periods, next)
 			continue
 		}
+
 		last := &periods[n-1]
 		last.Accepted = last.Accepted && l.Accepted
 		if next.Until.After(last.Until) {

@@ -171,6 +171,7 @@ func (s *Shelf) answer(ctx context.Context, q question) (r report, err error) {
 		}
 		return r, nil
 	}
+
 	if r.Files, err = s.list(ctx); err != nil {
 		return r, err
 	}
@@ -200,7 +201,8 @@ func (s *Shelf) list(ctx context.Context) (files []file, err error) {
 		}
 		f := s.files[id]
 		mayDiffer := f.checked.Before(s.listed) || !f.isEndKnown()
-		if i >= len(s.ids)-newestFiles || mayDiffer && f.checked.Before(outdated) {
+		isAmongNewest := i >= len(s.ids)-newestFiles
+		if isAmongNewest || mayDiffer && f.checked.Before(outdated) {
 			f = s.read(id, f)
 			s.files[id] = f
 		}
@@ -228,6 +230,7 @@ func (s *Shelf) read(id dayfile.ID, last shelved) shelved {
 	if last.isEndKnown() && f.Stored == last.size && f.Changed.Equal(last.changed) {
 		return last
 	}
+
 	first, err := f.First()
 	if errors.Is(err, alertindex.ErrNoRecord) {
 		return shelved{checked: last.checked}
@@ -239,7 +242,7 @@ func (s *Shelf) read(id dayfile.ID, last shelved) shelved {
 		year, month, day := id.Date().Date()
 		end.Time = time.Date(year, month, day+1, 0, 0, 0, 0, time.Local).UnixMilli() - 1
 	}
-	return shelved{file{first.Sum, id.Day, first.Time, end}, f.Stored, f.Changed, last.checked}
+	return shelved{file: file{Key: first.Sum, Day: id.Day, First: first.Time, Last: end}, size: f.Stored, changed: f.Changed, checked: last.checked}
 }
 
 // verify returns the element of report.Kept for an earlier state of a file.

@@ -83,7 +83,7 @@ func (c *copies) merge(topic hostfacts.Topics, node string, ids []agent.ID, hold
 	for i, id := range ids {
 		e, k := &entries[i], key{id, topic}
 		if e.Host != nil {
-			c.facts[k] = copied{e.Host, e.AsOf, node, holders[i], now}
+			c.facts[k] = copied{host: e.Host, asOf: e.AsOf, node: node, holder: holders[i], askedAt: now}
 			continue
 		}
 		kept, isKept := c.facts[k]
@@ -115,7 +115,7 @@ func (c *copies) admit(node string, replyBytes int) bool {
 	defer c.mu.Unlock()
 	u := c.usage[node]
 	if u.bytes >= c.limit && time.Since(u.weighedAt) >= weighPause {
-		u = usage{c.weighLocked(node), time.Now()}
+		u = usage{bytes: c.weighLocked(node), weighedAt: time.Now()}
 	}
 	hasRoom := u.bytes < c.limit
 	if hasRoom {

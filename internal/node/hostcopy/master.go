@@ -112,10 +112,13 @@ func (m *Master) askNode(ctx context.Context, node string, topic hostfacts.Topic
 	case !l.PeerHas(feature):
 		return padded(nil, len(ids), hostfacts.NodeUnable)
 	}
+
 	entries := make([]hostfacts.Entry, 0, len(ids))
-	for began := time.Now(); len(entries) < len(ids) && time.Since(began) < copyTime; {
+	began := time.Now()
+	for len(entries) < len(ids) && time.Since(began) < copyTime {
 		rest := ids[len(entries):]
-		page, err := m.askPage(ctx, l, request{topic: topic, patience: time.Until(deadline), ids: rest[:min(len(rest), pageAgents)]})
+		q := request{topic: topic, patience: time.Until(deadline), ids: rest[:min(len(rest), pageAgents)]}
+		page, err := m.askPage(ctx, l, q)
 		if err != nil {
 			m.noteFailure(ctx, l, err)
 			return padded(entries, len(ids), hostfacts.NodeAbsent)
@@ -142,6 +145,7 @@ func (m *Master) askPage(ctx context.Context, l *link, q request) ([]hostfacts.E
 	if err != nil {
 		return nil, err
 	}
+
 	hasRoom := sync.OnceValue(func() bool { return m.copies.admit(l.Name(), len(reply)) })
 	for i, e := range entries {
 		switch {
@@ -200,7 +204,8 @@ func (m *Master) Run(ctx context.Context) error {
 		m.copies.prune()
 		if state.Matcher != nil {
 			m.copyAhead(ctx)
-			pause = aheadPause + min(aheadRest*time.Since(began), time.Minute).Truncate(aheadPause)
+			rest := min(aheadRest*time.Since(began), time.Minute)
+			pause = aheadPause + rest.Truncate(aheadPause)
 		}
 		wakeup.WaitUntil(ctx, state.Changed, lifecycle.Tick(pause))
 	}

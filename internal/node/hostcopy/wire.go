@@ -3,6 +3,7 @@ package hostcopy
 import (
 	"encoding/binary"
 	"errors"
+	"math"
 	"time"
 	"unique"
 
@@ -54,9 +55,10 @@ func (r request) encode() []byte {
 func decodeRequest(payload []byte) (q request, err error) {
 	r := reader{rest: payload}
 	q.topic = hostfacts.Topics(r.upTo(int(hostfacts.Checks)))
-	q.patience = time.Duration(min(r.number(), uint64(hostfacts.Patience.Milliseconds()))) * time.Millisecond
+	milliseconds := min(r.number(), uint64(hostfacts.Patience.Milliseconds()))
+	q.patience = time.Duration(milliseconds) * time.Millisecond
 	for len(r.rest) > 0 {
-		q.ids = append(q.ids, agent.ID(r.upTo(1<<31-1)))
+		q.ids = append(q.ids, agent.ID(r.upTo(math.MaxInt32)))
 		q.revisions = append(q.revisions, r.number())
 	}
 	isSingleTopic := q.topic == hostfacts.Software || q.topic == hostfacts.Ports || q.topic == hostfacts.Checks
@@ -78,6 +80,7 @@ func encodeReply(entries []hostfacts.Entry, revisions []uint64) []byte {
 		w.texts(c.Policy, c.Title)
 		w.number(uint64(c.ID))
 	})
+
 	for i := 0; i < len(entries) && len(w.out) < pageBytes; i++ {
 		w.number(uint64(entries[i].Gap))
 		w.number(uint64(max(entries[i].AsOf.UnixMilli(), 0)))
@@ -112,13 +115,14 @@ func decodeReply(payload []byte, ids []agent.ID, known []*hostfacts.Host) ([]hos
 		return hostfacts.Package{Name: r.text(), Version: r.text(), Architecture: r.text(), Source: r.text(), Format: r.text(), Vendor: r.text()}
 	})
 	ports := listReader(r, func() hostfacts.Port {
-		return hostfacts.Port{Protocol: r.text(), Address: r.text(), Process: r.text(), Number: uint16(r.upTo(1<<16 - 1))}
+		return hostfacts.Port{Protocol: r.text(), Address: r.text(), Process: r.text(), Number: uint16(r.upTo(math.MaxUint16))}
 	})
 	checks := listReader(r, func() hostfacts.Check { return hostfacts.Check{Policy: r.text(), Title: r.text(), ID: int(r.number())} })
+
 	entries := make([]hostfacts.Entry, 0, len(ids))
 	now := uint64(time.Now().UnixMilli())
 	for i := 0; i < len(ids) && len(r.rest) > 0; i++ {
-		e := hostfacts.Entry{Gap: hostfacts.Gap(r.upTo(1<<8 - 1))}
+		e := hostfacts.Entry{Gap: hostfacts.Gap(r.upTo(math.MaxUint8))}
 		if asOf := r.number(); asOf != 0 {
 			e.AsOf = time.UnixMilli(int64(min(asOf, now)))
 		}
@@ -238,7 +242,8 @@ func listReader[T comparable](r *reader, readValue func() T) func() []unique.Han
 		if n := r.upTo(len(lists)); n > 0 {
 			return lists[n-1]
 		}
-		list := make([]unique.Handle[T], r.upTo(min(hostfacts.MaxItems, len(r.rest))))
+		length := r.upTo(min(hostfacts.MaxItems, len(r.rest)))
+		list := make([]unique.Handle[T], length)
 		for i := range list {
 			n := r.upTo(len(values))
 			if n == 0 {

@@ -38,7 +38,8 @@ func (w Worker) answer(ctx context.Context, payload []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return encodeReply(w.Own(ctx, q.topic, q.ids, time.Now().Add(q.patience)), q.revisions), nil
+	entries := w.Own(ctx, q.topic, q.ids, time.Now().Add(q.patience))
+	return encodeReply(entries, q.revisions), nil
 }
 
 // Entries implements fleetapi.Hosts for a worker whose master can't answer. It knows only its own agents.
@@ -46,7 +47,8 @@ func (w Worker) Entries(ctx context.Context, topic hostfacts.Topics, ids []agent
 	entries := make([]hostfacts.Entry, len(ids))
 	for node, b := range byNode(ids, nodes, w.Name) {
 		if node == w.Name {
-			b.place(entries, w.Own.entries(ctx, topic, b.ids, time.Now().Add(hostfacts.Patience)))
+			deadline := time.Now().Add(hostfacts.Patience)
+			b.place(entries, w.Own.entries(ctx, topic, b.ids, deadline))
 		} else {
 			b.place(entries, padded(nil, len(b.ids), hostfacts.Elsewhere))
 		}

@@ -128,12 +128,14 @@ func (r *Refresher) refresh(ctx context.Context, f *feed) (err error) {
 	if url != f.url || manifest.DigestOf(present) != f.digest {
 		f.version = download.Version{}
 	}
+
 	var body bytes.Buffer
 	client := download.Client{Transport: r.Transport, MaxBytes: r.Room(f.Path()), Timeout: timeout}
 	result, err := client.Get(ctx, url, f.version, &body)
 	if err != nil || result.IsUnchanged {
 		return err
 	}
+
 	content := body.Bytes()
 	if ruleset.IsGeoIP(f.Path()) {
 		_, err = geoip.Parse(content)
@@ -177,8 +179,9 @@ func (r *Refresher) record(f *feed, now time.Time, err error) {
 	f.pause = min(max(2*f.pause, firstRetry), lastRetry, f.Every)
 	f.due = now.Add(f.pause)
 	f.failures.Fail(r.Log, slog.LevelWarn, "Can't refresh "+f.Path()+", so it stays as it is; retrying.", slog.Any("error", err))
+
 	effect := "The file doesn't exist, so rules that need it don't fire."
-	if info, missing := r.Home.Stat(f.Path()); missing == nil {
+	if info, statErr := r.Home.Stat(f.Path()); statErr == nil {
 		if now.Sub(f.succeeded) < 2*f.Every {
 			return
 		}

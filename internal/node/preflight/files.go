@@ -73,9 +73,12 @@ func (c *check) isHandedOver(name string) bool {
 		return false
 	}
 	var stat unix.Stat_t
+	if err := unix.Lstat(filepath.Join(c.cfg.Home, name), &stat); err != nil {
+		return false
+	}
 	row, _ := layout.Find(name)
-	return row.Handover != layout.Stays && unix.Lstat(filepath.Join(c.cfg.Home, name), &stat) == nil &&
-		stat.Uid == 0 && stat.Nlink == 1 && stat.Mode&unix.S_IFMT == unix.S_IFREG
+	isRegular := stat.Mode&unix.S_IFMT == unix.S_IFREG
+	return row.Handover != layout.Stays && isRegular && stat.Uid == 0 && stat.Nlink == 1
 }
 
 // files reports an error for each required path that the node can't write. For the
@@ -211,7 +214,8 @@ func (c *check) database(ctx context.Context) {
 // indexer warns if the node can't read its credentials for the indexer, or lacks the inventory
 // or the groups that the settings name.
 func (c *check) indexer() {
-	if client := opensearch.Options(c.cfg.Indexer.Client); c.cfg.UsesIndexer() && len(client.Hosts) > 0 { // config.Load reports missing hosts
+	client := opensearch.Options(c.cfg.Indexer.Client)
+	if c.cfg.UsesIndexer() && len(client.Hosts) > 0 { // config.Load reports missing hosts
 		if err := client.Check(); err != nil {
 			c.add(config.SeverityWarning, "indexer", layout.Settings, "nothing reaches the indexer: "+err.Error()+". "+opensearch.Remedy(err))
 		}

@@ -29,7 +29,11 @@ func listeningPorts(pid int) map[socketPort]bool {
 		table, _ := os.ReadFile(dir + "net/" + name) // ignore the error: tcp6 and udp6 don't exist if IPv6 is disabled
 		for line := range strings.Lines(string(table)) {
 			row := strings.Fields(line)
-			if len(row) <= inodeColumn || !strings.HasSuffix(row[remoteColumn], ":0000") || !isOpen["socket:["+row[inodeColumn]+"]"] {
+			if len(row) <= inodeColumn {
+				continue
+			}
+			hasNoPeer := strings.HasSuffix(row[remoteColumn], ":0000")
+			if !hasNoPeer || !isOpen["socket:["+row[inodeColumn]+"]"] {
 				continue
 			}
 			_, digits, _ := strings.Cut(row[localColumn], ":")

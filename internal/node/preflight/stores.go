@@ -50,7 +50,8 @@ func (c *check) secretFile(setting, file, content string) {
 		c.add(config.SeverityWarning, setting, layout.Settings, "the mode of "+file+" lets everyone read it; give it the node's group and mode 0640")
 	}
 	holdsFile := func(dir string) bool { return strings.HasPrefix(file, c.cfg.Abs(dir)+"/") }
-	if slices.ContainsFunc([]string{layout.SharedDir, layout.RulesDir, layout.DecodersDir, layout.ListsDir, "ruleset"}, holdsFile) {
+	synchronised := []string{layout.SharedDir, layout.RulesDir, layout.DecodersDir, layout.ListsDir, "ruleset"}
+	if slices.ContainsFunc(synchronised, holdsFile) {
 		c.add(config.SeverityWarning, setting, layout.Settings, file+" is in a directory that other nodes get; move it to etc/, and replace "+content)
 	}
 }

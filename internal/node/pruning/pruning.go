@@ -77,9 +77,8 @@ func (n Node) Handler(next operator.Handler) operator.Handler {
 // Offer implements member.Exchange, for a worker.
 func (n Node) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(protocol.Feature)
-	rollcall.HandleSlow(mux, nodeCommand.Name, rollcall.MaxRequest, nodeCommand.Handler(func(ctx context.Context, o daily.Order) (Result, error) {
-		return n.Prune(ctx, o), nil
-	}))
+	prune := func(ctx context.Context, o daily.Order) (Result, error) { return n.Prune(ctx, o), nil }
+	rollcall.HandleSlow(mux, nodeCommand.Name, rollcall.MaxRequest, nodeCommand.Handler(prune))
 	return nil
 }
 
@@ -99,7 +98,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 // Handle answers Command.
 func (m *Master) Handle(ctx context.Context, r Request) (Report, error) {
 	workers := m.calls.Workers()
-	names := slices.AppendSeq(append(m.Expected(), m.Own.Name), maps.Keys(workers))
+	names := append(m.Expected(), m.Own.Name)
+	names = slices.AppendSeq(names, maps.Keys(workers))
 	slices.Sort(names)
 	names = slices.Compact(names)
 	switch {
@@ -111,6 +111,7 @@ func (m *Master) Handle(ctx context.Context, r Request) (Report, error) {
 	default:
 		return Report{}, fmt.Errorf("the cluster has no node %s; 'testudo ctl nodes' lists them", logging.Quote(r.Node))
 	}
+
 	results := make([]Result, len(names))
 	var asking sync.WaitGroup
 	for i, name := range names {

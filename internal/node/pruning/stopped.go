@@ -21,7 +21,8 @@ func Stopped(cfg *config.Config) Node {
 	o := daily.OptionsOf(cfg)
 	o.Log = slog.New(slog.DiscardHandler)
 	o.IsStopped = true
-	o.Deliveries = forward.LoadPositions(cfg.Home, bucketout.Destinations(bucketout.Options{Settings: bucketout.SettingsOf(cfg)})...)
+	uploads := bucketout.Destinations(bucketout.Options{Settings: bucketout.SettingsOf(cfg)})
+	o.Deliveries = forward.LoadPositions(cfg.Home, uploads...)
 	keeper := daily.NewKeeper(o)
 	return Node{Name: cfg.Cluster.NodeName, Keeper: func() *daily.Keeper { return keeper }}
 }
@@ -44,13 +45,15 @@ func MakeRoom(o config.LoadOptions) (notes []string) {
 	if !isExhausted() {
 		return notes
 	}
+
 	cfg, problems := config.Load(o)
 	if config.HasErrors(problems) || len(lastgood.Check(cfg)) > 0 {
 		cfg.Testudo.Retention = config.RetentionSettings{} // the broken file may be the one that raises it
 	}
 	deleted, err := Stopped(cfg).Keeper().MakeRoom()
 	for _, h := range deleted.Heaps {
-		notes = append(notes, fmt.Sprintf("the disk was full, so the retention has deleted %s up to %s before the start", h.Kind, h.Last.Date().Format(time.DateOnly)))
+		last := h.Last.Date().Format(time.DateOnly)
+		notes = append(notes, fmt.Sprintf("the disk was full, so the retention has deleted %s up to %s before the start", h.Kind, last))
 	}
 	if err != nil {
 		notes = append(notes, "the disk is full, and the retention can't be applied before the start: "+err.Error())

@@ -158,10 +158,11 @@ func (g *Gate) hadFiles() bool {
 // failed, and a running node can gain an identity.
 func (g *Gate) Run(ctx context.Context) error {
 	g.awaitCluster(ctx)
-	for isRunning := true; isRunning; {
-		isRunning = lifecycle.WaitTick(ctx, saveInterval)
-		g.update(func(*saved) {})
+	save := func() { g.update(func(*saved) {}) }
+	for lifecycle.WaitTick(ctx, saveInterval) {
+		save()
 	}
+	save()
 	return nil
 }
 

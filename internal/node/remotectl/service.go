@@ -145,8 +145,12 @@ func (s *Service) change(ctx context.Context, c *dapi.Call, name string, request
 	switch {
 	case !masters.Again:
 		j = &job{id: masters.ID, done: make(chan struct{})}
+		work := func(ctx context.Context) {
+			j.answer, j.err = s.run(ctx, c, name, request)
+			close(j.done)
+		}
 		select {
-		case s.jobs <- func(ctx context.Context) { j.answer, j.err = s.run(ctx, c, name, request); close(j.done) }:
+		case s.jobs <- work:
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}

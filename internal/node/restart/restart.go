@@ -200,7 +200,8 @@ func (r *Restarter) restart(ctx context.Context) {
 		return line > 0
 	})
 	cfg, problems := config.Load(o)
-	err := cmp.Or(config.Error(append(lastgood.Check(cfg), problems...)), r.cfg.Held())
+	invalid := config.Error(append(lastgood.Check(cfg), problems...))
+	err := cmp.Or(invalid, r.cfg.Held())
 	if err == nil {
 		err = config.Error(preflight.Restart(ctx, running, cfg))
 	}
@@ -215,7 +216,9 @@ func (r *Restarter) restart(ctx context.Context) {
 // fail reports that the node couldn't start with its new settings.
 func (r *Restarter) fail(condition status.Declaration, effect string, err error) {
 	cause := strings.TrimPrefix(err.Error(), config.ErrInvalid.Error()+":\n")
-	cause = fmt.Sprintf("%.1000s", checkup.WithoutHome(strings.ReplaceAll(cause, "\n", "; "), r.cfg.Config().Home))
+	cause = strings.ReplaceAll(cause, "\n", "; ")
+	cause = checkup.WithoutHome(cause, r.cfg.Config().Home)
+	cause = fmt.Sprintf("%.1000s", cause)
 	r.cfg.Log.Error(effect+". "+remedy, "err", cause)
 	r.cfg.Health.Raise(condition, effect+": "+cause, remedy)
 	r.mu.Lock()

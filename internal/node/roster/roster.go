@@ -44,7 +44,8 @@ func (r Roster) ExpectWorkers(ctx context.Context, master *member.Master, member
 		r.Log.Warn("Can't read the list of known workers; workers that don't reconnect won't be reported.", "error", err)
 	}
 	add := func(name, address string) {
-		if !slices.ContainsFunc(stored, func(s filestate.NodeState) bool { return s.Node == name && s.Role == string(config.Worker) }) {
+		isThisWorker := func(s filestate.NodeState) bool { return s.Node == name && s.Role == string(config.Worker) }
+		if !slices.ContainsFunc(stored, isThisWorker) {
 			stored = append(stored, filestate.NodeState{Node: name, Role: string(config.Worker), Address: address})
 		}
 	}

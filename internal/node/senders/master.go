@@ -51,7 +51,8 @@ func NewMaster(ctx context.Context, cfg MasterConfig) (*Master, error) {
 		return m, nil //nolint:nilerr // the node must start; the commands for senders report the damage
 	}
 	err := m.change(ctx, func(all tokens) error {
-		for hash, t := range all.where(func(t token) bool { return t.Receipt == "" }) { // on a promoted worker
+		lacksReceipt := func(t token) bool { return t.Receipt == "" } // on a promoted worker
+		for hash, t := range all.where(lacksReceipt) {
 			t.Receipt = rand.Text()
 			all[hash] = t
 		}
@@ -84,8 +85,10 @@ func (m *Master) Run(ctx context.Context) error {
 // isWrong implements judge. A deposed master could lack a new token, so it confirms its term.
 func (m *Master) isWrong(ctx context.Context, hash string) bool {
 	all, _ := m.cfg.Table.current()
-	_, isKnown := all[hash]
-	return !isKnown && m.damage == nil && (m.cfg.Lease == nil || m.cfg.Lease.Commit(ctx) == nil)
+	if _, isKnown := all[hash]; isKnown || m.damage != nil {
+		return false
+	}
+	return m.cfg.Lease == nil || m.cfg.Lease.Commit(ctx) == nil
 }
 
 // change lets edit modify a copy of the tokens, and stores the result.
@@ -148,9 +151,11 @@ func difference(old, next tokens) (changes []ledger.Change) {
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(feature)
-	mux.HandleLate(cmdIsWrong, session.InBackground(checksPerSecond, 2*sha256.Size, func(ctx context.Context, hash []byte) ([]byte, error) {
+	answer := func(ctx context.Context, hash []byte) ([]byte, error) {
 		return strconv.AppendBool(nil, m.isWrong(ctx, string(hash))), nil
-	}))
+	}
+	mux.HandleLate(cmdIsWrong, session.InBackground(checksPerSecond, 2*sha256.Size, answer))
+
 	return func(ctx context.Context) {
 		l := &link{Session: s}
 		remove := m.links.Add(s.Name(), l)
@@ -192,12 +197,15 @@ func (m *Master) send(ctx context.Context, l *link) (state workerState, err erro
 	if len(reply) > maxMessage || json.Unmarshal(reply, &state) != nil {
 		return workerState{}, errors.New("its answer is malformed")
 	}
+
 	if len(state.Receipts) == 0 {
 		return state, nil
 	}
 	return state, m.change(ctx, func(all tokens) error {
 		for hash, t := range all.where(token.isValid) {
-			if receipt, isRemoved := state.Receipts[hash]; isRemoved && (receipt == t.Receipt || !l.PeerIsRestricted()) {
+			receipt, isRemoved := state.Receipts[hash]
+			isCredible := receipt == t.Receipt || !l.PeerIsRestricted()
+			if isRemoved && isCredible {
 				all.remove(hash)
 				m.cfg.Log.Info("A worker knows that a sender's token was removed; the token ends again.", slog.String("sender", t.Name))
 			}

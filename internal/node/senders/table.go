@@ -152,7 +152,8 @@ func Restored(dir string, archived []byte) []byte {
 	if err != nil {
 		return nil
 	}
-	old, _ := file.Decode(archived)                                             // the archive may have none
-	text, _ := file.Encode(stored{file.Version, own.Tokens.merged(old.Tokens)}) // can't fail
+	old, _ := file.Decode(archived) // the archive may have none
+	merged := own.Tokens.merged(old.Tokens)
+	text, _ := file.Encode(stored{file.Version, merged}) // can't fail
 	return text
 }

@@ -80,7 +80,9 @@ func (ts tokens) merged(other tokens) tokens {
 	all := tokens{}
 	maps.Copy(all, ts)
 	for hash, t := range other {
-		if own, isKnown := all[hash]; !isKnown || own.isValid() && !t.isValid() {
+		own, isKnown := all[hash]
+		isRemoval := own.isValid() && !t.isValid()
+		if !isKnown || isRemoval {
 			all[hash] = t
 		}
 	}

@@ -66,6 +66,9 @@ func (w Worker) receive(_ context.Context, payload []byte) ([]byte, error) {
 			w.Log.Warn("The master lacks a sender's token, so the token ends; add the sender again.", slog.String("sender", t.Name))
 		}
 	}
-	state.Unsaved = w.Table.follow(masters.merged(own.removed())) != nil
+	next := masters.merged(own.removed())
+	if err := w.Table.follow(next); err != nil {
+		state.Unsaved = true
+	}
 	return json.Marshal(state)
 }

@@ -82,7 +82,9 @@ func NewWatch(plan Plan, provided []config.Service, log *slog.Logger, health *st
 // Call it before Run.
 func (w *Watch) UseNotifier(n *filewatch.Notifier) {
 	home := w.plan.cfg.Home
-	w.files = n.Watch(filepath.Join(home, layout.RunDir, "*.pid"), filepath.Join(home, filepath.Dir(layout.ControlScript), "*"))
+	pidFiles := filepath.Join(home, layout.RunDir, "*.pid")
+	programs := filepath.Join(home, filepath.Dir(layout.ControlScript), "*")
+	w.files = n.Watch(pidFiles, programs)
 }
 
 // Use switches to the plan and the provided services after a change of settings.

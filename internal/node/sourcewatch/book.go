@@ -59,7 +59,8 @@ func (b *book) insert(id string, r *record) {
 func (b *book) admit(c *census, now time.Time) {
 	clear(b.full)
 	for id, s := range c.sources {
-		if b.records[id] == nil && (!s.HasAgent() || !s.IsContainer()) { // no verdict applies to an agent's containers
+		isExempt := s.HasAgent() && s.IsContainer() // no verdict applies to an agent's containers
+		if b.records[id] == nil && !isExempt {
 			b.insert(id, &record{Source: s.Source, Node: s.latest, First: now, Last: s.Last})
 		}
 		if r := b.records[id]; r != nil && s.idle < day {
@@ -86,10 +87,12 @@ func (b *book) update(in round) error {
 			r.orphaned = 0
 		}
 		s := in.sources[id]
+		hasSent := s != nil && (s.Last.After(r.Last) || s.idle < in.step)
 		switch {
-		case s != nil && (s.Last.After(r.Last) || s.idle < in.step):
+		case hasSent:
 			if r.IsSilent {
-				if err := in.submit(r.event(event.HealthEnded, "The source sends again: "+r.Title())); err != nil {
+				ended := r.event(event.HealthEnded, "The source sends again: "+r.Title())
+				if err := in.submit(ended); err != nil {
 					return err
 				}
 			}
@@ -122,7 +125,8 @@ func (in round) wouldHear(id string, r *record) bool {
 	switch {
 	case r.HasAgent():
 		a := in.agents[r.Agent()]
-		return a.Name == r.AgentName && a.IsActive && in.now.Sub(a.KeepAlive) < maxKeepAliveAge && in.wouldShow(a.Node, id, r.Source)
+		isAlive := a.IsActive && in.now.Sub(a.KeepAlive) < maxKeepAliveAge
+		return a.Name == r.AgentName && isAlive && in.wouldShow(a.Node, id, r.Source)
 	case r.LocalTo == "" && in.nodes[r.Node] == nil: // its node has left the cluster
 		return true
 	}
@@ -153,7 +157,8 @@ func (b *book) announce(in round, overdue []string) error {
 			r.handOver(next)
 			continue
 		}
-		if err := in.submit(r.silence(in.blindNodes(id, r.Source))); err != nil {
+		blind := in.blindNodes(id, r.Source)
+		if err := in.submit(r.silence(blind)); err != nil {
 			return err
 		}
 		r.IsSilent = true

@@ -58,14 +58,18 @@ func takeCensus(ctx context.Context, nodes map[string]asker) *census {
 // readTable returns a node's first answer, with the rows of all further ones.
 func readTable(ctx context.Context, ask asker) (answer, error) {
 	table, err := ask(ctx, question{})
-	for page := table; err == nil && len(page.Rows) == rowsPerAnswer && len(table.Rows) < source.MaxSources; {
-		page, err = ask(ctx, question{After: page.Rows[len(page.Rows)-1].Key()})
+	if err != nil {
+		return answer{}, err
+	}
+	page := table
+	for len(page.Rows) == rowsPerAnswer && len(table.Rows) < source.MaxSources {
+		last := page.Rows[len(page.Rows)-1]
+		if page, err = ask(ctx, question{After: last.Key()}); err != nil {
+			return answer{}, err
+		}
 		table.Rows = append(table.Rows, page.Rows...)
 	}
-	switch {
-	case err != nil:
-		return answer{}, err
-	case len(table.Rows) > source.MaxSources:
+	if len(table.Rows) > source.MaxSources {
 		return answer{}, rollcall.ErrTooLong
 	}
 	return table, nil
@@ -107,5 +111,6 @@ func (c *census) blindNodes(id string, s source.Source) []string {
 	if s.HasAgent() || s.LocalTo != "" {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.nodes)), func(node string) bool { return c.wouldShow(node, id, s) })
+	nodes := slices.Sorted(maps.Keys(c.nodes))
+	return slices.DeleteFunc(nodes, func(node string) bool { return c.wouldShow(node, id, s) })
 }

@@ -34,9 +34,15 @@ func (m *Master) viewerOf(ctx context.Context, p rbac.Permissions) (viewer, erro
 	}
 	visible, err := m.Agents.Visible(ctx, p, "")
 	sees := func(s source.Source) bool {
-		return visible == nil || visible(s.Agent()) && (s.AgentName == "" || !m.IsFormer(s.Agent(), agent.HashName(s.AgentName)))
+		switch {
+		case visible == nil: // the user sees all agents
+			return true
+		case !visible(s.Agent()):
+			return false
+		}
+		return s.AgentName == "" || !m.IsFormer(s.Agent(), agent.HashName(s.AgentName))
 	}
-	return viewer{sees, p.Allows("logtest:run", "*:*:*")}, err
+	return viewer{sees: sees, seesSamples: p.Allows("logtest:run", "*:*:*")}, err
 }
 
 type listArgs struct {

@@ -22,14 +22,16 @@ type viewer struct {
 	seesSamples bool
 }
 
-var localUser = viewer{func(source.Source) bool { return true }, true}
+// localUser is the user of the local socket, who sees everything.
+var localUser = viewer{sees: func(source.Source) bool { return true }, seesSamples: true}
 
 // items returns the sources by their keys, without states.
 func (c *census) items() map[string]source.Item {
 	items := make(map[string]source.Item, len(c.sources))
 	for id, s := range c.sources {
 		item := source.Item{ID: id, Source: s.Source, Counts: s.Counts, Node: s.latest}
-		item.PerMinute = math.Round(100*min(max(item.PerMinute, 0), math.MaxInt32)) / 100
+		rate := min(max(item.PerMinute, 0), math.MaxInt32) // a worker can send any number
+		item.PerMinute = math.Round(100*rate) / 100
 		items[id] = item
 	}
 	return items
@@ -49,12 +51,17 @@ func (c *census) list(ctx context.Context, items map[string]source.Item, q Query
 	if q.Limit > 0 {
 		page = page[:min(q.Limit, len(page))]
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	gaps = append([]source.Gap{}, gaps...)
 	for _, name := range slices.Sorted(maps.Keys(c.nodes)) {
 		n := c.nodes[name]
-		if err := cmp.Or(n.err, c.addShapes(ctx, name, page, v)); err != nil {
+		err := n.err
+		if err == nil {
+			err = c.addShapes(ctx, name, page, v)
+		}
+		if err != nil {
 			gaps = append(gaps, source.Gap{Node: name, Reason: err.Error()})
 		}
 		if n.isBehind {

@@ -156,7 +156,8 @@ func (m *Master) warn(ctx context.Context, err error) {
 // Run watches the sources until ctx ends.
 func (m *Master) Run(ctx context.Context) error {
 	last := time.Now()
-	for interval := firstRound; lifecycle.WaitTick(ctx, min(interval, m.Settings.SilenceTime/2)); {
+	interval := firstRound
+	for lifecycle.WaitTick(ctx, min(interval, m.Settings.SilenceTime/2)) {
 		in := round{now: time.Now(), census: m.census(ctx)}
 		in.step = min(in.now.Sub(last), 2*interval) // this process may have been suspended
 		last = in.now
@@ -185,7 +186,8 @@ func (m *Master) watch(ctx context.Context, in round) error {
 	in.agents, agentsErr = m.Agents.PresenceOf(ctx, ids)
 	in.submit = func(e event.Health) error { return m.submit(ctx, e) }
 	updateErr := m.book.update(in)
-	return errors.Join(agentsErr, updateErr, m.save(ctx, m.book.unsaved()))
+	saveErr := m.save(ctx, m.book.unsaved()) // also after an error, because some alerts may have been raised
+	return errors.Join(agentsErr, updateErr, saveErr)
 }
 
 func (m *Master) submit(ctx context.Context, e event.Health) error {
@@ -230,8 +232,7 @@ func (m *Master) accept(ctx context.Context, a Acceptance, v viewer) ([]source.I
 	changed := map[string]*record{}
 	var ends []event.Health
 	for id, r := range m.book.records {
-		hasName := !r.HasAgent() && (r.Name == a.Source || r.Kind == source.Device && r.Address == a.Source)
-		if id != a.Source && !hasName || !v.sees(r.Source) {
+		if !a.names(id, r.Source) || !v.sees(r.Source) {
 			continue
 		}
 		next := *r
@@ -250,6 +251,7 @@ func (m *Master) accept(ctx context.Context, a Acceptance, v viewer) ([]source.I
 	if len(changed) == 0 {
 		return nil, fault.New(fault.UnknownSource, nil)
 	}
+
 	if err := m.save(ctx, changed); err != nil {
 		return nil, err
 	}

@@ -34,6 +34,17 @@ type Acceptance struct {
 	Undo   bool   `json:"undo,omitempty"`
 }
 
+// names reports whether a is about the source with this id. An agent's source must be named by its id.
+func (a Acceptance) names(id string, s source.Source) bool {
+	switch {
+	case id == a.Source:
+		return true
+	case s.HasAgent():
+		return false
+	}
+	return s.Name == a.Source || s.Kind == source.Device && s.Address == a.Source
+}
+
 // Request is an Acceptance if it names a source, and otherwise a Query.
 type Request struct {
 	Query

@@ -131,7 +131,8 @@ func (r *record) differs(saved *record, set config.SourceSettings) bool {
 		progress = time.Hour
 	}
 	hasLongerPause := r.pause() > saved.pause()*5/4 && r.pause()*silenceFactor > set.SilenceTime
-	return r.state(set) != saved.state(set) || r.isSteady(set) != saved.isSteady(set) || hasLongerPause || r.Age-saved.Age >= progress
+	hasOtherState := r.state(set) != saved.state(set) || r.isSteady(set) != saved.isSteady(set)
+	return hasOtherState || hasLongerPause || r.Age-saved.Age >= progress
 }
 
 // family is equal for a source and its likely successors: a file with another number, or a device
@@ -140,7 +141,8 @@ func (r *record) family() source.Source {
 	s := r.Source
 	s.Address = ""
 	if s.Kind == source.File {
-		s.Name = strings.Join(strings.FieldsFunc(s.Name, func(c rune) bool { return c == '.' || '0' <= c && c <= '9' }), "")
+		isOfNumber := func(c rune) bool { return c == '.' || '0' <= c && c <= '9' }
+		s.Name = strings.Join(strings.FieldsFunc(s.Name, isOfNumber), "")
 	}
 	return s
 }
