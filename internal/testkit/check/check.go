@@ -37,7 +37,11 @@ func Eventually(t T, what string, holds func() bool) {
 func Within(t T, limit time.Duration, problem func() string) {
 	t.Helper()
 	var last string
-	if !PollSparingly(limit, 50*time.Millisecond, func() bool { last = problem(); return last == "" }) {
+	isSolved := func() bool {
+		last = problem()
+		return last == ""
+	}
+	if !PollSparingly(limit, 50*time.Millisecond, isSolved) {
 		t.Fatalf("after %v: %s", limit, last)
 	}
 }

@@ -29,7 +29,8 @@ func Build(networks map[string]Record) []byte {
 		prefix := netip.MustParsePrefix(text)
 		ip, length := prefix.Addr().As16(), prefix.Bits()
 		if prefix.Addr().Is4() {
-			ip[10], ip[11], length = 0, 0, length+96
+			ip[10], ip[11] = 0, 0 // the format keeps IPv4 in ::/96, not in ::ffff:0:0/96
+			length += 96
 		}
 		bit := func(i int) byte { return ip[i/8] >> (7 - i%8) & 1 }
 		at := 0
@@ -43,6 +44,7 @@ func Build(networks map[string]Record) []byte {
 		nodes[at][bit(length-1)] = -1 - len(data)
 		data = appendValue(data, networks[text])
 	}
+
 	var tree []byte
 	var separator [16]byte
 	for _, node := range nodes {
@@ -57,30 +59,43 @@ func Build(networks map[string]Record) []byte {
 		}
 	}
 	metadata := Record{"binary_format_major_version": 2, "ip_version": 6, "record_size": 32, "node_count": len(nodes), "database_type": "Test"}
-	return appendValue(slices.Concat(tree, separator[:], data, []byte("\xab\xcd\xefMaxMind.com")), metadata)
+	file := slices.Concat(tree, separator[:], data, []byte("\xab\xcd\xefMaxMind.com"))
+	return appendValue(file, metadata)
 }
+
+// The types of values.
+const (
+	typeString = 2
+	typeDouble = 3
+	typeUint32 = 6
+	typeMap    = 7
+	typeArray  = 11
+)
 
 // appendValue encodes a value. Its first byte has the type in three bits, and then the size.
 func appendValue(dst []byte, value any) []byte {
 	const longSize = 29 // the next byte has the rest
 	switch v := value.(type) {
 	case string:
-		dst = append(dst, 2<<5|byte(min(len(v), longSize)))
+		dst = append(dst, typeString<<5|byte(min(len(v), longSize)))
 		if len(v) >= longSize {
 			dst = append(dst, byte(len(v)-longSize))
 		}
 		dst = append(dst, v...)
 	case float64:
-		dst = binary.BigEndian.AppendUint64(append(dst, 3<<5|8), math.Float64bits(v))
+		dst = append(dst, typeDouble<<5|8)
+		dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(v))
 	case int:
-		dst = binary.BigEndian.AppendUint32(append(dst, 6<<5|4), uint32(v))
+		dst = append(dst, typeUint32<<5|4)
+		dst = binary.BigEndian.AppendUint32(dst, uint32(v))
 	case Record:
-		dst = append(dst, 7<<5|byte(len(v)))
+		dst = append(dst, typeMap<<5|byte(len(v)))
 		for _, key := range slices.Sorted(maps.Keys(v)) {
-			dst = appendValue(appendValue(dst, key), v[key])
+			dst = appendValue(dst, key)
+			dst = appendValue(dst, v[key])
 		}
 	case []Record:
-		dst = append(dst, byte(len(v)), 11-7) // a type above 7 takes a second byte
+		dst = append(dst, byte(len(v)), typeArray-7) // a type above 7 takes a second byte
 		for _, element := range v {
 			dst = appendValue(dst, element)
 		}

@@ -154,7 +154,8 @@ func (m *Mock) serve(w http.ResponseWriter, r *http.Request) {
 // checkRedemption returns the error code for a request with a code, or "".
 func checkRedemption(r *http.Request, login url.Values) string {
 	id, secret, _ := r.BasicAuth()
-	isClient := id == ClientID && secret == url.QueryEscape(ClientSecret) || r.PostFormValue("client_secret") == ClientSecret
+	hasBasicAuth := id == ClientID && secret == url.QueryEscape(ClientSecret)
+	isClient := hasBasicAuth || r.PostFormValue("client_secret") == ClientSecret
 	switch {
 	case !isClient:
 		return "invalid_client"

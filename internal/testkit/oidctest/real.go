@@ -40,6 +40,7 @@ func StartReal(t testing.TB, redirectURI string, accounts Accounts) (issuer stri
 		"client": map[string]any{"client_id": ClientID, "client_secret": ClientSecret, "redirect_uris": []string{redirectURI}},
 	})
 	check.Must(t, err)
+
 	output := check.NewLog()
 	cmd := exec.CommandContext(t.Context(), "node", "--input-type=module", "--eval", script) //nolint:gosec // our own script
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, output, output
@@ -53,7 +54,8 @@ func StartReal(t testing.TB, redirectURI string, accounts Accounts) (issuer stri
 			t.Log(output)
 		}
 	})
-	if !check.Poll(time.Minute, 20*time.Millisecond, func() bool { return output.Count("provider is listening") > 0 }) {
+	isListening := func() bool { return output.Count("provider is listening") > 0 }
+	if !check.Poll(time.Minute, 20*time.Millisecond, isListening) {
 		t.Fatal("oidc-provider doesn't start")
 	}
 	return issuer

@@ -75,7 +75,7 @@ func (s *SeaweedServer) writeIdentities(addOnlyPrefixes []string) string {
 	var identities []identity
 	grant := func(action string) mocks3.Keys {
 		k := mocks3.Keys{ID: rand.Text(), Secret: rand.Text()}
-		identities = append(identities, identity{k.ID, []map[string]string{{"accessKey": k.ID, "secretKey": k.Secret}}, []string{action}})
+		identities = append(identities, identity{Name: k.ID, Credentials: []map[string]string{{"accessKey": k.ID, "secretKey": k.Secret}}, Actions: []string{action}})
 		return k
 	}
 	s.admin = grant("Admin")
