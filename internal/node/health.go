@@ -26,10 +26,11 @@ func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() str
 	s.run("reserve of disk space", func(ctx context.Context) error { return reserve.Keep(ctx, b.cfg.Home, b.taskLog("Health")) })
 	s.run("checks", b.checks.Run)
 	round := func(ctx context.Context) (why.Assessment, why.Duty) {
-		if w := roles.latest().worker; w != nil {
-			return w.reasons.Round(ctx)
+		r := roles.latest() // only once, because the role can change at any time
+		if r.worker != nil {
+			return r.worker.reasons.Round(ctx)
 		}
-		return roles.latest().master.reasons.Own(), why.Duty{}
+		return r.master.reasons.Own(), why.Duty{}
 	}
 	s.run("own alerts", func(ctx context.Context) error {
 		return alarm.WatchNode(ctx, b.alarmConfig(events.Submit), round)
