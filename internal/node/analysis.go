@@ -66,7 +66,9 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 	env := module.Env{Database: db.queries, Sender: sender, Log: log}
 	if db.stays != nil {
 		keeper := db.stays.keeper
-		env.Database, env.Policies, env.WaitMemory = stay.Watched{Keeper: keeper, Database: db.queries}, keeper, keeper.WaitMemory
+		env.Database = stay.Watched{Keeper: keeper, Database: db.queries}
+		env.Policies = keeper
+		env.WaitMemory = keeper.WaitMemory
 	}
 	modules := builtin.New(builtin.Options{Env: env, Settings: &cfg.Analysis, Home: cfg.Home})
 
@@ -95,7 +97,8 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 	s.onClose(s.analyser.Close)
 	s.events = s.analyser
 	if db.stays != nil {
-		db.stays.analyser, db.stays.hosts = s.analyser, modules.Hosts()
+		db.stays.analyser = s.analyser
+		db.stays.hosts = modules.Hosts()
 	}
 	s.addAppliers(b, db)
 	s.keepChanging(config.AnalysisService, s.analyser.Sockets)

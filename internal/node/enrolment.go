@@ -104,7 +104,9 @@ func (s *enrolmentService) usePort(ctx context.Context, cfg *config.Config) (err
 		return s.ports.use(nil)
 	}
 	b, old, c := s.b, s.port(), enrolPortSettings(cfg)
-	c.Descriptors, c.Proxy, c.Sockets = b.budget, s.proxy, b.options.Sockets
+	c.Descriptors = b.budget
+	c.Proxy = s.proxy
+	c.Sockets = b.options.Sockets
 	c.Line.Release, c.Line.TooNew = b.releases.presented, s.tooNew.Note
 	c.Registrar, c.Log, c.Metrics = s.roles, b.taskLog("Enrolment"), b.metrics
 	if c.Line.WantPassword && old != nil && b.current().Auth.UsePassword { // a random password would lock the agents out

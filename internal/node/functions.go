@@ -64,7 +64,8 @@ func newFunctions(b *base, files *files, db *database, tokens *auth.Service, sta
 	s, cfg := &apiFunctions{manager: managerFunctions(b, state, calls)}, b.cfg
 	analyses := b.plan.Embeds(config.AnalysisService)
 	agents, changes := agentFunctions(b, db, state)
-	s.agents, s.analyser = agents, state.analyser
+	s.agents = agents
+	s.analyser = state.analyser
 	ruleset := rulesetapi.New(rulesetapi.Config{Home: b.home, ExternalAnalysis: !analyses, Loads: uploadCheck(cfg)})
 	s.edits = editConfig(b, state, ruleset, changes, agents)
 	modules := moduleapi.Config{Home: b.home, Database: db.queries, Agents: changes, Scans: db.scans(b), Release: b.releases.presented}
@@ -122,7 +123,8 @@ func uploadCheck(cfg *config.Config) func(name string, isDecoder bool, content [
 // own dependencies and functions.
 func (s *apiFunctions) registry(b *base, r *role, deps functions.Deps) (*dapi.Registry, error) {
 	deps.Cluster, deps.Role, deps.Enabled = b.cfg.Cluster.Name, string(r.name), !b.isAlone()
-	deps.Config, deps.Parts = r.clusterSection, slices.Concat(deps.Parts, s.parts, []functions.Part{s.editor(r)})
+	deps.Config = r.clusterSection
+	deps.Parts = slices.Concat(deps.Parts, s.parts, []functions.Part{s.editor(r)})
 	registry, err := dapi.NewRegistry(functions.Table(deps)...)
 	if err != nil {
 		return nil, fmt.Errorf("functions of the distributed API: %w", err)

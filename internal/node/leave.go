@@ -15,7 +15,8 @@ const moveTime, moveStep = 10 * time.Second, 20 * time.Millisecond
 // hasOthers reports that another node takes agents. Busy agents stay, because a kept connection is
 // safer for them than even a quick move (docs/reference/moving-agents.md#restarts).
 func (n *Node) LeaveBalancers(ctx context.Context, hasOthers func() bool) {
-	port, notice := n.listen.listener, n.balancers.NoticeTime(time.Now())
+	port := n.listen.listener
+	notice := n.balancers.NoticeTime(time.Now())
 	if port == nil || notice == 0 {
 		return
 	}

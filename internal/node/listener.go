@@ -78,7 +78,8 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 		RepeatTime: options.RepeatTime(), Attempts: options.Attempts, Counts: &s.counts, Log: b.taskLog("Agents"), Metrics: b.metrics,
 	})
 	if db.stays != nil {
-		db.stays.listener, db.stays.requests = s.listener, requests
+		db.stays.listener = s.listener
+		db.stays.requests = requests
 	}
 	pushing := push.Config{Home: b.home, Counts: &s.counts, Log: b.taskLog("Agents")}
 	if db.watcher != nil {

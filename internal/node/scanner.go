@@ -48,7 +48,8 @@ func (s scannedAgents) Agent(id agent.ID) (scanner.Agent, bool) {
 	}
 	peer := listener.Peer{ID: id.String(), Name: name, Address: "any"}
 	if key, found := s.keys.Text().Key(id); found {
-		peer.ID, peer.Address = key.Text, key.Address
+		peer.ID = key.Text
+		peer.Address = key.Address
 	}
 	a.Origin = peer.Origin()
 	return a, exists

@@ -38,7 +38,8 @@ func descriptionOf(set *ruleset.Ruleset, id int) string {
 // addAlertStore builds the search in this node's alerts, and the task that indexes them. Both
 // only use the log files, so they also work with an external analysis engine.
 func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis func() *analyser.Service) {
-	analyses, pacer := b.plan.Embeds(config.AnalysisService), &b.pacer
+	analyses := b.plan.Embeds(config.AnalysisService)
+	pacer := &b.pacer
 	if analyses {
 		pacer.Analysis = func() time.Duration { return analysis().Worked() }
 	}
@@ -79,7 +80,8 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 	})
 	s.onClose(s.indexed.Close)
 
-	b.upkeepPacer.Analysis, b.upkeepPacer.IsUpkeep = pacer.Analysis, true
+	b.upkeepPacer.Analysis = pacer.Analysis
+	b.upkeepPacer.IsUpkeep = true
 	b.alertIndex = &alertindex.Indexer{Home: b.cfg.Home, Pacer: &b.upkeepPacer, Metrics: b.metrics, Log: b.log.With(logging.Task("Search")), Health: b.health}
 	s.run("index of alerts", b.alertIndex.Run)
 }

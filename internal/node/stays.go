@@ -39,7 +39,8 @@ func (db *database) keepStays(b *base) {
 	if !b.plan.AcceptsAgents() || !b.plan.Embeds(config.AnalysisService) {
 		return
 	}
-	s, name := &stays{store: db.store}, b.cfg.Cluster.NodeName
+	s := &stays{store: db.store}
+	name := b.cfg.Cluster.NodeName
 	s.keeper = stay.Open(stay.Config{
 		Home: b.home, Databases: db.inventory, Agents: s, Analysis: s, Cluster: s, Log: b.taskLog("Database"),
 		Registered: func(id agent.ID) bool { return db.store.Has(id) || b.mayHaveKey(id) },

@@ -150,7 +150,9 @@ func ParseCopies(data []byte) (copies []Copy, err error) {
 		if len(data) < copySize || len(copies) == MaxCopies {
 			return nil, errCopies
 		}
-		id, status, alert := agent.ID(order.Uint32(data)), int(data[4]), Alert(data[5])
+		id := agent.ID(order.Uint32(data))
+		status := int(data[4])
+		alert := Alert(data[5])
 		end := copySize + int64(order.Uint32(data[50:]))
 		if id <= agent.Manager || status >= len(copyStatuses) || alert > AlertSent || end > int64(len(data)) {
 			return nil, errCopies

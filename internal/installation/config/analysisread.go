@@ -184,7 +184,8 @@ func (d *daemonReader) ruleTest(section *ossecxml.Element) {
 	test := &d.config.Analysis.RuleTest
 	for _, option := range section.Children {
 		if option.Name == "threads" && strings.TrimSpace(option.Text) == "auto" {
-			test.Threads, d.config.sources[ruleTestThreads] = runtime.GOMAXPROCS(0), d.source(option.Line)
+			test.Threads = runtime.GOMAXPROCS(0)
+			d.config.sources[ruleTestThreads] = d.source(option.Line)
 			continue
 		}
 		d.setOption(option, "rule_test."+option.Name, at)

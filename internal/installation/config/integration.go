@@ -112,7 +112,8 @@ func (d *daemonReader) integration(section *ossecxml.Element, files alertFiles) 
 	}
 	isWebhook := i.Type != "" && i.Type != TypeProgram
 	if at := slices.IndexFunc(section.Children, func(e *ossecxml.Element) bool { return slices.Contains(webhookOptions, e.Name) }); at >= 0 {
-		i.Webhook, isWebhook = r.webhook(), true
+		i.Webhook = r.webhook()
+		isWebhook = true
 		if i.Type == TypeProgram {
 			r.reject(section.Children[at].Name, "is an option of webhooks, but <type> is program")
 		}

@@ -163,7 +163,8 @@ func (c *Config) unusedInternalOptions(shipped, local *optionFile) {
 		for _, name := range sortedKeys(values) {
 			line := values[name].line
 			prefix, _, _ := strings.Cut(name, ".")
-			daemon, isRead := optionDaemons[prefix], c.sources[name] == file.source(line)
+			daemon := optionDaemons[prefix]
+			isRead := c.sources[name] == file.source(line)
 			switch {
 			case slices.ContainsFunc(file.problems, func(p Problem) bool { return p.Line == line }), strings.EqualFold(name, debugOption):
 			case isRead && (!isOnlyShown(name) || !slices.Contains(changed, name)):

@@ -99,7 +99,8 @@ func checkScope(text string) error {
 // finishSSO resolves the section's paths, and checks that it is complete.
 func (c *Config) finishSSO() []Problem {
 	s := &c.SSO
-	s.SecretFile, s.CAFile = c.Abs(s.SecretFile), c.Abs(s.CAFile)
+	s.SecretFile = c.Abs(s.SecretFile)
+	s.CAFile = c.Abs(s.CAFile)
 	s.PageURL = strings.TrimSuffix(s.PageURL, "/")
 	if !s.IsUsed() {
 		return nil

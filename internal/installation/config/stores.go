@@ -159,7 +159,8 @@ func (c *Config) finishStores() []Problem {
 }
 
 func (c *Config) finishStore(section string, s *storeconfig.Config) (problems []Problem) {
-	s.CredentialsFile, s.CAFile = c.Abs(s.CredentialsFile), c.Abs(s.CAFile)
+	s.CredentialsFile = c.Abs(s.CredentialsFile)
+	s.CAFile = c.Abs(s.CAFile)
 	warnIf := func(holds bool, name, text string) {
 		if holds {
 			r, line := c.place(0, section+"."+name)

@@ -84,7 +84,8 @@ func (c *Config) WazuhScans() bool {
 // vulnerabilities takes the settings that testudo.yaml doesn't have from the sections of Wazuh's
 // scanners.
 func (d *daemonReader) vulnerabilities(sections map[string][]*ossecxml.Element) {
-	c, v := d.config, &d.config.Vulnerabilities
+	c := d.config
+	v := &d.config.Vulnerabilities
 	for _, name := range []string{detectorSection, detectionSection} {
 		if len(sections[name]) == 0 {
 			continue

@@ -76,9 +76,11 @@ func Load(dir string) (Waits, error) {
 // DaysInForce returns the number of past days for which a node keeps its alerts or archives. It
 // returns 0 if the node keeps all, or if the limit waits.
 func DaysInForce(cfg *config.Config, archives bool) int {
-	setting, days := config.AlertDaysSetting, cfg.Testudo.Retention.AlertDays
+	setting := config.AlertDaysSetting
+	days := cfg.Testudo.Retention.AlertDays
 	if archives {
-		setting, days = config.ArchiveDaysSetting, cfg.Testudo.Retention.ArchiveDays
+		setting = config.ArchiveDaysSetting
+		days = cfg.Testudo.Retention.ArchiveDays
 	}
 	if days == 0 {
 		return 0

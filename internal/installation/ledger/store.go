@@ -123,7 +123,8 @@ func (s *Store) readFile(name string) (file storeFile, text []byte, err error) {
 }
 
 func (s *Store) setBase(text []byte) {
-	s.base, s.changes = nil, map[string][]byte{}
+	s.base = nil
+	s.changes = map[string][]byte{}
 	if len(text) > maxChangesBytes {
 		sum := sha256.Sum256(text)
 		s.base = sum[:]

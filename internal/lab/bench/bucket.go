@@ -193,7 +193,8 @@ func (u *BucketUpload) load() string {
 
 // Table renders the report for a terminal of the given width.
 func (r *BucketReport) Table(width int) (text string) {
-	uploads, searches := make([][]string, len(r.Uploads)), make([][]string, len(r.Searches))
+	uploads := make([][]string, len(r.Uploads))
+	searches := make([][]string, len(r.Searches))
 	for i, u := range r.Uploads {
 		uploads[i] = []string{u.load(), fmt.Sprintf("%.1fus", u.Without), fmt.Sprintf("%.1fus", u.With), fmt.Sprintf("%+.0f%%", 100*(u.With/u.Without-1))}
 	}

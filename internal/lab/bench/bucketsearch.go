@@ -86,7 +86,8 @@ func (s *BucketSearch) measure(ctx context.Context, o BucketOptions) (err error)
 
 // fill uploads the history as a node that has since left the cluster.
 func (s *BucketSearch) fill(ctx context.Context, o BucketOptions, h *searchHistory, set bucketout.Settings) error {
-	set.Node, set.Dir = "former", filepath.Join(set.Dir, "tmp/former")
+	set.Node = "former"
+	set.Dir = filepath.Join(set.Dir, "tmp/former")
 	if err := os.MkdirAll(set.Dir, 0o750); err != nil {
 		return err
 	}
@@ -162,6 +163,8 @@ func (s *BucketSearch) search(ctx context.Context, b *searchBench, server *mocks
 		ms[i] = time.Since(began).Seconds() * 1000
 	}
 	after := server.Counts()
-	s.MS, s.Requests, s.Fetched = figure(ms), (after.Requests-before.Requests)/runs, (after.BytesOut-before.BytesOut)/runs
+	s.MS = figure(ms)
+	s.Requests = (after.Requests - before.Requests) / runs
+	s.Fetched = (after.BytesOut - before.BytesOut) / runs
 	return nil
 }

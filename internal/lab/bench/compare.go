@@ -88,7 +88,8 @@ func (l load) ramp() time.Duration { return min(l.time/2, idleNotify) }
 
 // dayLength estimates the time from the managers' start to the end of the last run.
 func (l load) dayLength(o CompareOptions) time.Duration {
-	start, run := 4*time.Second, l.time+2*time.Second
+	start := 4 * time.Second
+	run := l.time + 2*time.Second
 	switch {
 	case l.isIdle():
 		return longestDay

@@ -86,7 +86,8 @@ func (d *comparedDay) start(ctx context.Context, row *CompareRow) (version strin
 		if row.Wazuh, err = d.addSide(ctx, "Wazuh", w, w.home, w.address); err != nil {
 			return "", err
 		}
-		version, d.o.Ruleset = w.version(ctx), w.ruleset()
+		version = w.version(ctx)
+		d.o.Ruleset = w.ruleset()
 	}
 
 	f, err := newComparedFleet(ctx, dir, d.o, d.zone, d.keys)

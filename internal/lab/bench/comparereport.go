@@ -60,13 +60,15 @@ func (r CompareRow) lowerRatio() float64 { return min(r.ByDay, r.WithNight) }
 // add computes a row's ratios, and checks that the managers have done the same work.
 func (r *CompareReport) add(row CompareRow) {
 	r.checkAnalysed(row.Title, "Testudo", row.Testudo)
-	w, t := row.Wazuh, row.Testudo
+	w := row.Wazuh
+	t := row.Testudo
 	if w != nil {
 		r.checkAnalysed(row.Title, "Wazuh", w)
 		if w.Alerts != t.Alerts {
 			r.Problems = append(r.Problems, fmt.Sprintf("%s: Wazuh raised %d alerts, and Testudo %d.", row.Title, w.Alerts, t.Alerts))
 		}
-		row.ByDay, row.WithNight = w.Day/t.Day, w.total()/t.total()
+		row.ByDay = w.Day / t.Day
+		row.WithNight = w.total() / t.total()
 		isWeaker := func(other CompareRow) bool { return other.lowerRatio() < row.lowerRatio() }
 		if !slices.ContainsFunc(r.Rows, isWeaker) {
 			r.Weakest = row.Name
@@ -106,9 +108,11 @@ func (r *CompareReport) Table(width int) string {
 }
 
 func (r CompareRow) costCells() []string {
-	day, night := []float64{r.Testudo.Day}, []float64{r.Testudo.total()}
+	day := []float64{r.Testudo.Day}
+	night := []float64{r.Testudo.total()}
 	if r.Wazuh != nil {
-		day, night = []float64{r.Wazuh.Day, r.Testudo.Day, r.ByDay}, []float64{r.Wazuh.total(), r.Testudo.total(), r.WithNight}
+		day = []float64{r.Wazuh.Day, r.Testudo.Day, r.ByDay}
+		night = []float64{r.Wazuh.total(), r.Testudo.total(), r.WithNight}
 	}
 	if r.Events == 0 {
 		night = nil
@@ -152,7 +156,8 @@ func (r *CompareReport) notes() []string {
 	if r.SocketQueue != "" {
 		setting += ", net.unix.max_dgram_qlen = " + r.SocketQueue
 	}
-	notes, verdict := []string{setting + "."}, "Testudo analysed every event. With --home, Wazuh is measured beside it."
+	notes := []string{setting + "."}
+	verdict := "Testudo analysed every event. With --home, Wazuh is measured beside it."
 	if r.Wazuh != "" {
 		notes = append(notes, "Wazuh "+r.Wazuh+" ran without its API, enrolment, modules and indexer.")
 		verdict = "Both analysed every event, and raised the same number of alerts."

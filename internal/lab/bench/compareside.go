@@ -90,7 +90,8 @@ func (s *side) run(ctx context.Context, events []eventmix.Event) error {
 	if err != nil {
 		return err
 	}
-	took, units := s.load.time, s.load.time.Seconds()
+	took := s.load.time
+	units := s.load.time.Seconds()
 	if s.load.isIdle() {
 		err = poll.Sleep(ctx, took)
 	} else {
@@ -170,7 +171,8 @@ func (s *side) flood(ctx context.Context, events []eventmix.Event, before int) e
 // sendSteadily lets the agents take turns in sending events at the load's rate.
 func (s *side) sendSteadily(ctx context.Context, events []eventmix.Event) error {
 	var message []byte
-	began, interval := time.Now(), time.Duration(s.load.burst)*time.Second/time.Duration(s.load.rate)
+	began := time.Now()
+	interval := time.Duration(s.load.burst) * time.Second / time.Duration(s.load.rate)
 	for i, event := range events {
 		turn := i / s.load.burst
 		due := began.Add(time.Duration(turn) * interval)

@@ -58,7 +58,8 @@ func (w *wazuhCopy) start(ctx context.Context, from string, l load, keys []agent
 	if err != nil {
 		return err
 	}
-	w.address, w.freePort = fmt.Sprintf("127.0.0.1:%d", ports[0]), release
+	w.address = fmt.Sprintf("127.0.0.1:%d", ports[0])
+	w.freePort = release
 	if err := w.makeHome(from, ports[0], keys); err != nil {
 		return err
 	}
@@ -93,7 +94,8 @@ func (w *wazuhCopy) startGroup() error {
 	if err := leader.Start(); err != nil {
 		return err
 	}
-	w.group, w.lifeline = leader.Process.Pid, input
+	w.group = leader.Process.Pid
+	w.lifeline = input
 	w.running.Go(func() { _ = leader.Wait() }) // it kills itself too
 	return nil
 }
@@ -130,7 +132,8 @@ func (w *wazuhCopy) launch(ctx context.Context, d daemon, z zone, flags ...strin
 	}
 	defer output.Close()
 	cmd := exec.Command(w.path(d.program), append(flags, "-f")...) //nolint:gosec // the user has named the installation
-	cmd.Dir, cmd.Env = w.home, []string{"TZ=" + z.posix()}
+	cmd.Dir = w.home
+	cmd.Env = []string{"TZ=" + z.posix()}
 	cmd.Stdout, cmd.Stderr = output, output
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: w.group}
 	if err := cmd.Start(); err != nil {

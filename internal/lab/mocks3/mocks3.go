@@ -126,7 +126,8 @@ func (s *Server) Grant(p Policy) Keys {
 func (s *Server) Set(f Faults) {
 	s.locked(func() {
 		close(s.changed)
-		s.faults, s.changed = f, make(chan struct{})
+		s.faults = f
+		s.changed = make(chan struct{})
 	})
 }
 
@@ -206,7 +207,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (s *Server) admit(ctx context.Context) bool {
 	s.mu.Lock()
 	s.counts.Requests++
-	faults, changed := s.faults, s.changed
+	faults := s.faults
+	changed := s.changed
 	s.mu.Unlock()
 
 	delay := time.After(faults.Latency)

@@ -156,7 +156,8 @@ func (s *Server) read(key, span string) answer {
 		return answer{status: http.StatusOK, body: o.data}
 	}
 	size := len(o.data)
-	first, last := 0, size
+	first := 0
+	last := size
 	_, _ = fmt.Sscanf(span, "bytes=%d-%d", &first, &last) // the second number is optional
 	if first < 0 {
 		first = max(size+first, 0)
@@ -181,7 +182,8 @@ func (s *Server) list(query url.Values) answer {
 		Contents              []content
 		CommonPrefixes        []struct{ Prefix string }
 	}
-	prefix, after := query.Get("prefix"), query.Get("start-after")
+	prefix := query.Get("prefix")
+	after := query.Get("start-after")
 	first := max(prefix, after+"\x00", query.Get("continuation-token"))
 	i, _ := slices.BinarySearch(s.keys, first)
 
@@ -191,7 +193,8 @@ func (s *Server) list(query url.Values) answer {
 	for room := pageSize; i < len(s.keys) && strings.HasPrefix(s.keys[i], prefix); room-- {
 		key := s.keys[i]
 		if room == 0 {
-			page.IsTruncated, page.NextContinuationToken = true, key
+			page.IsTruncated = true
+			page.NextContinuationToken = key
 			break
 		}
 		name, _, isDeeper := strings.Cut(key[len(prefix):], "/")

@@ -19,7 +19,8 @@ const (
 	orphanTime = 7 * 24 * time.Hour
 	// maxRecords bounds the problems that are open or ended within flapMemory, and maxNodeRecords those
 	// of one node, because a worker chooses the names of its conditions. Lost nodes are exempt.
-	maxRecords, maxNodeRecords = 512, 40
+	maxRecords     = 512
+	maxNodeRecords = 40
 	// maxStep bounds the time that one round adds to a problem's age, in case this process was suspended.
 	maxStep = 2 * why.RoundInterval
 )
@@ -102,7 +103,8 @@ func (b *book) update(now time.Time, v view, submit func(event.Health) error) er
 			failure = err
 		}
 	}
-	b.last, b.lastTime = v, now
+	b.last = v
+	b.lastTime = now
 	return failure
 }
 

@@ -79,7 +79,8 @@ func (t *Takeover) view(a why.Assessment) view {
 	for i := range a.Problems {
 		p := &a.Problems[i]
 		if t.isFailover() && p.Name == why.NodeDown.Name && p.Node == t.previous() {
-			p.Sudden, p.Planned = true, false
+			p.Sudden = true
+			p.Planned = false
 		}
 	}
 	return view{Assessment: a}

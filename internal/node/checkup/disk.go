@@ -23,8 +23,9 @@ const freeSpace = "Free disk space: look at other programs' files, and at old fi
 
 // The free amounts below which a file system is short, or nearly full, if their share is small too.
 const (
-	fewBytes, lastBytes   = 1 << 30, 64 << 20
-	fewInodes, lastInodes = 10_000, 500
+	fewBytes, lastBytes = 1 << 30, 64 << 20
+	fewInodes           = 10_000
+	lastInodes          = 500
 )
 
 // Room is the free and the total amount of bytes or inodes. Total is 0 if it is unknown.

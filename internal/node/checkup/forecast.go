@@ -46,7 +46,9 @@ func steadyGrowth(samples []sample) float64 {
 	if len(samples) < 3 {
 		return 0
 	}
-	first, middle, last := samples[0], samples[len(samples)/2], samples[len(samples)-1]
+	first := samples[0]
+	middle := samples[len(samples)/2]
+	last := samples[len(samples)-1]
 	return max(0, min(middle.perDay(first), last.perDay(middle)))
 }
 

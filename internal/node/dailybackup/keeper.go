@@ -144,7 +144,8 @@ func (k *Keeper) repeat(ctx context.Context, health *status.Board, interval time
 			wakeup.Wait(ctx, k.wake)
 			continue
 		}
-		began, pause := time.Now(), interval
+		began := time.Now()
+		pause := interval
 		if round(settings, failures) == nil {
 			failures = 0
 		} else {

@@ -84,7 +84,8 @@ func (c *Controller) Report() Report {
 		r.Mode, r.Role = ModeSingle, string(config.Master)
 	}
 	if own := c.Replica(); own != nil {
-		r.Mode, r.Replica = ModeEligible, c.withRevocation(own.Status())
+		r.Mode = ModeEligible
+		r.Replica = c.withRevocation(own.Status())
 	}
 	return r
 }

@@ -148,7 +148,8 @@ func (c *Controller) handOverOrReport(ctx context.Context, w *fitnessWatch, own 
 			if !f.probed || now.Sub(w.handedOver) < avoidTime {
 				w.avoidUntil = now.Add(avoidTime)
 			}
-			w.handedOver, w.cause = now, f.condition.Name
+			w.handedOver = now
+			w.cause = f.condition.Name
 			c.cfg.Health.Raise(handedOver, fmt.Sprintf("This node has given up the master's role. %s: %v.", summary, f.err), remedy)
 			c.cfg.Log.Error(summary+"; it has given up its role. "+remedy, slog.Any("error", f.err))
 			return

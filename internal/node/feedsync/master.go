@@ -21,7 +21,8 @@ import (
 
 const (
 	// The pause between two rounds with a worker doubles from roundPause to maxRoundPause while they fail.
-	roundPause, maxRoundPause = 5 * time.Second, 2 * time.Minute
+	roundPause    = 5 * time.Second
+	maxRoundPause = 2 * time.Minute
 	// reportWait is how long a report waits for the workers' rounds.
 	reportWait = 3 * time.Second
 )

@@ -224,7 +224,8 @@ func (s *Store) openLocked() {
 		return
 	}
 	s.failures.Recovered(s.log, "The feeds of vulnerabilities are readable again.")
-	s.feeds, s.listing = feeds, listing
+	s.feeds = feeds
+	s.listing = listing
 	unrecorded := editionsOf(feeds.Infos()).without(s.record.Editions)
 	maps.Copy(s.record.Editions, unrecorded)
 	for name, err := range feeds.Damaged() {

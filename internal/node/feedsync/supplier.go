@@ -161,7 +161,8 @@ func (s *Supplier) startNext(ctx context.Context, v *view, running *sync.WaitGro
 
 	j := s.jobs[o]
 	ended := make(chan struct{})
-	asked, force := j.asked, j.force
+	asked := j.asked
+	force := j.force
 	ctx, cancel := context.WithCancel(ctx)
 	j.cancel = cancel
 	j.force = false

@@ -170,7 +170,8 @@ func (h *History) addByAuthor(ctx context.Context, changes []change, writes []*w
 		writer := slices.IndexFunc(writes, func(w *write) bool { return isBelow(c.Path, w.paths) })
 		switch {
 		case writer >= 0:
-			e.By, e.Note = writes[writer].by, writes[writer].note
+			e.By = writes[writer].by
+			e.Note = writes[writer].note
 		case !h.scanned[c.Source] && offline.explains(h.cfg.Home, c.Path):
 			e.By.Kind = ByCommand
 		case !h.scanned[c.Source]:

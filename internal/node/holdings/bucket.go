@@ -20,9 +20,10 @@ import (
 
 const (
 	// The pause before the next check of a loss doubles, because its node may still be uploading.
-	firstRecheck, lastRecheck = 2 * time.Second, time.Hour
-	recheckAfterFailure       = 10 * time.Second
-	recheckAfterRefusal       = 2 * time.Minute
+	firstRecheck        = 2 * time.Second
+	lastRecheck         = time.Hour
+	recheckAfterFailure = 10 * time.Second
+	recheckAfterRefusal = 2 * time.Minute
 
 	checkTime    = 30 * time.Second
 	checksAtOnce = 16
@@ -86,7 +87,8 @@ func (m *Master) accepted(node string, l loss) loss {
 	if l.Accepted {
 		from = min(from, l.AcceptedFrom)
 	}
-	l.Accepted, l.AcceptedFrom = true, from
+	l.Accepted = true
+	l.AcceptedFrom = from
 	return l
 }
 
@@ -118,7 +120,8 @@ func (m *Master) adoptCutOffs(ctx context.Context, node string, listed []alertap
 func (m *Master) unsavedOf(node string, r *record) (rest *record, isChecked bool) {
 	m.verdicts.mu.Lock()
 	defer m.verdicts.mu.Unlock()
-	rest, isChecked = r.clone(), true
+	rest = r.clone()
+	isChecked = true
 	rest.Losses = nil
 	for _, l := range r.Losses {
 		in, mayBeSaved := m.inBucket(node, l)
@@ -139,10 +142,12 @@ func (m *Master) unsavedOf(node string, r *record) (rest *record, isChecked bool
 
 // unsaved is like unsavedOf, for all nodes.
 func (m *Master) unsaved(all records) (rest records, isChecked bool) {
-	rest, isChecked = records{}, true
+	rest = records{}
+	isChecked = true
 	for node, r := range all {
 		own, ok := m.unsavedOf(node, r)
-		rest[node], isChecked = own, isChecked && ok
+		rest[node] = own
+		isChecked = isChecked && ok
 	}
 	return rest, isChecked
 }
@@ -251,7 +256,8 @@ func (all *verdicts) renew(ctx context.Context, in lossIn) error {
 	case err != nil:
 		v.pause = min(v.pause, recheckAfterRefusal)
 	case saved >= in.Until:
-		v.saved, v.pause = saved, lastRecheck
+		v.saved = saved
+		v.pause = lastRecheck
 	default:
 		v.saved = saved
 	}

@@ -27,7 +27,8 @@ func (s *Shelf) relist() error {
 	for _, id := range listing.Files {
 		present[id] = s.files[id]
 	}
-	s.ids, s.files = listing.Files, present
+	s.ids = listing.Files
+	s.files = present
 	s.listed = time.Now()
 	if s.watch != nil {
 		s.watch.Set(s.watchedPaths()...)

@@ -67,7 +67,8 @@ func (m *Master) inherit(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		m.records, m.inherited = o.records(), o.Workers
+		m.records = o.records()
+		m.inherited = o.Workers
 		if err := m.save(ctx); err != nil {
 			return err
 		}

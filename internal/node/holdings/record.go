@@ -51,7 +51,8 @@ func splitAccepted(losses []loss) (parts []loss) {
 	for _, l := range losses {
 		if l.From < l.AcceptedFrom {
 			head := l
-			head.Until, head.Accepted = min(l.Until, l.AcceptedFrom-1), false
+			head.Until = min(l.Until, l.AcceptedFrom-1)
+			head.Accepted = false
 			parts = append(parts, head)
 			l.From = l.AcceptedFrom
 		}

@@ -102,7 +102,8 @@ func (d *lastDigest) of(files []file) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.sum == "" || !slices.Equal(files, d.files) {
-		d.files, d.sum = slices.Clone(files), digest(files)
+		d.files = slices.Clone(files)
+		d.sum = digest(files)
 	}
 	return d.sum
 }
@@ -177,9 +178,11 @@ func (s *Shelf) answer(ctx context.Context, q question) (r report, err error) {
 	}
 	s.measureRestore(r.Files)
 	if older, newest := split(r.Files); s.older.of(older) == q.Known {
-		r.Files, r.IsKnown = newest, true
+		r.Files = newest
+		r.IsKnown = true
 	}
-	r.Started, r.Now = s.started.UnixMilli(), time.Now().UnixMilli()
+	r.Started = s.started.UnixMilli()
+	r.Now = time.Now().UnixMilli()
 	r.KeepDays = s.keepDays()
 	r.Horizon = horizon(r.KeepDays)
 	r.Pruned = s.dir.Pruned().File.Day // after the listing, because it is written before a file goes

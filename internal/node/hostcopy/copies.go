@@ -15,7 +15,8 @@ const (
 	maxNodeBytes = 1 << 30
 	// handleBytes is the memory of a list's item, which takes at least one byte of a reply. valueBytes
 	// estimates that of a distinct value or a host, without its texts.
-	handleBytes, valueBytes = 8, 200
+	handleBytes = 8
+	valueBytes  = 200
 	// weighPause is the least time between two measurements of a worker's copies.
 	weighPause = 10 * time.Second
 )
@@ -81,7 +82,8 @@ func (c *copies) merge(topic hostfacts.Topics, node string, ids []agent.ID, hold
 	defer c.mu.Unlock()
 	now := time.Now()
 	for i, id := range ids {
-		e, k := &entries[i], key{id, topic}
+		e := &entries[i]
+		k := key{id, topic}
 		if e.Host != nil {
 			c.facts[k] = copied{host: e.Host, asOf: e.AsOf, node: node, holder: holders[i], askedAt: now}
 			continue
@@ -91,7 +93,8 @@ func (c *copies) merge(topic hostfacts.Topics, node string, ids []agent.ID, hold
 			delete(c.facts, k)
 			continue
 		}
-		e.Host, e.AsOf = kept.host, kept.asOf
+		e.Host = kept.host
+		e.AsOf = kept.asOf
 		kept.askedAt = now
 		c.facts[k] = kept
 	}
@@ -147,7 +150,8 @@ func (c *copies) weighLocked(node string) (bytes int) {
 
 // listWeigher returns a function that gives the memory which a list doesn't share with earlier ones.
 func listWeigher[T comparable](textBytes func(T) int) func([]unique.Handle[T]) int {
-	lists, values := map[*unique.Handle[T]]bool{}, map[unique.Handle[T]]bool{}
+	lists := map[*unique.Handle[T]]bool{}
+	values := map[unique.Handle[T]]bool{}
 	return func(list []unique.Handle[T]) int {
 		if len(list) == 0 || lists[&list[0]] {
 			return 0

@@ -199,7 +199,8 @@ func (l *link) isHanging(ctx context.Context) bool {
 // ahead of the questions.
 func (m *Master) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
-		state, pause := m.c.Scanning.State(), prunePause
+		state := m.c.Scanning.State()
+		pause := prunePause
 		began := time.Now()
 		m.copies.prune()
 		if state.Matcher != nil {

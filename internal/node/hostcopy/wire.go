@@ -167,7 +167,8 @@ func listWriter[T comparable](w *writer, writeValue func(T)) func([]unique.Handl
 		first  *unique.Handle[T]
 		length int
 	}
-	lists, values := map[identity]uint64{}, map[unique.Handle[T]]uint64{}
+	lists := map[identity]uint64{}
+	values := map[unique.Handle[T]]uint64{}
 	return func(list []unique.Handle[T]) {
 		var id identity
 		if len(list) > 0 {

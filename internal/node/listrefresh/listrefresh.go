@@ -31,7 +31,8 @@ import (
 const (
 	timeout = 5 * time.Minute
 	// The pause after a failure doubles from firstRetry to lastRetry.
-	firstRetry, lastRetry = time.Minute, time.Hour
+	firstRetry = time.Minute
+	lastRetry  = time.Hour
 )
 
 // staleList means that the master can't refresh a list from its URL, and hasn't for two of its
@@ -150,7 +151,9 @@ func (r *Refresher) refresh(ctx context.Context, f *feed) (err error) {
 			return err
 		}
 	}
-	f.url, f.version, f.digest = url, result.Version, manifest.DigestOf(content)
+	f.url = url
+	f.version = result.Version
+	f.digest = manifest.DigestOf(content)
 	return nil
 }
 
@@ -171,7 +174,9 @@ func (r *Refresher) write(ctx context.Context, file string, content []byte) erro
 // record reports the outcome of an attempt, and schedules the next.
 func (r *Refresher) record(f *feed, now time.Time, err error) {
 	if err == nil {
-		f.succeeded, f.due, f.pause = now, now.Add(f.Every), 0
+		f.succeeded = now
+		f.due = now.Add(f.Every)
+		f.pause = 0
 		f.failures.Recovered(r.Log, f.Path()+" is current again.")
 		r.Health.Clear(staleList.For(f.Name))
 		return

@@ -13,7 +13,8 @@ import (
 
 // stores checks the files for the bucket and for the daily backup. It sends no request.
 func (c *check) stores() {
-	alerts, backups := c.cfg.Bucket.Store, c.cfg.DailyBackup.Store
+	alerts := c.cfg.Bucket.Store
+	backups := c.cfg.DailyBackup.Store
 	if c.cfg.Bucket.IsUsed() {
 		c.store("bucket", alerts, "no alerts are uploaded")
 	}

@@ -103,7 +103,9 @@ func (r *Restarter) State() rollout.State {
 	running := r.cfg.Config()
 	now := lastgood.Read(running)
 	r.mu.Lock()
-	s.Restarting, s.Failure, s.Unread = r.restarting, r.failure, now.Changed(r.read)
+	s.Restarting = r.restarting
+	s.Failure = r.failure
+	s.Unread = now.Changed(r.read)
 	r.mu.Unlock()
 	s.NeedsRestart = r.cfg.NeedsRestart() // after Unread, so that it includes the reload that has read the files
 	s.RefusesKey = running.Testudo.RefuseSharedKey
@@ -138,7 +140,8 @@ func (r *Restarter) Reloaded(files lastgood.Files, applied bool) {
 	defer r.mu.Unlock()
 	r.read = files
 	if applied {
-		r.good, r.failure = files, ""
+		r.good = files
+		r.failure = ""
 		r.cfg.Health.Clear(condRefused)
 		r.cfg.Health.Clear(condLastGood)
 	}

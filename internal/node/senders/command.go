@@ -158,7 +158,9 @@ func (r *Report) list(all tokens, counts map[string]httpinput.Counts) {
 	for _, t := range all.where(token.isValid) {
 		e := entries[t.Name]
 		if added := time.UnixMilli(t.Added).UTC(); added.After(e.Added) {
-			e.Sender, e.Added, e.Counts = t.Sender, added, counts[t.Name]
+			e.Sender = t.Sender
+			e.Added = added
+			e.Counts = counts[t.Name]
 		}
 		e.Tokens++
 		entries[t.Name] = e

@@ -14,7 +14,8 @@ import (
 
 const (
 	// maxAlerts and maxSaves bound the work of one round. The rest follows in later rounds.
-	maxAlerts, maxSaves = 100, 1000
+	maxAlerts = 100
+	maxSaves  = 1000
 	// maxKeepAliveAge is the age of a keep-alive beyond which an agent itself counts as silent.
 	maxKeepAliveAge = 3 * time.Minute
 	// orphanTime is how long a record outlasts its agent. A restored database may lack agents at first.
@@ -96,7 +97,8 @@ func (b *book) update(in round) error {
 					return err
 				}
 			}
-			r.Node, r.Last = s.latest, s.Last
+			r.Node = s.latest
+			r.Last = s.Last
 			r.hear(in.now, in.step)
 			if r.IsContainer() {
 				r.Age = 0

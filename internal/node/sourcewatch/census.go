@@ -88,7 +88,8 @@ func (c *census) add(node string, table answer) {
 			c.sources[id] = s
 		}
 		if idle := table.Now.Sub(row.Last).Abs(); s.latest == "" || idle < s.idle {
-			s.latest, s.idle = node, idle
+			s.latest = node
+			s.idle = idle
 		}
 		s.Add(row)
 		s.nodes = append(s.nodes, node)

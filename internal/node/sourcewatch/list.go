@@ -119,9 +119,11 @@ func (c *census) addShapes(ctx context.Context, node string, items []source.Item
 func (v viewer) describe(senders []source.Sender) string {
 	var names []string
 	for _, s := range senders {
-		owner, name := event.NodeID, cmp.Or(logging.Cut(s.Name), "devices or nodes")
+		owner := event.NodeID
+		name := cmp.Or(logging.Cut(s.Name), "devices or nodes")
 		if s.Class == source.OfAgents {
-			owner, name = s.Name, "agent "+name
+			owner = s.Name
+			name = "agent " + name
 		}
 		switch {
 		case owner == "":

@@ -36,9 +36,10 @@ var silent = status.Declaration{Name: "sources-silent", Severity: status.Warning
 
 // Rounds are shortRound apart, or longRound beyond fewSources.
 const (
-	shortRound, longRound = 5 * time.Second, time.Minute
-	firstRound            = time.Second
-	fewSources            = 500
+	shortRound = 5 * time.Second
+	longRound  = time.Minute
+	firstRound = time.Second
+	fewSources = 500
 )
 
 // Agents answers questions about the cluster's agents; see agentapi.API.

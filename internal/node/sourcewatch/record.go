@@ -14,7 +14,8 @@ const (
 	day = 24 * time.Hour
 
 	// A source is hardly understood if it has minLines, and less than one in minShare is understood.
-	minLines, minShare = 100, 10
+	minLines = 100
+	minShare = 10
 
 	// A source is steady once it has been watched steadyFactor times as long as its longest pause. So a
 	// source that rests at night is watched for a week, which shows whether it also rests at weekends.
@@ -83,7 +84,8 @@ func (r *record) hear(now time.Time, step time.Duration) {
 			r.Outage = 0
 		}
 		pause = min(pause, r.Outage)
-		r.Outage, r.Ended = r.quiet, now
+		r.Outage = r.quiet
+		r.Ended = now
 	}
 	age := r.Age + pause + step
 	if age/pauseMemory != r.Age/pauseMemory {
@@ -170,7 +172,8 @@ func (r *record) handOver(next *record) {
 func (r *record) event(state event.HealthState, summary string) event.Health {
 	e := event.Health{State: state, Severity: "warning", Condition: "source-silent:" + r.Key(), Node: r.Node, Summary: summary, Since: r.Last}
 	if r.HasAgent() {
-		e.AgentID, e.AgentName = r.AgentID, r.AgentName
+		e.AgentID = r.AgentID
+		e.AgentName = r.AgentName
 	}
 	return e
 }

@@ -144,7 +144,9 @@ func (f *Fixture) connectAgents() {
 		running.Wait()
 	})
 	for id := agent.ID(1); id <= lastActive; id++ {
-		key, version, system := AgentKey(id), "v4.7.5", "20.04.6 LTS (Focal Fossa)"
+		key := AgentKey(id)
+		version := "v4.7.5"
+		system := "20.04.6 LTS (Focal Fossa)"
 		if id > lastCurrent {
 			version, system = "v3.13.2", "18.04.6 LTS (Bionic Beaver)"
 		}

@@ -27,7 +27,8 @@ func Build(networks map[string]Record) []byte {
 	nodes := [][2]int{{}} // a child is a node's index, 0 for none, or -1 minus an offset in data
 	for _, text := range slices.Sorted(maps.Keys(networks)) {
 		prefix := netip.MustParsePrefix(text)
-		ip, length := prefix.Addr().As16(), prefix.Bits()
+		ip := prefix.Addr().As16()
+		length := prefix.Bits()
 		if prefix.Addr().Is4() {
 			ip[10], ip[11] = 0, 0 // the format keeps IPv4 in ::/96, not in ::ffff:0:0/96
 			length += 96

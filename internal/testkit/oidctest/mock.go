@@ -121,7 +121,9 @@ func (m *Mock) serve(w http.ResponseWriter, r *http.Request) {
 	code := r.PostFormValue("code")
 	m.mu.Lock()
 	m.requests++
-	b, key, login := m.behaviour, m.key, m.logins[code]
+	b := m.behaviour
+	key := m.key
+	login := m.logins[code]
 	m.mu.Unlock()
 	if other := b.Replace[r.URL.Path]; other != nil {
 		other(w, r)

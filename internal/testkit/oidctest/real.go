@@ -43,7 +43,9 @@ func StartReal(t testing.TB, redirectURI string, accounts Accounts) (issuer stri
 
 	output := check.NewLog()
 	cmd := exec.CommandContext(t.Context(), "node", "--input-type=module", "--eval", script) //nolint:gosec // our own script
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, output, output
+	cmd.Dir = dir
+	cmd.Stdout = output
+	cmd.Stderr = output
 	cmd.Env = append(os.Environ(), "SETUP="+string(setup))
 	_, err = cmd.StdinPipe() // the script ends when it closes, even if the test crashes
 	check.Must(t, err)

@@ -119,9 +119,12 @@ func (s *SeaweedServer) Start() {
 	check.Must(s.t, err)
 	ctx, kill := context.WithCancel(context.Background())
 	cmd := exec.CommandContext(ctx, s.command[0], s.command[1:]...) //nolint:gosec // the developer names the installation
-	cmd.Dir, cmd.Env, cmd.SysProcAttr = s.dir, []string{"HOME=" + s.dir, "TMPDIR=" + s.dir}, attributes()
+	cmd.Dir = s.dir
+	cmd.Env = []string{"HOME=" + s.dir, "TMPDIR=" + s.dir}
+	cmd.SysProcAttr = attributes()
 	cmd.Stdout, cmd.Stderr = output, output
-	s.kill, s.exited = kill, make(chan struct{})
+	s.kill = kill
+	s.exited = make(chan struct{})
 	go func() {
 		defer close(s.exited)
 		defer output.Close()
