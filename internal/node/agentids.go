@@ -46,7 +46,8 @@ func (r forgettingRows) Delete(ctx context.Context, id agent.ID, name string) er
 		return err
 	}
 	if err := r.db.forget(ctx, id); err != nil {
-		r.log.Warn("Can't delete the tasks of a removed agent; they stay until they expire.", slog.String("agent", id.String()), slog.Any("error", err))
+		r.log.Warn("Can't delete the tasks of a removed agent; they stay until they expire.",
+			slog.String("agent", id.String()), slog.Any("error", err))
 	}
 	return nil
 }

@@ -45,7 +45,10 @@ type events interface {
 
 // newAnalysis builds the embedded analysis, or the client of an external one. For stalled, see
 // analyser.Config.Stalled.
-func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, logins *loginQueue, roles *roleSwitch, stalled func(bool)) (*analysis, error) {
+func newAnalysis(
+	b *base, files *files, db *database, sightings *sightingQueue,
+	logins *loginQueue, roles *roleSwitch, stalled func(bool),
+) (*analysis, error) {
 	s, cfg := &analysis{service: service{stage: stageAnalysis}}, b.cfg
 	log := b.log.With(logging.Tag("Analysis"))
 	if !b.plan.Embeds(config.AnalysisService) {

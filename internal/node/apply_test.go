@@ -268,7 +268,9 @@ func TestReload_SyslogPorts(t *testing.T) {
 		t.Fatal("the port is still in use")
 	}
 	check.Must(t, rival.Close())
-	check.Eventually(t, "the node applies the change by itself", func() bool { return !l.has(settingsFailed.Name) && !l.has(restartNeeded.Name) })
+	check.Eventually(t, "the node applies the change by itself", func() bool {
+		return !l.has(settingsFailed.Name) && !l.has(restartNeeded.Name)
+	})
 	if _, err := device.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 		t.Errorf("a device that is no longer allowed: %v", err)
 	}

@@ -85,7 +85,12 @@ func (s *roleSwitch) masterRecords() bool {
 
 // enrolled implements registrar.MasterConfig.Changed.
 func (s *auditLog) enrolled(c registrar.Change) {
-	e := audit.Entry{Via: c.Worker, Action: "enrolment", Change: audit.Routine.Titled("Enrol agent"), Outcome: audit.Success}
+	e := audit.Entry{
+		Via:     c.Worker,
+		Action:  "enrolment",
+		Change:  audit.Routine.Titled("Enrol agent"),
+		Outcome: audit.Success,
+	}
 	if c.IsRemoval {
 		e.Title = "Remove agents"
 	}
@@ -104,7 +109,12 @@ func (s *auditLog) expired(id agent.ID, name string) {
 	var pairs audit.Pairs
 	pairs.Add("agent", name)
 	pairs.Add("id", id.String())
-	s.trail.Record(audit.Entry{Action: "expiry", Object: pairs.String(), Change: audit.Routine.Titled("Remove long-disconnected agent"), Outcome: audit.Success})
+	s.trail.Record(audit.Entry{
+		Action:  "expiry",
+		Object:  pairs.String(),
+		Change:  audit.Routine.Titled("Remove long-disconnected agent"),
+		Outcome: audit.Success,
+	})
 }
 
 // joined implements authority.MasterConfig.Joined.
@@ -114,5 +124,11 @@ func (s *auditLog) joined(node identity.Peer, invitation, from string) {
 	pairs.Add("role", string(node.Role))
 	pairs.Add("invitation", invitation)
 	address, _ := netip.ParseAddr(from) // the zero address if it isn't a TCP connection
-	s.trail.Record(audit.Entry{Address: address, Action: "join", Object: pairs.String(), Change: audit.Access.Titled("Join node"), Outcome: audit.Success})
+	s.trail.Record(audit.Entry{
+		Address: address,
+		Action:  "join",
+		Object:  pairs.String(),
+		Change:  audit.Access.Titled("Join node"),
+		Outcome: audit.Success,
+	})
 }

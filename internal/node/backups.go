@@ -18,7 +18,13 @@ func newBackups(b *base) *backups {
 	if b.options.BackUp == nil {
 		return s
 	}
-	s.keeper = dailybackup.New(dailybackup.Config{Home: b.home, Settings: b.cfg.DailyBackup, Save: b.options.BackUp, Pacer: &b.upkeepPacer, Log: b.taskLog("Backup")})
+	s.keeper = dailybackup.New(dailybackup.Config{
+		Home:     b.home,
+		Settings: b.cfg.DailyBackup,
+		Save:     b.options.BackUp,
+		Pacer:    &b.upkeepPacer,
+		Log:      b.taskLog("Backup"),
+	})
 	s.show(snapshotOf("backup", s.keeper.Status))
 	owns := func(c *config.Config) []any { return []any{&c.DailyBackup} }
 	s.applies("daily backup", owns, func(_ context.Context, next *config.Config) error {

@@ -64,7 +64,13 @@ type base struct {
 
 func newBase(o Options) *base {
 	cluster := &o.Config.Cluster
-	b := &base{options: o, plan: services.NewPlan(o.Config), cfg: o.Config, metrics: o.Metrics, health: status.NewBoard()}
+	b := &base{
+		options: o,
+		plan:    services.NewPlan(o.Config),
+		cfg:     o.Config,
+		metrics: o.Metrics,
+		health:  status.NewBoard(),
+	}
 	if b.metrics == nil {
 		b.metrics = NewRegistry(cluster.NodeName, string(cluster.Role))
 	}

@@ -168,10 +168,17 @@ func (db *database) useEmbedded(b *base) {
 func (db *database) open(ctx context.Context, b *base) (err error) {
 	cfg, set := b.cfg, b.cfg.Testudo.AgentDB
 	db.store, err = agentdb.Open(ctx, agentdb.Options{
-		Path: b.path(layout.GlobalDB), Master: b.isMaster.Load(), Node: cfg.Cluster.NodeName, Release: b.releases.stored,
-		AllowWrites: set.SQLWrites, QueryTime: set.QueryTime,
-		Backups: agentdb.BackupOptions{Off: !cfg.Backup.Enabled, Interval: cfg.Backup.Interval, MaxFiles: cfg.Backup.MaxFiles},
-		Log:     b.taskLog("Database"), Metrics: b.metrics, Health: b.health, Notifier: b.notifier,
+		Path:        b.path(layout.GlobalDB),
+		Master:      b.isMaster.Load(),
+		Node:        cfg.Cluster.NodeName,
+		Release:     b.releases.stored,
+		AllowWrites: set.SQLWrites,
+		QueryTime:   set.QueryTime,
+		Backups:     agentdb.BackupOptions{Off: !cfg.Backup.Enabled, Interval: cfg.Backup.Interval, MaxFiles: cfg.Backup.MaxFiles},
+		Log:         b.taskLog("Database"),
+		Metrics:     b.metrics,
+		Health:      b.health,
+		Notifier:    b.notifier,
 	})
 	if errors.Is(err, agentdb.ErrInUse) {
 		return err // the error already tells the operator what to do
@@ -227,7 +234,11 @@ func (db *database) serve(b *base) error {
 	db.keep(config.AgentDBService, socket)
 	db.run("agent database socket", func(ctx context.Context) error { return server.Serve(ctx, socket) })
 	web := wdbhttp.NewServer(db.store, wdbhttp.Options{
-		Path: b.path(wdbhttp.Socket), Release: b.releases.stored, Log: b.taskLog("Database"), Health: b.health, Descriptors: b.budget,
+		Path:        b.path(wdbhttp.Socket),
+		Release:     b.releases.stored,
+		Log:         b.taskLog("Database"),
+		Health:      b.health,
+		Descriptors: b.budget,
 	})
 	db.keepChanging(config.AgentDBService, web.Sockets)
 	db.run("agent database HTTP socket", web.Run)
@@ -302,10 +313,18 @@ func newInventoryIndex(b *base, db *database, roles *roleSwitch) *service {
 
 func (db *database) newMirror(b *base, cfg *config.Config, health *status.Board, roles *roleSwitch) *inventoryindex.Mirror {
 	return inventoryindex.New(inventoryindex.Config{
-		Cluster: cfg.Cluster.Name, Node: cfg.Cluster.NodeName, Client: opensearch.New(opensearch.Options(cfg.Indexer.Client)),
-		Databases: db.inventory, Agents: db.store.Each, Log: b.taskLog("Indexer"), Health: health,
-		SkipsTables: !cfg.Indexer.Inventory, Scanner: db.indexedFindings(b, cfg), FindingsCluster: b.dashboardCluster(), Pacer: &b.pacer,
-		IsMaster: func() bool { return roles.master() != nil && db.ready() },
+		Cluster:         cfg.Cluster.Name,
+		Node:            cfg.Cluster.NodeName,
+		Client:          opensearch.New(opensearch.Options(cfg.Indexer.Client)),
+		Databases:       db.inventory,
+		Agents:          db.store.Each,
+		Log:             b.taskLog("Indexer"),
+		Health:          health,
+		SkipsTables:     !cfg.Indexer.Inventory,
+		Scanner:         db.indexedFindings(b, cfg),
+		FindingsCluster: b.dashboardCluster(),
+		Pacer:           &b.pacer,
+		IsMaster:        func() bool { return roles.master() != nil && db.ready() },
 		AskMaster: func(ctx context.Context, request string) ([]byte, error) {
 			return roles.askMaster(ctx, "inventory", fmt.Appendf(nil, `{"daemon_name":"wazuh-db","message":%q}`, request))
 		},

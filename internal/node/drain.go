@@ -17,7 +17,10 @@ type drainKeeper struct {
 }
 
 // newDrain resumes a drain from before the restart.
-func newDrain(b *base, port *agentListener, whyClosed func() string, backlog func() time.Duration, destinations *forward.Pool) *drainKeeper {
+func newDrain(
+	b *base, port *agentListener, whyClosed func() string,
+	backlog func() time.Duration, destinations *forward.Pool,
+) *drainKeeper {
 	s := new(drainKeeper)
 	if port.listener == nil {
 		state := balance.State{Closed: "it has no port for agents"}

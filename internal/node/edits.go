@@ -47,6 +47,8 @@ func (s *apiFunctions) editor(r *role) *editapi.API {
 	cfg.IsMounted = func(file string) bool {
 		return r.master != nil && r.master.mounted != nil && r.master.mounted.All()[file] != nil
 	}
-	cfg.PastSilences = func(ctx context.Context) []string { return r.master.history.ChangedFiles(ctx, ruleset.IsSilence) }
+	cfg.PastSilences = func(ctx context.Context) []string {
+		return r.master.history.ChangedFiles(ctx, ruleset.IsSilence)
+	}
 	return editapi.New(cfg)
 }

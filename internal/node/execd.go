@@ -97,7 +97,9 @@ func newExecd(b *base, isReady func() bool, held func() error) (*execdService, e
 		return s, err
 	}
 	s.provide(config.ExecService, func(ctx context.Context) error { return s.runner.Run(ctx, socket) })
-	s.warnOfFailures(b, responsesFailed, "Active responses have failed on this machine", func() uint64 { return s.runner.Stats().Failed })
+	s.warnOfFailures(b, responsesFailed, "Active responses have failed on this machine", func() uint64 {
+		return s.runner.Stats().Failed
+	})
 	s.show(snapshotOf("execd", func() report.Execd { return report.Execd{Stats: s.runner.Stats()} }))
 	return s, nil
 }

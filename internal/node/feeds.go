@@ -31,7 +31,13 @@ func newFeeds(b *base) *feedService {
 
 // feedSupplier adds the task that downloads feeds to a role.
 func (s *roleRunner) feedSupplier(r *role) *feedsync.Supplier {
-	supplier := &feedsync.Supplier{Store: s.feeds, Systems: s.db.systems, Transport: s.options.Downloads, Pacer: &s.pacer, Health: r.health.Scope()}
+	supplier := &feedsync.Supplier{
+		Store:     s.feeds,
+		Systems:   s.db.systems,
+		Transport: s.options.Downloads,
+		Pacer:     &s.pacer,
+		Health:    r.health.Scope(),
+	}
 	if s.db.store == nil {
 		supplier.Systems = s.db.externalSystems()
 	}

@@ -45,7 +45,8 @@ func newFiles(ctx context.Context, b *base) (s *files, err error) {
 	s.run("table of keys", b.keys.Run)
 	var unreadable error
 	if b.holders, unreadable = keystore.OpenHolders(b.home, b.keys); unreadable != nil {
-		b.log.Warn("Can't read the earlier names of renamed agents; users of single groups don't see the alerts with those names.", "error", unreadable)
+		b.log.Warn("Can't read the earlier names of renamed agents; users of single groups don't see the alerts with those names.",
+			"error", unreadable)
 	}
 	s.settings = newKeeper(b)
 	b.key = sharedkey.NewHolder(b.cfg, b.home, s.settings.Locker())
@@ -87,7 +88,8 @@ func (s *files) openNotifier(b *base) {
 	}
 	var err error
 	if b.notifier, err = filewatch.Open(); err != nil {
-		b.log.Info("Can't watch files, so the node polls them, which takes more processor time. Raise fs.inotify.max_user_instances.", "error", err)
+		b.log.Info("Can't watch files, so the node polls them, which takes more processor time. Raise fs.inotify.max_user_instances.",
+			"error", err)
 		return
 	}
 	s.onClose(quietly(b.notifier))

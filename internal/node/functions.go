@@ -60,7 +60,10 @@ type nodeState interface {
 	storeConf(ctx context.Context, text []byte, write func() error) error
 }
 
-func newFunctions(b *base, files *files, db *database, tokens *auth.Service, state nodeState, calls dapi.Caller, handlers operator.Handlers) *apiFunctions {
+func newFunctions(
+	b *base, files *files, db *database, tokens *auth.Service,
+	state nodeState, calls dapi.Caller, handlers operator.Handlers,
+) *apiFunctions {
 	s, cfg := &apiFunctions{manager: managerFunctions(b, state, calls)}, b.cfg
 	analyses := b.plan.Embeds(config.AnalysisService)
 	agents, changes := agentFunctions(b, db, state)
@@ -68,7 +71,13 @@ func newFunctions(b *base, files *files, db *database, tokens *auth.Service, sta
 	s.analyser = state.analyser
 	ruleset := rulesetapi.New(rulesetapi.Config{Home: b.home, ExternalAnalysis: !analyses, Loads: uploadCheck(cfg)})
 	s.edits = editConfig(b, state, ruleset, changes, agents)
-	modules := moduleapi.Config{Home: b.home, Database: db.queries, Agents: changes, Scans: db.scans(b), Release: b.releases.presented}
+	modules := moduleapi.Config{
+		Home:     b.home,
+		Database: db.queries,
+		Agents:   changes,
+		Scans:    db.scans(b),
+		Release:  b.releases.presented,
+	}
 	if db.stays != nil {
 		modules.Stays = db.stays.keeper
 	}

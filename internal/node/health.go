@@ -18,12 +18,19 @@ import (
 func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() string, isStopWanted func() bool) *service {
 	s := new(service)
 	b.checks = checkup.New(checkup.Config{
-		Settings: b.withCurrentKey, Unread: func() []string { return b.restarts.State().Unread },
-		WhyNotReady: whyNotReady, Obstacles: preflight.Obstacles, Identity: b.identity, Notifier: b.notifier, Health: b.health,
+		Settings:    b.withCurrentKey,
+		Unread:      func() []string { return b.restarts.State().Unread },
+		WhyNotReady: whyNotReady,
+		Obstacles:   preflight.Obstacles,
+		Identity:    b.identity,
+		Notifier:    b.notifier,
+		Health:      b.health,
 	})
 	s.show(snapshotOf("", func() report.Exposure { return report.Exposure{Settings: b.current()} }))
 	s.show(snapshotOf("", b.checks.Forecast))
-	s.run("reserve of disk space", func(ctx context.Context) error { return reserve.Keep(ctx, b.cfg.Home, b.taskLog("Health")) })
+	s.run("reserve of disk space", func(ctx context.Context) error {
+		return reserve.Keep(ctx, b.cfg.Home, b.taskLog("Health"))
+	})
 	s.run("checks", b.checks.Run)
 	round := func(ctx context.Context) (why.Assessment, why.Duty) {
 		r := roles.latest() // only once, because the role can change at any time

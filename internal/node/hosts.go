@@ -62,7 +62,11 @@ func (db *database) ownHosts() hostcopy.Source {
 // masterHosts sets r.hosts, and returns the master's end of the exchange of hosts' facts.
 func (s *roleRunner) masterHosts(r *role) member.Exchange {
 	end := hostcopy.NewMaster(hostcopy.MasterConfig{
-		Name: s.cfg.Cluster.NodeName, Own: s.db.ownHosts(), Scanning: &s.scanning, Pacer: &s.pacer, Log: s.taskLog("Database"),
+		Name:     s.cfg.Cluster.NodeName,
+		Own:      s.db.ownHosts(),
+		Scanning: &s.scanning,
+		Pacer:    &s.pacer,
+		Log:      s.taskLog("Database"),
 		Agents: func(ctx context.Context) (ids []agent.ID, nodes []string) {
 			_ = s.db.nodeOf(ctx, nil, func(id agent.ID, node string) { // after an error, the next question makes the copies
 				ids = append(ids, id)

@@ -31,11 +31,19 @@ type httpAPI struct {
 }
 
 // newHTTPAPI opens the port of the HTTP API.
-func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Service, roles *roleSwitch, events *analysis, searches *apiFunctions, input *httpinput.Input) *httpAPI {
+func newHTTPAPI(
+	ctx context.Context, b *base, audit *auditLog, tokens *auth.Service, roles *roleSwitch,
+	events *analysis, searches *apiFunctions, input *httpinput.Input,
+) *httpAPI {
 	s, cfg := &httpAPI{service: service{stage: stageHTTP}}, b.cfg
 	calls, name := tokens.Watch(roles), cfg.Cluster.NodeName
 	alerts := alertapi.NewCluster(alertapi.ClusterConfig{
-		Node: name, Calls: calls, Alone: !cfg.DistributedAPI && !b.isAlone(), WazuhMaster: roles.masterIsWazuh, Indexer: searches.indexed, Bucket: searches.bucket,
+		Node:        name,
+		Calls:       calls,
+		Alone:       !cfg.DistributedAPI && !b.isAlone(),
+		WazuhMaster: roles.masterIsWazuh,
+		Indexer:     searches.indexed,
+		Bucket:      searches.bucket,
 	})
 	s.alerts = alertsearch.New(alerts)
 	if !audit.allowsAPI {
@@ -52,10 +60,21 @@ func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Serv
 		rules = events.analyser
 	}
 	pages := page.New(page.Config{
-		Analysis: rules, Settings: b.current,
-		Node: name, Cluster: cfg.Cluster.Name, Version: buildinfo.Version(), Secret: cfg.Cluster.Key.Reveal(),
-		MastersSecret: tokens.PageSecret, Survey: roles, Auth: tokens, SignOn: tokens, API: operations, Audit: audit.trail, Log: b.taskLog("API"),
-		Alerts: alerts, Calls: calls,
+		Analysis:      rules,
+		Settings:      b.current,
+		Node:          name,
+		Cluster:       cfg.Cluster.Name,
+		Version:       buildinfo.Version(),
+		Secret:        cfg.Cluster.Key.Reveal(),
+		MastersSecret: tokens.PageSecret,
+		Survey:        roles,
+		Auth:          tokens,
+		SignOn:        tokens,
+		API:           operations,
+		Audit:         audit.trail,
+		Log:           b.taskLog("API"),
+		Alerts:        alerts,
+		Calls:         calls,
 	})
 	server, err := httpapi.New(ctx, httpapi.Config{
 		Dir: cfg.Home, Home: b.home, Node: name, Settings: cfg.API, Limits: httpapi.DefaultLimits(),

@@ -118,8 +118,17 @@ func (s *syslogPorts) use(b *base, cfg *config.Config, gate *proxy.Gate, events 
 			return err
 		}
 		settings[i] = syslogport.Config{
-			Address: section.Address(), UDP: section.UDP, IPv6: section.IPv6, TLS: secure, Allowed: cfg.Remote.Allowed, Denied: cfg.Remote.Denied,
-			Proxy: gate, Sockets: b.options.Sockets, Descriptors: b.budget, Health: b.health.Scope(), Log: b.taskLog("Syslog"),
+			Address:     section.Address(),
+			UDP:         section.UDP,
+			IPv6:        section.IPv6,
+			TLS:         secure,
+			Allowed:     cfg.Remote.Allowed,
+			Denied:      cfg.Remote.Denied,
+			Proxy:       gate,
+			Sockets:     b.options.Sockets,
+			Descriptors: b.budget,
+			Health:      b.health.Scope(),
+			Log:         b.taskLog("Syslog"),
 		}
 		key := [...]any{section.Address(), section.UDP, section.IPv6, section.TLS}
 		wanted[i] = &port[*syslogport.Port]{number: section.Port, udp: section.UDP, settings: key, open: func(part *service) (*syslogport.Port, error) {

@@ -63,7 +63,8 @@ func TestOpenSearch_InventoryFollowsTheAgent(t *testing.T) {
 	s.must(err)
 
 	change := func(operation, hotfix string) string {
-		return fmt.Sprintf(`d:syscollector:{"type":"dbsync_hotfixes","operation":%q,"data":{"checksum":"c","hotfix":%q}}`, operation, hotfix)
+		return fmt.Sprintf(`d:syscollector:{"type":"dbsync_hotfixes","operation":%q,"data":{"checksum":"c","hotfix":%q}}`,
+			operation, hotfix)
 	}
 	leave := s.sendInventory(key, w, change("INSERTED", "KB1"), change("INSERTED", "KB2"))
 	await(`001_KB1{"wazuh":{"cluster":{"node":"w"}}} 001_KB2{"wazuh":{"cluster":{"node":"w"}}}`)
@@ -108,14 +109,21 @@ func (s site) checkFindingsIndex(server *indexertest.Server, m *Node) {
 	}
 	advisories := make([]feedtest.Advisory, 1001)
 	for i := range advisories {
-		advisories[i] = feedtest.Advisory{Package: "ink", CVE: fmt.Sprint("CVE-2020-", 1000+i), Title: `<é> "x"`, Severity: feed.High, Modified: time.Unix(1_600_000_000, 0)}
+		advisories[i] = feedtest.Advisory{
+			Package:  "ink",
+			CVE:      fmt.Sprint("CVE-2020-", 1000+i),
+			Title:    `<é> "x"`,
+			Severity: feed.High,
+			Modified: time.Unix(1_600_000_000, 0),
+		}
 	}
 	advisories[1000].Severity = feed.Unrated
 	m.scanning.Use(feedtest.Set(s.T, advisories...))
 	const insert = `d:syscollector:{"type":"dbsync_%s","operation":"INSERTED","data":{"checksum":"c",%s}}`
 	messages := []string{fmt.Sprintf(insert, "osinfo", `"os_platform":"debian","os_name":"Debian","os_version":"12","os_major":"12"`)}
 	for i := range 10 {
-		messages = append(messages, fmt.Sprintf(insert, "packages", fmt.Sprintf(`"name":"ink%d","item_id":"%[1]d","source":"ink","version":"1","format":"deb"`, i)))
+		messages = append(messages, fmt.Sprintf(insert, "packages",
+			fmt.Sprintf(`"name":"ink%d","item_id":"%[1]d","source":"ink","version":"1","format":"deb"`, i)))
 	}
 	key, err := enrol(s.T, m, enrolment.Request{Name: "old"})
 	s.must(err)

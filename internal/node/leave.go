@@ -8,8 +8,11 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// moveTime limits the wait for agents that a restarting node has asked to reconnect.
-const moveTime, moveStep = 10 * time.Second, 20 * time.Millisecond
+const (
+	// moveTime limits the wait for agents that a restarting node has asked to reconnect.
+	moveTime = 10 * time.Second
+	moveStep = 20 * time.Millisecond
+)
 
 // LeaveBalancers moves agents to other nodes before a restart, if a load balancer asks /readyz and
 // hasOthers reports that another node takes agents. Busy agents stay, because a kept connection is

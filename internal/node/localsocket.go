@@ -67,8 +67,16 @@ func (s *localSocket) serveAsExecd(b *base, manager *managerapi.API) {
 // runs.
 func (s *roleSwitch) localCommands(r *role) localsock.Commands {
 	c := localsock.Commands{
-		Config: r.clusterSection, Nodes: s.getNodes, Health: s.getHealth, Hash: s.hash, DAPI: s.handle,
-		Known: r.commands.Known, Relayed: r.commands.Relayed, Connected: r.commands.Connected, StandsIn: r.commands.StandsIn, Reload: r.commands.Reload,
+		Config:    r.clusterSection,
+		Nodes:     s.getNodes,
+		Health:    s.getHealth,
+		Hash:      s.hash,
+		DAPI:      s.handle,
+		Known:     r.commands.Known,
+		Relayed:   r.commands.Relayed,
+		Connected: r.commands.Connected,
+		StandsIn:  r.commands.StandsIn,
+		Reload:    r.commands.Reload,
 	}
 	if r.master != nil {
 		c.Forward = s.forward

@@ -125,7 +125,9 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	if err != nil {
 		return err
 	}
-	files := []member.Exchange{r.master.files, r.master.settings, r.master.senders, r.master.feeds, s.election.controller.Announcer()}
+	files := []member.Exchange{
+		r.master.files, r.master.settings, r.master.senders, r.master.feeds, s.election.controller.Announcer(),
+	}
 	exchanges := slices.Concat(agents, files, api, s.sightings.masterEnd(), s.logins.masterEnd())
 	if err := s.masterCluster(ctx, r, spec.lease, exchanges); err != nil {
 		return err
@@ -317,8 +319,18 @@ func (s *roleRunner) masterAgents(r *role) []member.Exchange {
 			s.log.Warn("Can't read the host name; an agent may be able to enrol under it", "error", err)
 		}
 		m.registrar = registrar.NewMaster(registrar.MasterConfig{
-			Keys: m.keys, Agents: s.db.rows, Home: s.home, HostName: host, Settings: s.authSettings, Release: s.releases.presented,
-			InCluster: !s.cfg.Cluster.Disabled, Confirmations: s.confirmations, Changed: s.audit.enrolled, Log: s.log, Metrics: s.metrics, Health: r.health,
+			Keys:          m.keys,
+			Agents:        s.db.rows,
+			Home:          s.home,
+			HostName:      host,
+			Settings:      s.authSettings,
+			Release:       s.releases.presented,
+			InCluster:     !s.cfg.Cluster.Disabled,
+			Confirmations: s.confirmations,
+			Changed:       s.audit.enrolled,
+			Log:           s.log,
+			Metrics:       s.metrics,
+			Health:        r.health,
 		})
 		r.registrar = m.registrar
 		r.group.Add("enrolment", m.registrar.Run)

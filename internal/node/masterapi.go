@@ -58,9 +58,16 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	m.reasons = s.masterWhy(r)
 	r.survey = s.functions.surveyOf(r, &survey.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: m.reasons.All}, nil)
 
-	alerts := alertapi.Functions{Store: s.functions.alerts, Nodes: func() []alertapi.Node { return s.alertNodes(m) }, Losses: m.holdings.Losses, Saved: m.holdings.Saved}
+	alerts := alertapi.Functions{
+		Store:  s.functions.alerts,
+		Nodes:  func() []alertapi.Node { return s.alertNodes(m) },
+		Losses: m.holdings.Losses,
+		Saved:  m.holdings.Saved,
+	}
 	registry, err := s.functions.registry(s.base, r, functions.Deps{
-		Nodes: m.nodes, Files: workersFiles{m.files, m}, Parts: []functions.Part{securityapi.New(m.users, m.hasher), alerts, m.inbox, r.survey, m.sources, s.fleet(r)},
+		Nodes: m.nodes,
+		Files: workersFiles{m.files, m},
+		Parts: []functions.Part{securityapi.New(m.users, m.hasher), alerts, m.inbox, r.survey, m.sources, s.fleet(r)},
 	})
 	if err != nil {
 		return nil, err
@@ -71,7 +78,14 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	requestsConfig.Settle, requestsConfig.Writing = m.settle, m.history.Writing
 	requestsConfig.MayHaveWritten = s.files.tree.InvalidateAll
 	m.restarts = s.masterRestarts(r)
-	workerGuard := guard.New(guard.Config{Node: cfg.Cluster.NodeName, Tokens: s.tokens, Audit: s.audit.trail, Calls: s.roles, Nodes: nodes, Relays: s.relays})
+	workerGuard := guard.New(guard.Config{
+		Node:   cfg.Cluster.NodeName,
+		Tokens: s.tokens,
+		Audit:  s.audit.trail,
+		Calls:  s.roles,
+		Nodes:  nodes,
+		Relays: s.relays,
+	})
 	requestsConfig.Guard = workerGuard.Check
 	requests := dapi.NewMaster(requestsConfig, registry, s.db.nodeOf, nodes)
 	r.requests, r.nodeNames = requests, m.nodes.Names
@@ -155,10 +169,17 @@ func (s *roleRunner) masterDaemons(r *role) *sendsync.Master {
 func (s *roleRunner) masterWhy(r *role) *why.Master {
 	m := r.master
 	return why.NewMaster(why.MasterConfig{
-		Name: s.cfg.Cluster.NodeName, Snapshot: m.nodes.Snapshot, LeftOut: m.files.LeftOut,
-		Health: r.health, Recheck: s.recheck, Silence: s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
-		Identity: s.identity, Components: s.metrics, Registry: func() why.Registry { return m.member },
-		Revoke: func(ctx context.Context, name string) (identity.Role, error) { return s.revoke(ctx, m, name) },
+		Name:       s.cfg.Cluster.NodeName,
+		Snapshot:   m.nodes.Snapshot,
+		LeftOut:    m.files.LeftOut,
+		Health:     r.health,
+		Recheck:    s.recheck,
+		Silence:    s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive,
+		Started:    time.Now(),
+		Identity:   s.identity,
+		Components: s.metrics,
+		Registry:   func() why.Registry { return m.member },
+		Revoke:     func(ctx context.Context, name string) (identity.Role, error) { return s.revoke(ctx, m, name) },
 		Forget: func(ctx context.Context, name string) (outcome why.Outcome, err error) {
 			err = m.holdings.Forget(ctx, func() (err error) {
 				outcome, err = s.forgetWorker(ctx, m, name)
@@ -166,7 +187,8 @@ func (s *roleRunner) masterWhy(r *role) *why.Master {
 			})
 			return outcome, err
 		},
-		GoneWith: m.holdings.GoneWith, Remark: m.holdings.Remark,
+		GoneWith: m.holdings.GoneWith,
+		Remark:   m.holdings.Remark,
 	})
 }
 

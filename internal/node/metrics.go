@@ -96,7 +96,14 @@ func newMetrics(ctx context.Context, b *base, files *files, election *election, 
 	if address == "" {
 		return s
 	}
-	server := &export.Server{Registry: b.metrics, Health: b.health, Ready: ready, Checks: &b.balancers, Election: election.viewOrNil, Log: b.log}
+	server := &export.Server{
+		Registry: b.metrics,
+		Health:   b.health,
+		Ready:    ready,
+		Checks:   &b.balancers,
+		Election: election.viewOrNil,
+		Log:      b.log,
+	}
 	server.Profiles = func() bool { return b.current().Testudo.Metrics.Profiles }
 	server.Conns = b.budget.Claim("metrics", descriptors.Medium, export.MaxConns).Limit()
 	listener, err := server.Listen(ctx, address)

@@ -161,7 +161,9 @@ func Destinations(cfg *config.Config, home confine.Dir) ([]forward.Destination, 
 
 // allDestinations builds every destination, those of the notifiers first, and counts them by
 // service. It must neither start anything nor change the home; see Destinations.
-func allDestinations(b *base, cfg *config.Config, backlog func() time.Duration) (all []forward.Destination, counts map[config.Service]int, err error) {
+func allDestinations(
+	b *base, cfg *config.Config, backlog func() time.Duration,
+) (all []forward.Destination, counts map[config.Service]int, err error) {
 	counts = map[config.Service]int{}
 	for _, n := range notifiers {
 		destinations, err := n.destinations(b, cfg)
@@ -176,7 +178,12 @@ func allDestinations(b *base, cfg *config.Config, backlog func() time.Duration) 
 		all = append(all, socketout.Destination(socket, cfg.Home))
 	}
 	o := indexer.Options{Settings: &cfg.Indexer, Node: cfg.Cluster.NodeName, Log: b.log.With(logging.Task("Indexer")), Health: b.health}
-	uploads := bucketout.Options{Settings: bucketout.SettingsOf(cfg), Home: b.home, IsBusy: b.pacer.IsBusy, Backlog: backlog}
+	uploads := bucketout.Options{
+		Settings: bucketout.SettingsOf(cfg),
+		Home:     b.home,
+		IsBusy:   b.pacer.IsBusy,
+		Backlog:  backlog,
+	}
 	return slices.Concat(all, indexer.Destinations(o), bucketout.Destinations(uploads)), counts, nil
 }
 

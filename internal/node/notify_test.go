@@ -108,9 +108,15 @@ func TestNotifications_FoldABacklog(t *testing.T) {
 		posts <- string(body)
 	}))
 	defer hook.Close()
-	c := eventHome(t, goodRules+`<group name="g,"><rule id="299" level="15"><if_sid>100</if_sid><match>urgent</match><description>Urgent.</description></rule></group>`)
+	c := eventHome(t,
+		goodRules+`<group name="g,"><rule id="299" level="15"><if_sid>100</if_sid><match>urgent</match><description>Urgent.</description></rule></group>`)
 	filter := config.AlertFilter{RuleIDs: []int{100, 299}}
-	c.Notifications.Integrations = []config.Integration{{Name: "slack", HookURL: config.Secret(hook.URL), Timeout: time.Minute, AlertFilter: filter}}
+	c.Notifications.Integrations = []config.Integration{{
+		Name:        "slack",
+		HookURL:     config.Secret(hook.URL),
+		Timeout:     time.Minute,
+		AlertFilter: filter,
+	}}
 	n := run(t, c)
 	awaitReady(t, n)
 	for range 50 {

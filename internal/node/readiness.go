@@ -16,7 +16,10 @@ type startGate struct {
 }
 
 // newStartGate also closes the agents' port of a node that was revoked before the restart.
-func newStartGate(ctx context.Context, b *base, files *files, election *election, db *database, roles *roleSwitch, analysis *analysis, port *agentListener) *startGate {
+func newStartGate(
+	ctx context.Context, b *base, files *files, election *election, db *database,
+	roles *roleSwitch, analysis *analysis, port *agentListener,
+) *startGate {
 	s := new(startGate)
 	s.Gate = readiness.New(readiness.Config{
 		Home: b.home, Analyse: analysis.resume, Health: b.health, Log: b.log,
@@ -31,7 +34,9 @@ func newStartGate(ctx context.Context, b *base, files *files, election *election
 		Progress: func() readiness.Progress { return roles.latest().progress(db) },
 		WasInSync: func() bool {
 			stored, _ := files.roster.Nodes(ctx) // after an error, the node waits for a master
-			return slices.ContainsFunc(stored, func(n filestate.NodeState) bool { return n.Node == b.cfg.Cluster.NodeName && n.Files > 0 })
+			return slices.ContainsFunc(stored, func(n filestate.NodeState) bool {
+				return n.Node == b.cfg.Cluster.NodeName && n.Files > 0
+			})
 		},
 	})
 	s.run("readiness", s.Run)

@@ -30,7 +30,12 @@ var responsesNotSent = status.Declaration{
 // the analysis, so that it stops later.
 func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, roles *roleSwitch, log *slog.Logger) *response.Responder {
 	r := response.New(response.Config{
-		Node: b.cfg.Cluster.NodeName, Database: db.queries, Sender: sender, Log: log, Relay: roles.relayResponse, Guard: b.options.Guard,
+		Node:     b.cfg.Cluster.NodeName,
+		Database: db.queries,
+		Sender:   sender,
+		Log:      log,
+		Relay:    roles.relayResponse,
+		Guard:    b.options.Guard,
 		Publish: func(lines string) {
 			if err := groups.WriteCommands(b.home, lines); err != nil {
 				log.Warn("Can't write etc/shared/ar.conf, which agents need to accept active responses and restart requests.", "err", err)
@@ -39,7 +44,9 @@ func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, ro
 	}, &b.cfg.Analysis)
 	s.responses = r
 	s.run("active responses", r.Run)
-	s.warnOfFailures(b, responsesNotSent, "Active responses couldn't be sent", func() uint64 { return r.Stats().Failed })
+	s.warnOfFailures(b, responsesNotSent, "Active responses couldn't be sent", func() uint64 {
+		return r.Stats().Failed
+	})
 	s.show(snapshotOf("responses", func() report.Responses { return report.Responses{Stats: r.Stats()} }))
 	return r
 }

@@ -195,7 +195,11 @@ func TestRestart_OnlyWithAValidConfiguration(t *testing.T) {
 	s.must(err)
 	defer lock.Release()
 	restarts := make(chan *config.Config, 1)
-	n, err := New(t.Context(), Options{Config: c, Log: s.log.Logger(), Restart: func(c *config.Config, _ []config.Problem) { restarts <- c }})
+	n, err := New(t.Context(), Options{
+		Config:  c,
+		Log:     s.log.Logger(),
+		Restart: func(c *config.Config, _ []config.Problem) { restarts <- c },
+	})
 	s.must(err)
 	s.background(func(ctx context.Context) {
 		if err := n.Run(ctx); err != nil {

@@ -84,7 +84,9 @@ func (s *roleSwitch) getNodes(ctx context.Context, filter []byte) ([]byte, error
 
 // getHealth implements localsock.Commands.Health.
 func (s *roleSwitch) getHealth(ctx context.Context, filter []byte) ([]byte, error) {
-	return withRole(ctx, s, func(ctx context.Context, r *role) ([]byte, error) { return r.commands.Health(ctx, filter) })
+	return withRole(ctx, s, func(ctx context.Context, r *role) ([]byte, error) {
+		return r.commands.Health(ctx, filter)
+	})
 }
 
 // hash implements localsock.Commands.Hash.

@@ -17,8 +17,16 @@ func newScanner(b *base, db *database, a *analysis) *service {
 		return s
 	}
 	db.scanner = scanner.New(scanner.Config{
-		Home: b.home, Scanning: &b.scanning, Hosts: db.hosts, Registry: scannedAgents{db, b.keys}, Accepted: b.accepted, Pacer: &b.pacer,
-		Submit: a.events.Submit, LacksRules: a.lacksVulnerabilityRules, Health: b.health, Log: b.taskLog("Vulnerabilities"),
+		Home:       b.home,
+		Scanning:   &b.scanning,
+		Hosts:      db.hosts,
+		Registry:   scannedAgents{db, b.keys},
+		Accepted:   b.accepted,
+		Pacer:      &b.pacer,
+		Submit:     a.events.Submit,
+		LacksRules: a.lacksVulnerabilityRules,
+		Health:     b.health,
+		Log:        b.taskLog("Vulnerabilities"),
 	})
 	s.run("scans for vulnerabilities", db.scanner.Run)
 	s.show(snapshotOf("vulnerability_scans", db.scanner.Status))

@@ -46,7 +46,12 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 	s.bucket = alertapi.NewBucket()
 	s.onClose(s.bucket.Close)
 	s.alerts = alertapi.NewStore(alertapi.StoreConfig{
-		Home: b.cfg.Home, Node: b.cfg.Cluster.NodeName, Agents: agents, Pacer: pacer, Bucket: s.bucket, IsFormer: b.holders.IsFormer,
+		Home:     b.cfg.Home,
+		Node:     b.cfg.Cluster.NodeName,
+		Agents:   agents,
+		Pacer:    pacer,
+		Bucket:   s.bucket,
+		IsFormer: b.holders.IsFormer,
 		IsOff: func(archives bool) bool {
 			a := &b.current().Analysis
 			return analyses && (archives && !a.JSONArchives || !archives && !a.JSONAlerts)
@@ -71,7 +76,9 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 	s.shelf = holdings.NewShelf(b.cfg.Home, b.cfg.Cluster.NodeName, alertDays)
 	s.shelf.UseNotifier(b.notifier)
 	if analyses {
-		s.shelf.Spool = func() (time.Duration, time.Time) { return analysis().Backlog(), analysis().Spool().DamagedAt() }
+		s.shelf.Spool = func() (time.Duration, time.Time) {
+			return analysis().Backlog(), analysis().Spool().DamagedAt()
+		}
 	}
 
 	host, _ := os.Hostname() // without it the analysis doesn't start, so no alert has it
@@ -82,7 +89,13 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 
 	b.upkeepPacer.Analysis = pacer.Analysis
 	b.upkeepPacer.IsUpkeep = true
-	b.alertIndex = &alertindex.Indexer{Home: b.cfg.Home, Pacer: &b.upkeepPacer, Metrics: b.metrics, Log: b.log.With(logging.Task("Search")), Health: b.health}
+	b.alertIndex = &alertindex.Indexer{
+		Home:    b.cfg.Home,
+		Pacer:   &b.upkeepPacer,
+		Metrics: b.metrics,
+		Log:     b.log.With(logging.Task("Search")),
+		Health:  b.health,
+	}
 	s.run("index of alerts", b.alertIndex.Run)
 }
 
@@ -100,7 +113,12 @@ func (s *roleRunner) masterHoldings(ctx context.Context, r *role, lease ledger.L
 func (s *roleRunner) masterInbox(r *role, lease ledger.Lease) {
 	f := s.functions
 	r.master.inbox = inbox.NewBook(inbox.Config{
-		Home: s.home, Lease: lease, Visible: f.alerts.VisibleTo, IsFormer: s.holders.IsFormer, Health: r.health, Log: s.taskLog("Inbox"),
+		Home:       s.home,
+		Lease:      lease,
+		Visible:    f.alerts.VisibleTo,
+		IsFormer:   s.holders.IsFormer,
+		Health:     r.health,
+		Log:        s.taskLog("Inbox"),
 		IsPromoted: len(r.master.holdings.Inherited()) > 0,
 		RetentionDays: func() int {
 			if s.current().Testudo.Retention.MaxSize.IsSet() { // it can delete any past day
@@ -109,7 +127,12 @@ func (s *roleRunner) masterInbox(r *role, lease ledger.Lease) {
 			return grace.DaysInForce(s.current(), false)
 		},
 		OldestAlert: func(ctx context.Context) time.Time {
-			everywhere := alertapi.ClusterConfig{Node: s.cfg.Cluster.NodeName, Calls: r.requests, Indexer: f.indexed, Bucket: f.bucket}
+			everywhere := alertapi.ClusterConfig{
+				Node:    s.cfg.Cluster.NodeName,
+				Calls:   r.requests,
+				Indexer: f.indexed,
+				Bucket:  f.bucket,
+			}
 			return alertapi.NewCluster(everywhere).OldestAlert(ctx)
 		},
 	})

@@ -18,7 +18,10 @@ func newSenders(b *base, counts func() map[string]httpinput.Counts) senders.Node
 func (s *roleRunner) masterSenders(ctx context.Context, r *role, lease ledger.Lease) (err error) {
 	m := r.master
 	m.senders, err = senders.NewMaster(ctx, senders.MasterConfig{
-		Node: s.senders, Name: s.cfg.Cluster.NodeName, Lease: lease, Expected: func() []string { return s.expectedNodes(m) },
+		Node:     s.senders,
+		Name:     s.cfg.Cluster.NodeName,
+		Lease:    lease,
+		Expected: func() []string { return s.expectedNodes(m) },
 	})
 	if err == nil {
 		r.group.Add("senders", m.senders.Run)

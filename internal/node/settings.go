@@ -16,7 +16,14 @@ import (
 
 // newKeeper returns the Keeper of the files that follow the master.
 func newKeeper(b *base) *settings.Keeper {
-	return settings.NewKeeper(settings.Config{Node: b.cfg, Home: b.home, Reload: b.Reload, Notifier: b.notifier, Health: b.health, Log: b.taskLog("Settings")})
+	return settings.NewKeeper(settings.Config{
+		Node:     b.cfg,
+		Home:     b.home,
+		Reload:   b.Reload,
+		Notifier: b.notifier,
+		Health:   b.health,
+		Log:      b.taskLog("Settings"),
+	})
 }
 
 // masterSettings builds the master's end of the exchange of settings. An elected master has

@@ -49,7 +49,9 @@ func (s silenceSweeper) run(ctx context.Context) error {
 			due = time.After(pause)
 		}
 		if err != nil {
-			failures.Fail(s.log, slog.LevelWarn, "Can't delete expired silences, so they stay in force on nodes that run Wazuh or an earlier release; retrying.", slog.Any("error", err))
+			failures.Fail(s.log, slog.LevelWarn,
+				"Can't delete expired silences, so they stay in force on nodes that run Wazuh or an earlier release; retrying.",
+				slog.Any("error", err))
 		}
 		wakeup.WaitUntil(ctx, changed, due)
 	}

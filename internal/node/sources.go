@@ -20,8 +20,15 @@ func (s *roleRunner) ownSources() sourcewatch.Node {
 // masterSources builds the master's watch over the sources of all nodes.
 func (s *roleRunner) masterSources(r *role, lease ledger.Lease) *sourcewatch.Master {
 	return &sourcewatch.Master{
-		Node: s.ownSources(), Settings: s.cfg.Testudo.Sources, Home: s.home, Lease: lease,
-		Expected: func() []string { return s.expectedNodes(r.master) }, Agents: s.functions.agents, IsFormer: s.holders.IsFormer,
-		Submit: s.submit, Health: r.health, Log: s.taskLog("Sources"),
+		Node:     s.ownSources(),
+		Settings: s.cfg.Testudo.Sources,
+		Home:     s.home,
+		Lease:    lease,
+		Expected: func() []string { return s.expectedNodes(r.master) },
+		Agents:   s.functions.agents,
+		IsFormer: s.holders.IsFormer,
+		Submit:   s.submit,
+		Health:   r.health,
+		Log:      s.taskLog("Sources"),
 	}
 }

@@ -26,7 +26,8 @@ var upgradesUnusable = status.Declaration{
 func newUpgrades(b *base, db *database, roles *roleSwitch) *service {
 	s, set := new(service), b.cfg.Upgrades
 	if len(set.Unusable) > 0 {
-		b.health.Raise(upgradesUnusable, "Agents can't be upgraded: "+set.Unusable[0].String(), "Correct ossec.conf and restart the node.")
+		b.health.Raise(upgradesUnusable, "Agents can't be upgraded: "+set.Unusable[0].String(),
+			"Correct ossec.conf and restart the node.")
 	}
 	if !b.plan.Embeds(config.UpgradeService) || !set.Enabled || !b.plan.ReceivesEvents() {
 		return s

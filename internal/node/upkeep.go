@@ -16,8 +16,14 @@ import (
 func newUpkeep(ctx context.Context, b *base, provided func() []config.Service, sockets func() []upkeep.Socket) (*service, error) {
 	s, daemons := &service{stage: stagePIDFiles}, b.plan.PIDFiles(provided())
 	keeper := upkeep.New(upkeep.Config{
-		Home: b.home, Lock: b.options.Lock, Daemons: daemons, Sockets: sockets,
-		StepAside: b.cfg.Testudo.Services.SocketTaken == config.StepAside, Log: b.log, Health: b.health, Notifier: b.notifier,
+		Home:      b.home,
+		Lock:      b.options.Lock,
+		Daemons:   daemons,
+		Sockets:   sockets,
+		StepAside: b.cfg.Testudo.Services.SocketTaken == config.StepAside,
+		Log:       b.log,
+		Health:    b.health,
+		Notifier:  b.notifier,
 	})
 	s.run("upkeep", keeper.Run)
 	s.onClose(func() error { return home.RemovePIDs(b.cfg.Home, os.Getpid(), daemons...) })

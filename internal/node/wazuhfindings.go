@@ -68,7 +68,11 @@ func scannerModules(b *base) []members {
 		return nil
 	}
 	if !b.releases.presented.Get().HasIndexer() {
-		return []members{{"vulnerability-detector": members{"enabled": "yes", "run_on_start": "yes", "providers": []members{}}}}
+		return []members{{"vulnerability-detector": members{
+			"enabled":      "yes",
+			"run_on_start": "yes",
+			"providers":    []members{},
+		}}}
 	}
 	interval := fmt.Sprintf("%.0fm", b.current().Vulnerabilities.Interval.Minutes())
 	return []members{{"vulnerability-detection": members{"enabled": "yes", "feed-update-interval": interval}}}

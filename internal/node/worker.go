@@ -87,7 +87,10 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 	if r.worker.keySync != nil {
 		agents = append(agents, r.worker.keySync)
 	}
-	files := []member.Exchange{r.worker.files, r.worker.settings, senders.Worker(s.senders), r.worker.feeds, s.election.controller.Follower()}
+	files := []member.Exchange{
+		r.worker.files, r.worker.settings, senders.Worker(s.senders),
+		r.worker.feeds, s.election.controller.Follower(),
+	}
 	exchanges := slices.Concat(agents, files, api, s.sightings.workerEnd(), s.logins.workerEnd())
 	s.workerCluster(r, exchanges)
 	s.workerKeys(r)
@@ -244,11 +247,20 @@ func (s *roleRunner) workerCluster(r *role, exchanges []member.Exchange) {
 	own, set := cfg.Intervals.Worker, cfg.Testudo
 	host, port := cfg.Cluster.MasterHostPort()
 	w.member = member.NewWorker(member.WorkerConfig{
-		Hello: session.Hello{Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker)}, Chooser: s.releases.chooser,
-		Master: host, Port: port, Finder: s.election.controller.Follower(),
-		Session: s.sessionConfig(int64(set.Limits.BundleBytes)), Identity: s.identity, Key: s.key.Key,
-		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry, Greeted: s.noteGreeting,
-		Log: s.log, Metrics: s.metrics,
+		Hello:     session.Hello{Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker)},
+		Chooser:   s.releases.chooser,
+		Master:    host,
+		Port:      port,
+		Finder:    s.election.controller.Follower(),
+		Session:   s.sessionConfig(int64(set.Limits.BundleBytes)),
+		Identity:  s.identity,
+		Key:       s.key.Key,
+		KeepAlive: own.KeepAlive,
+		MaxFailed: own.MaxFailedKeepAlives,
+		Retry:     own.ConnectionRetry,
+		Greeted:   s.noteGreeting,
+		Log:       s.log,
+		Metrics:   s.metrics,
 	}, exchanges...)
 	r.group.Add("integrity", w.files.Run)
 	r.group.Add("settings", w.settings.Run)

@@ -35,7 +35,14 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	w.identities = s.workerAuthority(r)
 	r.survey = s.functions.surveyOf(r, nil, &survey.WorkerConfig{Link: w.link, MasterIsTestudo: func() bool { return w.requests.MasterIsTestudo() }})
 	registry, err := s.functions.registry(s.base, r, functions.Deps{
-		Nodes: nodes, Parts: []functions.Part{securityapi.New(nil, nil), alertapi.Functions{Store: s.functions.alerts}, (*inbox.Book)(nil), r.survey, s.fleet(r)},
+		Nodes: nodes,
+		Parts: []functions.Part{
+			securityapi.New(nil, nil),
+			alertapi.Functions{Store: s.functions.alerts},
+			(*inbox.Book)(nil),
+			r.survey,
+			s.fleet(r),
+		},
 	})
 	if err != nil {
 		return nil, err
@@ -50,8 +57,14 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	marks := inbox.NewCopy()
 	s.functions.alerts.UseInbox(marks)
 	r.commands = localsock.Commands{
-		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Operator: w.handlers(s.nameMaster(w, nodes)),
-		DAPI: w.requests.Handle, StandsIn: w.requests.StandsIn, Relayed: true, Reload: func() error { return s.askReload(w) },
+		Nodes:    nodes.GetNodes,
+		Health:   nodes.GetHealth,
+		Hash:     nodes.GetHash,
+		Operator: w.handlers(s.nameMaster(w, nodes)),
+		DAPI:     w.requests.Handle,
+		StandsIn: w.requests.StandsIn,
+		Relayed:  true,
+		Reload:   func() error { return s.askReload(w) },
 		Connected: func() error {
 			if w.isConnected() {
 				return nil
@@ -59,7 +72,10 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 			return fault.New(fault.NotConnected, nil)
 		},
 	}
-	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, &sharedkey.Worker{Holder: s.key}, w.reasons, w.identities, restarts, w.balance, w.drops, w.sources, w.holdings, marks, s.pruner(), &w.relay}, nil
+	return []member.Exchange{
+		nodes, w.requests, w.daemons, s.tokens, &sharedkey.Worker{Holder: s.key}, w.reasons, w.identities,
+		restarts, w.balance, w.drops, w.sources, w.holdings, marks, s.pruner(), &w.relay,
+	}, nil
 }
 
 // nameMaster returns the handler of a command that only the master answers.
@@ -79,8 +95,14 @@ func (s *roleRunner) nameMaster(w *workerRole, nodes *nodeinfo.Worker) operator.
 func (s *roleRunner) workerWhy(r *role) *why.Worker {
 	w := r.worker
 	c := why.WorkerConfig{
-		Name: s.cfg.Cluster.NodeName, Link: w.link, InStep: w.files.Ready, Health: r.health, Recheck: s.recheck, Started: time.Now(),
-		Components: s.metrics, NodeHealth: r.clusterHealth,
+		Name:       s.cfg.Cluster.NodeName,
+		Link:       w.link,
+		InStep:     w.files.Ready,
+		Health:     r.health,
+		Recheck:    s.recheck,
+		Started:    time.Now(),
+		Components: s.metrics,
+		NodeHealth: r.clusterHealth,
 	}
 	if s.cfg.CanEnrol() {
 		c.Enrolment, c.IsPortOpen = w.enrolments, func() bool { return opensEnrolPort(s.current()) }

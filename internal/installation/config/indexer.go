@@ -193,7 +193,8 @@ func (c *Config) finishIndexer() (problems []Problem) {
 	if !c.UsesIndexer() {
 		r, line := c.place(0, "indexer.hosts")
 		if len(client.Hosts) > 0 && !i.Enabled {
-			r.warnf(line, "indexer.alerts", "isn't true, so indexer.hosts has no effect on alerts; set it to true, or remove the hosts")
+			r.warnf(line, "indexer.alerts",
+				"isn't true, so indexer.hosts has no effect on alerts; set it to true, or remove the hosts")
 		}
 		return r.problems
 	}

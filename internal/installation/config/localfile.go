@@ -148,7 +148,8 @@ func (d *daemonReader) localFile(section *ossecxml.Element) {
 	for _, option := range section.Children {
 		switch {
 		case !slices.Contains(LocalFileOptions, option.Name):
-			r.warn(option, "there is no such option%s; it is ignored", strings.TrimSuffix(didYouMean(option.Name, LocalFileOptions), "?"))
+			r.warn(option, "there is no such option%s; it is ignored",
+				strings.TrimSuffix(didYouMean(option.Name, LocalFileOptions), "?"))
 		case !f.takes(option.Name):
 			r.warn(option, "has no effect with the format %s; remove it", f.Format)
 		case !r.listOption(option):

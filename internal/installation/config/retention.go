@@ -62,7 +62,8 @@ func (l SizeLimit) parse() (size ByteSize, percent float64, err error) {
 	}
 	size, err = ParseByteSize(string(l))
 	if err != nil || size < minSizeLimit {
-		return 0, 0, fmt.Errorf("%.40q is not a limit; write a size of at least 1MiB with MiB, GiB or TiB, or a share of the disk such as 70%%", l)
+		return 0, 0, fmt.Errorf("%.40q is not a limit; write a size of at least 1MiB with MiB, GiB or TiB, "+
+			"or a share of the disk such as 70%%", l)
 	}
 	return size, 0, nil
 }
@@ -80,7 +81,8 @@ func ParseRetention(limits []string) (r RetentionSettings, err error) {
 		case SizeLimit(text).IsSet() && SizeLimit(text).Check() == nil:
 			r.MaxSize = SizeLimit(text)
 		default:
-			return r, fmt.Errorf("%.40q is not a limit; give days such as 90d, a size such as 500MiB or 50GiB, or a share of the disk from 1%% to %d%%", text, maxPercent)
+			return r, fmt.Errorf("%.40q is not a limit; give days such as 90d, a size such as 500MiB or 50GiB, "+
+				"or a share of the disk from 1%% to %d%%", text, maxPercent)
 		}
 	}
 	return r, nil

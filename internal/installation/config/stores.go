@@ -149,11 +149,13 @@ func (c *Config) finishStores() []Problem {
 
 	r, line = c.place(0, "backup.url")
 	if c.Bucket.Holds(c.DailyBackup.Store) {
-		r.errorf(line, "backup.url", "lies inside bucket.url, so whoever may read alerts would get the cluster's secrets; use another bucket or prefix")
+		r.errorf(line, "backup.url",
+			"lies inside bucket.url, so whoever may read alerts would get the cluster's secrets; use another bucket or prefix")
 	}
 	keys := c.DailyBackup.Store.CredentialsFile
 	if c.DailyBackup.IsUsed() && keys != "" && keys == c.Bucket.Store.CredentialsFile {
-		r.warnf(line, "backup.credentials_file", "is also that of the alerts' bucket, so a worker with these keys can read the cluster's secrets; give backups their own keys")
+		r.warnf(line, "backup.credentials_file",
+			"is also that of the alerts' bucket, so a worker with these keys can read the cluster's secrets; give backups their own keys")
 	}
 	return append(problems, r.problems...)
 }

@@ -40,12 +40,22 @@ const (
 )
 
 func defaultVulnerabilities() Vulnerabilities {
-	return Vulnerabilities{Enabled: Auto, Download: true, Interval: 24 * time.Hour, MaxAge: 14 * 24 * time.Hour, Index: true}
+	return Vulnerabilities{
+		Enabled:  Auto,
+		Download: true,
+		Interval: 24 * time.Hour,
+		MaxAge:   14 * 24 * time.Hour,
+		Index:    true,
+	}
 }
 
 func vulnerabilityFields() []field {
 	mirror := func(kind, doc string, at func(*FeedURLs) *SecretURL) field {
-		return field{path: "vulnerabilities." + kind + "_url", doc: doc, at: func(c *Config) any { return at(&c.Vulnerabilities.URLs) }}
+		return field{
+			path: "vulnerabilities." + kind + "_url",
+			doc:  doc,
+			at:   func(c *Config) any { return at(&c.Vulnerabilities.URLs) },
+		}
 	}
 	return []field{
 		{path: ScanSetting, check: oneOf(Auto, "true", "false"), at: func(c *Config) any { return &c.Vulnerabilities.Enabled },
@@ -59,12 +69,18 @@ func vulnerabilityFields() []field {
 			doc: "Warn of a feed whose latest record is older. Microsoft's monthly feed gets 35 days more."},
 		{path: "vulnerabilities.index", at: func(c *Config) any { return &c.Vulnerabilities.Index },
 			doc: "Keep the findings in the indexer, if indexer.hosts names one. The default follows\n<index-status> in ossec.conf."},
-		mirror("debian", "A mirror of Debian's feed. An empty URL stands for the publisher's.", func(u *FeedURLs) *SecretURL { return &u.Debian }),
-		mirror("ubuntu", "A mirror of Ubuntu's feed.", func(u *FeedURLs) *SecretURL { return &u.Ubuntu }),
-		mirror("redhat", "A mirror of Red Hat's feed, which also serves Rocky Linux.", func(u *FeedURLs) *SecretURL { return &u.RedHat }),
-		mirror("almalinux", "A mirror of AlmaLinux's feed.", func(u *FeedURLs) *SecretURL { return &u.AlmaLinux }),
-		mirror("windows", "A mirror of Microsoft's index of monthly documents.", func(u *FeedURLs) *SecretURL { return &u.Windows }),
-		mirror("kev", "A mirror of CISA's list of known exploited CVEs.", func(u *FeedURLs) *SecretURL { return &u.Exploited }),
+		mirror("debian", "A mirror of Debian's feed. An empty URL stands for the publisher's.",
+			func(u *FeedURLs) *SecretURL { return &u.Debian }),
+		mirror("ubuntu", "A mirror of Ubuntu's feed.",
+			func(u *FeedURLs) *SecretURL { return &u.Ubuntu }),
+		mirror("redhat", "A mirror of Red Hat's feed, which also serves Rocky Linux.",
+			func(u *FeedURLs) *SecretURL { return &u.RedHat }),
+		mirror("almalinux", "A mirror of AlmaLinux's feed.",
+			func(u *FeedURLs) *SecretURL { return &u.AlmaLinux }),
+		mirror("windows", "A mirror of Microsoft's index of monthly documents.",
+			func(u *FeedURLs) *SecretURL { return &u.Windows }),
+		mirror("kev", "A mirror of CISA's list of known exploited CVEs.",
+			func(u *FeedURLs) *SecretURL { return &u.Exploited }),
 	}
 }
 
@@ -118,10 +134,17 @@ func (d *daemonReader) scannerOptions(section *ossecxml.Element) {
 	notice := func(name, reason string) {
 		if option := section.Child(name); option != nil {
 			text := fmt.Sprintf("<%s> has no effect, because %s", name, reason)
-			d.problems = append(d.problems, Problem{Severity: SeverityInfo, File: d.file, Line: option.Line, Path: section.Name + "." + name, Text: text})
+			d.problems = append(d.problems, Problem{
+				Severity: SeverityInfo,
+				File:     d.file,
+				Line:     option.Line,
+				Path:     section.Name + "." + name,
+				Text:     text,
+			})
 		}
 	}
-	notice("feed-update-interval", "each download is a whole feed; vulnerabilities.interval in testudo.yaml sets the time between two")
+	notice("feed-update-interval",
+		"each download is a whole feed; vulnerabilities.interval in testudo.yaml sets the time between two")
 	notice("provider", "the master takes the feeds that its agents need")
 	timings := []string{"interval", "min_full_scan_interval", "retry_interval", "run_on_start"}
 	for _, name := range timings {

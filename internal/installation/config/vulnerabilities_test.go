@@ -29,7 +29,10 @@ func TestVulnerabilities(t *testing.T) {
 		{yaml: "kev_url: 'https://u:hush@mirror/hush'", want: "auto true true false"},
 		{yaml: "kev_url: 'ftp://mirror/hush'", want: "auto true true false vulnerabilities.kev_url"},
 	} {
-		test.options.Home = writeHome(t, map[string]string{ConfPath: confWithSections(test.conf), layout.Settings: "vulnerabilities: {" + test.yaml + "}"})
+		test.options.Home = writeHome(t, map[string]string{
+			ConfPath:        confWithSections(test.conf),
+			layout.Settings: "vulnerabilities: {" + test.yaml + "}",
+		})
 		c, problems := Load(test.options)
 		v := c.Vulnerabilities
 		got := []string{v.Enabled, fmt.Sprint(v.Download, v.Index, c.WazuhScans())}

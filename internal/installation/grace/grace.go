@@ -173,6 +173,7 @@ func Notice(limits []config.Limit) string {
 	if len(limits) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("These settings have a retention (%s). It waits a day before it deletes old alerts or logs, except on nodes of an earlier release. "+
+	return fmt.Sprintf("These settings have a retention (%s). "+
+		"It waits a day before it deletes old alerts or logs, except on nodes of an earlier release. "+
 		"Raise it by then, or confirm it with 'testudo alerts prune'.", config.JoinLimits(limits))
 }

@@ -142,7 +142,8 @@ func SetClusterAddresses(root confine.Dir, bind, master string) error {
 	lacksBind := bind != "" && got.BindAddr != bind
 	lacksMaster := master != "" && got.MasterAddress() != master
 	if lacksBind || lacksMaster {
-		return fmt.Errorf("can't edit <cluster> in %s; set its <bind_addr> and <node> by hand, and restart the node", config.ConfPath)
+		return fmt.Errorf("can't edit <cluster> in %s; set its <bind_addr> and <node> by hand, and restart the node",
+			config.ConfPath)
 	}
 	return atomicfile.Write(root, config.ConfPath, text, atomicfile.Options{Sync: true})
 }

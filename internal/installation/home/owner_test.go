@@ -24,7 +24,8 @@ func TestOwner(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		databases := filepath.Join(dir, layout.DatabaseDir)
-		check.Must(t, os.MkdirAll(databases, 0o750), os.Chown(dir, c.top.UID, c.top.GID), os.Chown(databases, c.databases.UID, c.databases.GID))
+		check.Must(t, os.MkdirAll(databases, 0o750), os.Chown(dir, c.top.UID, c.top.GID),
+			os.Chown(databases, c.databases.UID, c.databases.GID))
 		if got := Owner(dir); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
@@ -42,7 +43,8 @@ func TestHandOver_Leftovers(t *testing.T) {
 	for name := range want {
 		check.Must(t, os.MkdirAll(filepath.Dir(in(name)), 0o750), os.WriteFile(in(name), nil, 0o640))
 	}
-	check.Must(t, os.Link(in(dated), in(layout.AlertsJSON)), os.Link(in("bin/program"), in(dated+".log")), os.Symlink("../bin", in("etc/rules")))
+	check.Must(t, os.Link(in(dated), in(layout.AlertsJSON)), os.Link(in("bin/program"), in(dated+".log")),
+		os.Symlink("../bin", in("etc/rules")))
 	check.Must(t, os.Chown(dir, user, user), HandOver(config.Default(dir)))
 	for name, uid := range want {
 		info, err := os.Stat(in(name))

@@ -83,7 +83,8 @@ func (p *parser) withoutSecret(err error) error {
 		isInSecret := e.Line == p.line && secretName.MatchString(e.Name)
 		isConfiguration := strings.HasSuffix(p.stack[0].element.Name, "_config")
 		if isInSecret && isConfiguration && !errors.Is(err, ErrLimit) {
-			return p.errorf("element <%s> is not well-formed; check its closing tag, and write a '<' in its text as &lt;", open.written)
+			return p.errorf("element <%s> is not well-formed; check its closing tag, and write a '<' in its text as &lt;",
+				open.written)
 		}
 	}
 	return err

@@ -164,7 +164,13 @@ func (c Choice) Stored() Release {
 const savedFormat = 1
 
 var (
-	savedFile = statefile.File[saved]{Name: layout.SavedVersion, Mode: 0o640, Version: savedFormat, VersionKey: "format", Newline: true}
+	savedFile = statefile.File[saved]{
+		Name:       layout.SavedVersion,
+		Mode:       0o640,
+		Version:    savedFormat,
+		VersionKey: "format",
+		Newline:    true,
+	}
 	firstFile = statefile.File[saved]{Name: FirstPath, Version: savedFormat, VersionKey: "format", Newline: true}
 )
 

@@ -71,7 +71,8 @@ func (c Choice) Misfits() (list []Misfit) {
 			"the node presents version %s, but the installed Wazuh is %s, whose daemons may need newer databases and sockets", c.Presented, c.Installed)
 	}
 	if c.damage != nil {
-		add(true, "delete the file; the node learns its cluster's version again", "%s is ignored: %v", layout.SavedVersion, c.damage)
+		add(true, "delete the file; the node learns its cluster's version again", "%s is ignored: %v",
+			layout.SavedVersion, c.damage)
 	}
 	if c.badFirst != nil {
 		add(true, "delete the file; if the node refuses agents then, set version in etc/testudo.yaml", "%s is ignored: %v", FirstPath, c.badFirst)

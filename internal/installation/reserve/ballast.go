@@ -47,7 +47,9 @@ func Keep(ctx context.Context, home string, log *slog.Logger) error {
 	var failing logging.Recurring
 	for {
 		if err := adjust(home); err != nil {
-			failing.Fail(log, slog.LevelWarn, "Can't keep the reserve of disk space, so the node may not start on a full disk.", slog.Any("err", err))
+			failing.Fail(log, slog.LevelWarn,
+				"Can't keep the reserve of disk space, so the node may not start on a full disk.",
+				slog.Any("err", err))
 		}
 		if !lifecycle.WaitTick(ctx, time.Second) {
 			return nil

@@ -67,7 +67,12 @@ func TestAPI_ReportsTheFailedCallsOfARemoteNodeAndGoesOn(t *testing.T) {
 		}
 	}))
 	defer node.Close()
-	report, err := bench.API(t.Context(), bench.APIOptions{Remote: client.Config{URL: node.URL}, Clients: []int{1}, Crowd: 3, Time: time.Millisecond})
+	report, err := bench.API(t.Context(), bench.APIOptions{
+		Remote:  client.Config{URL: node.URL},
+		Clients: []int{1},
+		Crowd:   3,
+		Time:    time.Millisecond,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +99,13 @@ func TestEnrol_ServerUnreachable(t *testing.T) {
 
 func TestEvents_AnalysisNotRunning(t *testing.T) {
 	home := t.TempDir()
-	_, err := bench.Events(t.Context(), bench.EventOptions{Homes: []string{home}, Mix: eventmix.Logs, Agents: 1, Time: time.Second, Rounds: 1})
+	_, err := bench.Events(t.Context(), bench.EventOptions{
+		Homes:  []string{home},
+		Mix:    eventmix.Logs,
+		Agents: 1,
+		Time:   time.Second,
+		Rounds: 1,
+	})
 	if err == nil || !strings.Contains(err.Error(), "is the analysis of "+home+" running?") {
 		t.Errorf("got %v", err)
 	}

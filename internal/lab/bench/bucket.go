@@ -70,13 +70,18 @@ func Bucket(ctx context.Context, o BucketOptions) (r *BucketReport, err error) {
 
 // useBucket adds a mock to a node's settings, and returns them.
 func useBucket(n *fleet.Node, server *mocks3.Server, interval time.Duration) (bucketout.Settings, error) {
-	store := objectstore.Config{URL: "s3://" + mocks3.Bucket + "/bench", Endpoint: server.Endpoint(), CredentialsFile: filepath.Join(n.Home, "etc/bucket.keys")}
+	store := objectstore.Config{
+		URL:             "s3://" + mocks3.Bucket + "/bench",
+		Endpoint:        server.Endpoint(),
+		CredentialsFile: filepath.Join(n.Home, "etc/bucket.keys"),
+	}
 	set := bucketout.Settings{Store: store, Dir: n.Home, Node: n.Name, Interval: interval}
 	keys := server.Grant(mocks3.Policy{})
 	if err := appendTo(store.CredentialsFile, []byte(keys.File())); err != nil {
 		return set, err
 	}
-	section := fmt.Appendf(nil, "\nbucket: {url: %q, endpoint: %q, credentials_file: etc/bucket.keys, interval: %s}\n", store.URL, store.Endpoint, interval)
+	section := fmt.Appendf(nil, "\nbucket: {url: %q, endpoint: %q, credentials_file: etc/bucket.keys, interval: %s}\n",
+		store.URL, store.Endpoint, interval)
 	return set, appendTo(filepath.Join(n.Home, layout.Settings), section)
 }
 
@@ -196,11 +201,23 @@ func (r *BucketReport) Table(width int) (text string) {
 	uploads := make([][]string, len(r.Uploads))
 	searches := make([][]string, len(r.Searches))
 	for i, u := range r.Uploads {
-		uploads[i] = []string{u.load(), fmt.Sprintf("%.1fus", u.Without), fmt.Sprintf("%.1fus", u.With), fmt.Sprintf("%+.0f%%", 100*(u.With/u.Without-1))}
+		uploads[i] = []string{
+			u.load(),
+			fmt.Sprintf("%.1fus", u.Without),
+			fmt.Sprintf("%.1fus", u.With),
+			fmt.Sprintf("%+.0f%%", 100*(u.With/u.Without-1)),
+		}
 	}
 	for i, s := range r.Searches {
 		fetched := fmt.Sprintf("%s (%.1f%%)", screen.Size(s.Fetched), 100*float64(s.Fetched)/float64(s.Stored))
-		searches[i] = []string{s.form(), fmt.Sprint(s.Pieces), screen.Size(s.Stored), fmt.Sprintf("%.0fms", s.MS.Median), fmt.Sprint(s.Requests), fetched}
+		searches[i] = []string{
+			s.form(),
+			fmt.Sprint(s.Pieces),
+			screen.Size(s.Stored),
+			fmt.Sprintf("%.0fms", s.MS.Median),
+			fmt.Sprint(s.Requests),
+			fetched,
+		}
 	}
 	if len(uploads) > 0 {
 		text += screen.Table(tableColumns(1, "CPU time for an event", "without", "with a bucket", "added"), uploads, width)

@@ -60,7 +60,8 @@ func (d *comparedDay) measure(ctx context.Context, report *CompareReport) (err e
 		}
 	}
 	for _, s := range d.sides {
-		d.o.Progress(fmt.Sprintf("%s: %s takes %s us by day, and %s at night", row.Title, s.name, rounded(s.result.Day), rounded(s.result.Night)))
+		d.o.Progress(fmt.Sprintf("%s: %s takes %s us by day, and %s at night",
+			row.Title, s.name, rounded(s.result.Day), rounded(s.result.Night)))
 	}
 	report.add(row)
 	return nil

@@ -52,7 +52,13 @@ func newComparedFleet(ctx context.Context, dir string, o CompareOptions, z zone,
 		// The pause after midnight only has to cover the rotation.
 		return os.WriteFile(filepath.Join(n.Home, layout.LocalInternalOptions), []byte("monitord.day_wait=2\n"), 0o640)
 	}
-	return fleet.New(ctx, fleet.Options{Dir: dir, Program: o.Program, API: true, Env: []string{"TZ=" + zoneFile}, Prepare: prepare})
+	return fleet.New(ctx, fleet.Options{
+		Dir:     dir,
+		Program: o.Program,
+		API:     true,
+		Env:     []string{"TZ=" + zoneFile},
+		Prepare: prepare,
+	})
 }
 
 // listElements returns the elements of ossec.conf that name all lists of a home.

@@ -65,7 +65,8 @@ func (r *CompareReport) add(row CompareRow) {
 	if w != nil {
 		r.checkAnalysed(row.Title, "Wazuh", w)
 		if w.Alerts != t.Alerts {
-			r.Problems = append(r.Problems, fmt.Sprintf("%s: Wazuh raised %d alerts, and Testudo %d.", row.Title, w.Alerts, t.Alerts))
+			r.Problems = append(r.Problems, fmt.Sprintf("%s: Wazuh raised %d alerts, and Testudo %d.",
+				row.Title, w.Alerts, t.Alerts))
 		}
 		row.ByDay = w.Day / t.Day
 		row.WithNight = w.total() / t.total()
@@ -79,7 +80,8 @@ func (r *CompareReport) add(row CompareRow) {
 
 func (r *CompareReport) checkAnalysed(title, manager string, result *CompareResult) {
 	if result.Analysed != result.Sent {
-		r.Problems = append(r.Problems, fmt.Sprintf("%s: %s analysed only %d of %d events.", title, manager, result.Analysed, result.Sent))
+		r.Problems = append(r.Problems, fmt.Sprintf("%s: %s analysed only %d of %d events.",
+			title, manager, result.Analysed, result.Sent))
 	}
 }
 
@@ -164,7 +166,8 @@ func (r *CompareReport) notes() []string {
 	}
 	for _, row := range r.Rows {
 		if row.Testudo.FellBehind || row.Wazuh != nil && row.Wazuh.FellBehind {
-			notes = append(notes, fmt.Sprintf("In the row %q a manager fell behind, so its figure is that of a flood.", row.Title))
+			notes = append(notes, fmt.Sprintf("In the row %q a manager fell behind, so its figure is that of a flood.",
+				row.Title))
 		}
 		if row.Name == r.Weakest {
 			notes = append(notes, fmt.Sprintf("The weakest row is %q, with a ratio of %s.", row.Title, rounded(row.lowerRatio())))

@@ -59,7 +59,12 @@ func (s *side) connect(ctx context.Context) error {
 	keys := s.target.keys
 	runs := make([]func(context.Context), len(keys))
 	for i, key := range keys {
-		a, err := fakeagent.New(fakeagent.Config{Key: key, Servers: []fakeagent.Server{{Address: s.address}}, RetryInterval: time.Second, Watcher: &in})
+		a, err := fakeagent.New(fakeagent.Config{
+			Key:           key,
+			Servers:       []fakeagent.Server{{Address: s.address}},
+			RetryInterval: time.Second,
+			Watcher:       &in,
+		})
 		if err != nil {
 			return err
 		}

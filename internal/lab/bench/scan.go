@@ -185,7 +185,9 @@ func timeQuestion(ctx context.Context, ask func(context.Context) error) (Questio
 }
 
 // askAll returns the first screen of an answer, which must cover all agents.
-func askAll[R fleetapi.Row](ctx context.Context, b *scanBench, q fleetapi.Question[R], query fleetapi.Query) (*fleetapi.Answer[R], error) {
+func askAll[R fleetapi.Row](
+	ctx context.Context, b *scanBench, q fleetapi.Question[R], query fleetapi.Query,
+) (*fleetapi.Answer[R], error) {
 	query.Limit = screenRows
 	answer, err := q.Ask(ctx, b.call, query)
 	if err == nil && (answer.Covered != b.o.Agents || len(answer.Lacks) > 0) {

@@ -64,7 +64,12 @@ func importFeed(ctx context.Context, n *fleet.Node, path string) (FeedImport, er
 	}
 	began := time.Now()
 	usage, err := n.Measure(ctx, "vulnerabilities", "import", path)
-	return FeedImport{Unpacked: size, Seconds: time.Since(began).Seconds(), CPU: micros(usage.CPU), PeakRSS: usage.PeakRSS}, err
+	return FeedImport{
+		Unpacked: size,
+		Seconds:  time.Since(began).Seconds(),
+		CPU:      micros(usage.CPU),
+		PeakRSS:  usage.PeakRSS,
+	}, err
 }
 
 // writeEdition writes a feed with one more CVE, and returns its path.

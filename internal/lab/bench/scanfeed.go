@@ -22,7 +22,12 @@ type advisory struct {
 // advisoryAt returns a record of a feed. One in 9 is about the kernel, and one in 36 about another
 // installed package. One in 11 has no fix.
 func advisoryAt(n int) advisory {
-	a := advisory{number: n, source: kernelSource + 1 + n/12, fixed: n % (patchLevels + 1), vector: min(n%7, len(advisoryVectors)-1)}
+	a := advisory{
+		number: n,
+		source: kernelSource + 1 + n/12,
+		fixed:  n % (patchLevels + 1),
+		vector: min(n%7, len(advisoryVectors)-1),
+	}
 	switch {
 	case n%9 == 0:
 		a.source = kernelSource

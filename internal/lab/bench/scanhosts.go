@@ -106,7 +106,11 @@ func (h hostImage) write(ctx context.Context, dir string, id int) error {
 	if err := errors.Join(err, store.Close()); err != nil {
 		return err
 	}
-	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: hostFile(dir, id), Rollback: true, Setup: func(*sqlitedb.Conn) error { return nil }})
+	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
+		Path:     hostFile(dir, id),
+		Rollback: true,
+		Setup:    func(*sqlitedb.Conn) error { return nil },
+	})
 	if err != nil {
 		return err
 	}

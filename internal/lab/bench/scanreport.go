@@ -64,7 +64,13 @@ func (s ScanStep) row(name string) []string {
 }
 
 func (i FeedImport) row(name string) []string {
-	return []string{name, screen.Size(i.Unpacked), fmt.Sprintf("%.1fs", i.Seconds), fmt.Sprintf("%.2fs", i.CPU/1e6), screen.Size(i.PeakRSS)}
+	return []string{
+		name,
+		screen.Size(i.Unpacked),
+		fmt.Sprintf("%.1fs", i.Seconds),
+		fmt.Sprintf("%.2fs", i.CPU/1e6),
+		screen.Size(i.PeakRSS),
+	}
 }
 
 func (q QuestionTime) row(name string) []string {
@@ -97,7 +103,8 @@ func (r *ScanReport) Table(width int) string {
 		r.PackageOff.row("the same, scanning off"),
 	}, width)
 	return steps + "\n" + imports + "\n" + questions +
-		fmt.Sprintf("%d updates fix %d findings; %d are unfixed. The counts of the made-up CVEs are right.\n", r.Updates, r.Findings.Fixable, r.Findings.Unfixed) +
+		fmt.Sprintf("%d updates fix %d findings; %d are unfixed. The counts of the made-up CVEs are right.\n",
+			r.Updates, r.Findings.Fixable, r.Findings.Unfixed) +
 		fmt.Sprintf("At full load the analysis takes %.0f events a second alone, %s during an import, and %s during the scans.\n",
 			r.Alone.Median, r.compared(r.WithImport), r.compared(r.WithFeed)) +
 		fmt.Sprintf("The scans lasted for the whole load in %d of %s.\n", r.Outlasted, screen.Plural(r.WithFeed.Samples, "turn"))

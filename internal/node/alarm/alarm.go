@@ -27,7 +27,10 @@ type Config struct {
 }
 
 // WatchCluster raises the alerts of a master until ctx ends. lease is nil on a fixed master.
-func WatchCluster(ctx context.Context, cfg Config, lease ledger.Lease, takeover Takeover, round func(context.Context) why.Assessment) error {
+func WatchCluster(
+	ctx context.Context, cfg Config, lease ledger.Lease,
+	takeover Takeover, round func(context.Context) why.Assessment,
+) error {
 	w := watcher{Config: cfg, table: ledger.Alarms, lease: lease, news: takeover.events()}
 	return w.run(ctx, func() view { return takeover.view(round(ctx)) })
 }
@@ -90,6 +93,8 @@ func (w *watcher) announce(ctx context.Context, b *book, v view) error {
 
 func (w *watcher) warn(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) {
-		w.failures.Fail(w.Log, slog.LevelWarn, "Alerts about the cluster's health may come late or twice; 'testudo status' shows all problems.", slog.Any("error", err))
+		w.failures.Fail(w.Log, slog.LevelWarn,
+			"Alerts about the cluster's health may come late or twice; 'testudo status' shows all problems.",
+			slog.Any("error", err))
 	}
 }

@@ -40,7 +40,11 @@ func node(name string, conditions ...status.Declaration) why.Report {
 }
 
 func gone(isPlanned bool) why.Report {
-	return why.Report{Node: "w", State: why.Gone, Findings: []why.Finding{{Name: why.NodeDown.Name, Planned: isPlanned, Sudden: !isPlanned}}}
+	return why.Report{
+		Node:     "w",
+		State:    why.Gone,
+		Findings: []why.Finding{{Name: why.NodeDown.Name, Planned: isPlanned, Sudden: !isPlanned}},
+	}
 }
 
 var killed, stopped = gone(false), gone(true)

@@ -64,7 +64,14 @@ func (r *record) event(state event.HealthState, title string) event.Health {
 	if len(r.Nodes) > 0 {
 		title = why.ListNodes(r.Nodes) + ": " + title
 	}
-	return event.Health{State: state, Severity: r.Severity.String(), Condition: r.Name, Node: strings.Join(r.Nodes, ", "), Summary: title, Since: r.Since}
+	return event.Health{
+		State:     state,
+		Severity:  r.Severity.String(),
+		Condition: r.Name,
+		Node:      strings.Join(r.Nodes, ", "),
+		Summary:   title,
+		Since:     r.Since,
+	}
 }
 
 // heading returns the title, with the file or destination that it concerns.
@@ -83,7 +90,8 @@ func (r *record) began(p why.Problem) event.Health {
 	e.Detail = p.Text
 	e.Remedy = p.Remedy
 	if r.Repeats > 0 {
-		e.Detail += fmt.Sprintf(" The problem has returned, so it counts as over only after %.0f min without it.", r.quietTime().Minutes())
+		e.Detail += fmt.Sprintf(" The problem has returned, so it counts as over only after %.0f min without it.",
+			r.quietTime().Minutes())
 	}
 	return e
 }

@@ -43,9 +43,13 @@ func (t Takeover) events() []event.Health {
 	}
 	last := t.Changes[len(t.Changes)-1]
 	e := event.Health{
-		State: event.HealthHappened, Severity: why.Note.String(), Condition: "new-master", Node: last.Master, Since: last.Time,
-		Summary: last.Master + " is the new master",
-		Detail:  fmt.Sprintf("%s has taken over from %s in term %d: %s.", last.Master, t.previous(), last.Term, last.Reason),
+		State:     event.HealthHappened,
+		Severity:  why.Note.String(),
+		Condition: "new-master",
+		Node:      last.Master,
+		Since:     last.Time,
+		Summary:   last.Master + " is the new master",
+		Detail:    fmt.Sprintf("%s has taken over from %s in term %d: %s.", last.Master, t.previous(), last.Term, last.Reason),
 	}
 	if !t.isFailover() {
 		return []event.Health{e}

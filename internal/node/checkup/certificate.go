@@ -19,11 +19,19 @@ const expiryNotice = 30 * 24 * time.Hour
 var (
 	// certificateExpires means that a certificate or CA for enrolment, syslog or the indexer ends within
 	// 30 days, or isn't valid today.
-	certificateExpires = status.Declaration{Name: "certificate-expires:", Subject: "FILE", Severity: status.Warning, Title: "A certificate needs renewing"}
+	certificateExpires = status.Declaration{
+		Name:     "certificate-expires:",
+		Subject:  "FILE",
+		Severity: status.Warning,
+		Title:    "A certificate needs renewing",
+	}
 	// identityExpires means that this worker's certificate has less than a third of its lifetime left,
 	// and less than 30 days, so its renewal fails (docs/reference/identities.md#certificates).
 	identityExpires = status.Declaration{
-		Name: "identity-expires", Severity: status.Warning, Title: "The node's certificate isn't renewed", CoveredBy: []string{"identity-not-stored"},
+		Name:      "identity-expires",
+		Severity:  status.Warning,
+		Title:     "The node's certificate isn't renewed",
+		CoveredBy: []string{"identity-not-stored"},
 	}
 )
 
@@ -82,7 +90,8 @@ func longest(authorities []*x509.Certificate) *x509.Certificate {
 
 // Conditions returns the warning about a certificate that isn't valid at the time now, or ends soon.
 func (c Certificate) Conditions(now time.Time) status.Conditions {
-	remedy := "Put a new certificate there, and run 'testudo reload'. For a self-signed one, first move it and its key away and run 'testudo init --force'."
+	remedy := "Put a new certificate there, and run 'testudo reload'. " +
+		"For a self-signed one, first move it and its key away and run 'testudo init --force'."
 	var text string
 	switch {
 	case now.Before(c.NotBefore):

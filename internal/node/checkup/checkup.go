@@ -68,7 +68,13 @@ type Checker struct {
 
 // New returns the Checker of a node that has just loaded its settings and certificates.
 func New(cfg Config) *Checker {
-	return &Checker{cfg: cfg, board: cfg.Health.Scope(), loaded: Certificates(cfg.Settings()), wasReady: time.Now(), disk: onDisk{watch: cfg.Notifier.Watch()}}
+	return &Checker{
+		cfg:      cfg,
+		board:    cfg.Health.Scope(),
+		loaded:   Certificates(cfg.Settings()),
+		wasReady: time.Now(),
+		disk:     onDisk{watch: cfg.Notifier.Watch()},
+	}
 }
 
 // Run repeats the checks until ctx ends.

@@ -14,9 +14,19 @@ import (
 var (
 	// diskLow means that the file system of a directory has less than 5 % free, or less than both
 	// 10 % and 1 GiB.
-	diskLow = status.Declaration{Name: "disk-low:", Subject: "DIRECTORY", Severity: status.Warning, Title: "Little disk space is left"}
+	diskLow = status.Declaration{
+		Name:     "disk-low:",
+		Subject:  "DIRECTORY",
+		Severity: status.Warning,
+		Title:    "Little disk space is left",
+	}
 	// inodesLow means that the file system has less than 5 % of its inodes free, or less than both 10 % and 10,000.
-	inodesLow = status.Declaration{Name: "inodes-low:", Subject: "DIRECTORY", Severity: status.Warning, Title: "The disk has room for few more files"}
+	inodesLow = status.Declaration{
+		Name:     "inodes-low:",
+		Subject:  "DIRECTORY",
+		Severity: status.Warning,
+		Title:    "The disk has room for few more files",
+	}
 )
 
 const freeSpace = "Free disk space: look at other programs' files, and at old files below logs/ and backup/."
@@ -69,7 +79,10 @@ func listDisks(home string) (disks []Disk) {
 		seen[file.Dev] = true
 		size := uint64(fs.Bsize)
 		disks = append(disks, Disk{
-			Dir: dir, device: file.Dev, Bytes: Room{Free: int64(fs.Bavail * size), Total: int64(fs.Blocks * size)}, Inodes: Room{Free: int64(fs.Ffree), Total: int64(fs.Files)},
+			Dir:    dir,
+			device: file.Dev,
+			Bytes:  Room{Free: int64(fs.Bavail * size), Total: int64(fs.Blocks * size)},
+			Inodes: Room{Free: int64(fs.Ffree), Total: int64(fs.Files)},
 		})
 	}
 	return disks

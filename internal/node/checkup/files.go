@@ -22,7 +22,12 @@ var (
 		},
 	}
 	// fileUnprotected means that any user of the machine may write a file with settings or keys.
-	fileUnprotected = status.Declaration{Name: "file-unprotected:", Subject: "FILE", Severity: status.Warning, Title: "Any user can write a file of the node"}
+	fileUnprotected = status.Declaration{
+		Name:     "file-unprotected:",
+		Subject:  "FILE",
+		Severity: status.Warning,
+		Title:    "Any user can write a file of the node",
+	}
 )
 
 // TrustedFiles returns the files of a home that hold the node's settings and keys.

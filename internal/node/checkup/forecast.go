@@ -15,7 +15,12 @@ import (
 
 // diskFilling means that the file system of a directory will be full within 14 days
 // (docs/disk.md#see-how-long-the-disk-lasts).
-var diskFilling = status.Declaration{Name: "disk-filling:", Subject: "DIRECTORY", Severity: status.Warning, Title: "The disk lasts less than two weeks"}
+var diskFilling = status.Declaration{
+	Name:     "disk-filling:",
+	Subject:  "DIRECTORY",
+	Severity: status.Warning,
+	Title:    "The disk lasts less than two weeks",
+}
 
 const (
 	fewDays = 14
@@ -127,7 +132,8 @@ func (d Disk) remedy() string {
 	if isNegligible || fitting < 1 {
 		return freeSpace
 	}
-	return fmt.Sprintf("Alerts and archives take %s. Enlarge the disk, or set %s to at most %d%% and run 'testudo reload'; that deletes the oldest.",
+	return fmt.Sprintf("Alerts and archives take %s. "+
+		"Enlarge the disk, or set %s to at most %d%% and run 'testudo reload'; that deletes the oldest.",
 		screen.Size(d.Stored), config.MaxSizeSetting, fitting)
 }
 
@@ -151,6 +157,8 @@ func (f Forecast) DiskDays() *reserve.Days { return f.Days }
 // Measure implements status.Measurer.
 func (f Forecast) Measure(m status.Samples) {
 	if f.Days != nil {
-		m.Gauge("disk_left_seconds", "Estimated time until the node's first disk is full, in whole days; at most 1,000 days.", float64(*f.Days)*24*3600)
+		m.Gauge("disk_left_seconds",
+			"Estimated time until the node's first disk is full, in whole days; at most 1,000 days.",
+			float64(*f.Days)*24*3600)
 	}
 }

@@ -18,7 +18,11 @@ var (
 	}
 	// SettingsDoubtful means that 'testudo node -t' warns about a file of settings.
 	SettingsDoubtful = status.Declaration{
-		Name: "settings-doubtful", Severity: status.Warning, Title: "A setting is probably wrong", Planned: true, CoveredBy: []string{"settings-held"},
+		Name:      "settings-doubtful",
+		Severity:  status.Warning,
+		Title:     "A setting is probably wrong",
+		Planned:   true,
+		CoveredBy: []string{"settings-held"},
 	}
 	// settingsUnread means that a file of settings was edited, and the node wasn't reloaded
 	// (docs/reference/configuration.md#reload).

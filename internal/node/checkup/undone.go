@@ -10,10 +10,18 @@ import (
 var (
 	// filesUndone means that a rule, decoder, list or group's file was edited on a node that wasn't the
 	// master (docs/files.md#get-an-undone-edit-back).
-	filesUndone = status.Declaration{Name: "files-undone", Severity: status.Warning, Title: "A local edit of the cluster's files was undone"}
+	filesUndone = status.Declaration{
+		Name:     "files-undone",
+		Severity: status.Warning,
+		Title:    "A local edit of the cluster's files was undone",
+	}
 	// settingsRestored means that the node has replaced broken settings with its last good ones when it
 	// started (docs/reference/configuration.md#a-broken-change).
-	settingsRestored = status.Declaration{Name: "settings-restored", Severity: status.Warning, Title: "Broken settings were replaced at the start"}
+	settingsRestored = status.Declaration{
+		Name:     "settings-restored",
+		Severity: status.Warning,
+		Title:    "Broken settings were replaced at the start",
+	}
 )
 
 // undoneConditions warns of the edits that wait for an operator in backup/undone.

@@ -70,7 +70,16 @@ type Keeper struct {
 // New returns a Keeper that knows this node's last backup.
 func New(c Config) *Keeper {
 	last, _ := recordFile.Load(c.Home) // without it, a backup is due
-	return &Keeper{home: c.Home, save: c.Save, pacer: c.Pacer, log: c.Log, wake: make(chan struct{}, 1), settings: c.Settings, record: last, failures: map[string]uint64{}}
+	return &Keeper{
+		home:     c.Home,
+		save:     c.Save,
+		pacer:    c.Pacer,
+		log:      c.Log,
+		wake:     make(chan struct{}, 1),
+		settings: c.Settings,
+		record:   last,
+		failures: map[string]uint64{},
+	}
 }
 
 // Use applies reloaded settings, and retries a failure at once.
@@ -124,7 +133,9 @@ func (k *Keeper) RunStandby(ctx context.Context, health *status.Board, isEligibl
 		if err == nil {
 			health.ClearOwn()
 		} else if !mayPass && ctx.Err() == nil {
-			health.Raise(condUnprepared, "After a failover, this node couldn't make the daily backup: "+err.Error()+".", objectstore.Remedy(err))
+			health.Raise(condUnprepared,
+				"After a failover, this node couldn't make the daily backup: "+err.Error()+".",
+				objectstore.Remedy(err))
 		}
 		return err
 	})
@@ -177,7 +188,8 @@ func (k *Keeper) backUpIfDue(ctx context.Context, settings config.DailyBackup) e
 	}
 	cause := string(objectstore.CauseOf(err))
 	k.update(func() { k.failures[cause]++ })
-	k.trouble.Fail(k.log, slog.LevelError, "The daily backup has failed, and will be retried. "+remedyFor(err), slog.Any("error", err))
+	k.trouble.Fail(k.log, slog.LevelError, "The daily backup has failed, and will be retried. "+remedyFor(err),
+		slog.Any("error", err))
 	return err
 }
 

@@ -15,11 +15,20 @@ import (
 
 // condFailing means that the daily backup fails, or its store fails the master's probe
 // (docs/reference/backup.md#the-daily-backup).
-var condFailing = status.Declaration{Name: "backup-failing", Severity: status.Warning, Title: "The daily backup fails", Shared: true}
+var condFailing = status.Declaration{
+	Name:     "backup-failing",
+	Severity: status.Warning,
+	Title:    "The daily backup fails",
+	Shared:   true,
+}
 
 // condIncomplete means that the last daily backup lacks files that the node's account can't read, or
 // linked directories.
-var condIncomplete = status.Declaration{Name: "backup-incomplete", Severity: status.Warning, Title: "The daily backup lacks files"}
+var condIncomplete = status.Declaration{
+	Name:     "backup-incomplete",
+	Severity: status.Warning,
+	Title:    "The daily backup lacks files",
+}
 
 // condUnprepared means that a standby lacks the keys for the daily backup, or can't reach its store.
 var condUnprepared = status.Declaration{
@@ -47,7 +56,8 @@ func conditions(last Saved, err error) (list status.Conditions) {
 		names := screen.Printable(strings.Join(lacked, ", "))
 		list = append(list, condIncomplete.With(
 			fmt.Sprintf("The last daily backup lacks unreadable files or linked directories, such as %.300s.", names),
-			"Let the node's group read the files and replace the links with directories, or move them out of the home. This warning ends with the next backup."))
+			"Let the node's group read the files and replace the links with directories, or move them out of the home. "+
+				"This warning ends with the next backup."))
 	}
 	return list
 }
@@ -74,12 +84,18 @@ func (k *Keeper) Status() *Status {
 	if !k.isMaster || !k.settings.IsUsed() {
 		return nil
 	}
-	return &Status{URL: k.settings.Store.URL, Time: k.settings.Time, Last: k.record.in(k.settings), Failures: maps.Clone(k.failures)}
+	return &Status{
+		URL:      k.settings.Store.URL,
+		Time:     k.settings.Time,
+		Last:     k.record.in(k.settings),
+		Failures: maps.Clone(k.failures),
+	}
 }
 
 // Measure implements status.Measurer.
 func (s *Status) Measure(m status.Samples) {
-	m.Gauge("daily_backup_timestamp_seconds", "When this master made its last daily backup; 0 before the first.", float64(max(s.Last.Made.Unix(), 0)))
+	m.Gauge("daily_backup_timestamp_seconds", "When this master made its last daily backup; 0 before the first.",
+		float64(max(s.Last.Made.Unix(), 0)))
 	m.Gauge("daily_backup_bytes", "Size of this master's last daily backup.", float64(s.Last.Bytes))
 	m.Counters("daily_backup_failures_total", "Failed attempts at the daily backup, by cause.", "cause", s.Failures)
 }
@@ -88,7 +104,8 @@ func (s *Status) Measure(m status.Samples) {
 func (s *Status) Explain() why.Finding {
 	text := "This master hasn't made a daily backup yet; its time is " + s.Time + "."
 	if s.Last.URL != "" {
-		text = fmt.Sprintf("The last daily backup is from %s, and has %s.", s.Last.Made.Local().Format(timeForm), screen.Size(s.Last.Bytes))
+		text = fmt.Sprintf("The last daily backup is from %s, and has %s.",
+			s.Last.Made.Local().Format(timeForm), screen.Size(s.Last.Bytes))
 	}
 	if s.Last.IsLocal {
 		text += " " + localWarning

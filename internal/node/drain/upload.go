@@ -11,8 +11,10 @@ import (
 // UploadCommand has a node upload its latest alerts to the bucket now.
 var UploadCommand = operator.Command[struct{}, Uploaded]{Name: "t_upload", OnWorker: operator.Answered}
 
-// uploadTime bounds UploadCommand.
-const uploadTime, uploadStep = 10 * time.Second, 50 * time.Millisecond
+const (
+	uploadTime = 10 * time.Second // bounds UploadCommand
+	uploadStep = 50 * time.Millisecond
+)
 
 // Uploaded is the answer to UploadCommand.
 type Uploaded struct {

@@ -126,7 +126,8 @@ func Event(loss drops.Loss) event.Health {
 		State: event.HealthHappened, Severity: "warning", Condition: "agent-dropped-lines", Node: loss.Node,
 		AgentID: loss.ID, AgentName: loss.Name, Lines: strconv.FormatUint(lines, 10),
 		Summary: fmt.Sprintf("Agent %s (%s) has dropped %d log lines", loss.ID, logging.Cut(loss.Name), lines),
-		Detail: fmt.Sprintf("Its queue was full, because it had no connection or its logs grew too fast. The lines won't be analysed; %d of them are in %s.",
+		Detail: fmt.Sprintf("Its queue was full, because it had no connection or its logs grew too fast. "+
+			"The lines won't be analysed; %d of them are in %s.",
 			loss.Logs[worst], worst),
 		Remedy: drops.Remedy,
 	}

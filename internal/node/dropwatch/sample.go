@@ -80,7 +80,10 @@ func (a Agents) settings(ctx context.Context, id string) *settings {
 func (a Agents) Sample(ctx context.Context) (sample drops.Sample) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTime)
 	defer cancel()
-	busiest := top[listener.Activity]{limit: drops.SampleSize, weight: func(x listener.Activity) uint64 { return uint64(x.Rate) }}
+	busiest := top[listener.Activity]{
+		limit:  drops.SampleSize,
+		weight: func(x listener.Activity) uint64 { return uint64(x.Rate) },
+	}
 	for agent := range a.All {
 		sample.Connected++
 		busiest.add(agent)
@@ -102,7 +105,13 @@ func (a Agents) Sample(ctx context.Context) (sample drops.Sample) {
 		sample.Answered++
 		limit := answers[i].limit()
 		if agent.UDP || limit < max(agent.Rate, safeRate) {
-			sample.Risks = append(sample.Risks, drops.Risk{ID: agent.ID, Name: agent.Name, Rate: agent.Rate, Limit: limit, UDP: agent.UDP})
+			sample.Risks = append(sample.Risks, drops.Risk{
+				ID:    agent.ID,
+				Name:  agent.Name,
+				Rate:  agent.Rate,
+				Limit: limit,
+				UDP:   agent.UDP,
+			})
 		}
 	}
 	return sample

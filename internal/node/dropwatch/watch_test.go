@@ -36,7 +36,8 @@ func fleetOf(n int, answer func(id, request string) string) Agents {
 }
 
 func periodOf(log string, lines uint64) string {
-	return fmt.Sprintf(`{"start":"2026-01-05 10:00:00","files":[{"location":%q,"events":9000,"targets":[{"name":"agent","drops":%d},{"name":"own","drops":1}]}]}`, log, lines)
+	return fmt.Sprintf(`{"start":"2026-01-05 10:00:00","files":[{"location":%q,"events":9000,"targets":[{"name":"agent","drops":%d},{"name":"own","drops":1}]}]}`,
+		log, lines)
 }
 
 func stateOf(lines uint64) string {
@@ -121,7 +122,8 @@ func TestCounts(t *testing.T) {
 
 func settingsOf(servers, interval, queue int) string {
 	list := strings.Repeat(fmt.Sprintf(`,{"max_retries":5,"retry_interval":%d}`, interval), servers)[1:]
-	return fmt.Sprintf(`ok {"client":{"server":[%s]},"internal":{"logcollector":{"queue_size":%d}},"buffer":{"disabled":"no","queue_size":5000}}`, list, queue)
+	return fmt.Sprintf(`ok {"client":{"server":[%s]},"internal":{"logcollector":{"queue_size":%d}},"buffer":{"disabled":"no","queue_size":5000}}`,
+		list, queue)
 }
 
 func TestSample(t *testing.T) {

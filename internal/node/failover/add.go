@@ -143,7 +143,8 @@ func waitJoined(ctx context.Context, own *replica.Replica, name, address string)
 		return nil
 	}
 	if _, admitted := own.Status().Member(name); !admitted {
-		return fmt.Errorf("%s hasn't joined at %s; check its log and, unless it has an identity, its %s, or give another --address: %w", name, address, layout.MastersKey, err)
+		return fmt.Errorf("%s hasn't joined at %s; check its log and, unless it has an identity, its %s, or give another --address: %w",
+			name, address, layout.MastersKey, err)
 	}
 	return own.WaitMember(ctx, name)
 }

@@ -61,7 +61,11 @@ type Report struct {
 
 // Command shows or changes the master-eligible nodes. A client waits longer than the node, whose
 // timeout gives the better error.
-var Command = operator.Command[Request, Report]{Name: "t_masters", Timeout: commandTime + time.Minute, OnWorker: operator.Answered}
+var Command = operator.Command[Request, Report]{
+	Name:     "t_masters",
+	Timeout:  commandTime + time.Minute,
+	OnWorker: operator.Answered,
+}
 
 // commandTime is the timeout for a command. The slowest operation is copying the ledger to
 // a new node.

@@ -139,7 +139,13 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 			c.cfg.Log.Warn("Created " + layout.MastersKey + ". Copy it to the other master-eligible nodes, or replace it with theirs.")
 		}
 	}
-	port := portConfig{bind: bind, keyPath: c.path(layout.MastersKey), identity: c.cfg.Identity, helloTimeout: cfg.Testudo.Limits.HelloTimeout, descriptors: c.cfg.Descriptors}
+	port := portConfig{
+		bind:         bind,
+		keyPath:      c.path(layout.MastersKey),
+		identity:     c.cfg.Identity,
+		helloTimeout: cfg.Testudo.Limits.HelloTimeout,
+		descriptors:  c.cfg.Descriptors,
+	}
 	e, err := openElection(ctx, port, replica.Config{
 		Dir: c.path(layout.MastersDir), Cluster: cfg.Cluster.Name, Name: c.name(), Address: address,
 		Seeds: seeds, MayFound: mayFound, Timeout: cfg.Testudo.Limits.ElectionTimeout, Amend: amendRestored,

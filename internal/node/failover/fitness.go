@@ -117,7 +117,11 @@ func (c *Controller) checkFitness(ctx context.Context, w *fitnessWatch, now time
 		if !c.master.Load() {
 			w.noteMasterFault(own.MasterFault(), now)
 		}
-		own.SetFitness(replica.Fitness{Ailing: f.err != nil || now.Before(w.avoidUntil), Fault: f.condition.Name, LossyTerm: lossyTerm})
+		own.SetFitness(replica.Fitness{
+			Ailing:    f.err != nil || now.Before(w.avoidUntil),
+			Fault:     f.condition.Name,
+			LossyTerm: lossyTerm,
+		})
 	}
 	if now.Sub(w.handedOver) > avoidTime && now.After(w.avoidUntil) {
 		c.cfg.Health.Clear(handedOver)
@@ -150,7 +154,8 @@ func (c *Controller) handOverOrReport(ctx context.Context, w *fitnessWatch, own 
 			}
 			w.handedOver = now
 			w.cause = f.condition.Name
-			c.cfg.Health.Raise(handedOver, fmt.Sprintf("This node has given up the master's role. %s: %v.", summary, f.err), remedy)
+			c.cfg.Health.Raise(handedOver,
+				fmt.Sprintf("This node has given up the master's role. %s: %v.", summary, f.err), remedy)
 			c.cfg.Log.Error(summary+"; it has given up its role. "+remedy, slog.Any("error", f.err))
 			return
 		}
@@ -196,7 +201,8 @@ func (c *Controller) reportLoss() (lossyTerm uint64) {
 		c.cfg.Health.Clear(masterLossy)
 		return 0
 	}
-	c.cfg.Health.Raise(masterLossy, "Full-sized packets get lost between this node and the master "+loss.Master+".", findmaster.LossRemedy+".")
+	c.cfg.Health.Raise(masterLossy, "Full-sized packets get lost between this node and the master "+loss.Master+".",
+		findmaster.LossRemedy+".")
 	if loss.Relay == "" {
 		return 0
 	}

@@ -119,7 +119,8 @@ func TestTransfer_FailsIfTheNewMasterResigns(t *testing.T) {
 func TestFitness_AMasterThatCantDistributeFilesHandsOver(t *testing.T) {
 	withVoters(t, func(_ *testing.T, a, b, _ voter) {
 		b.Replica().SetFitness(replica.Fitness{Ailing: true})
-		a.cfg.Health.Raise(status.Declaration{Name: "files-not-distributed", Severity: status.Warning}, "The spool is full.", "Free some space.")
+		a.cfg.Health.Raise(status.Declaration{Name: "files-not-distributed", Severity: status.Warning},
+			"The spool is full.", "Free some space.")
 		a.expect(failTime-time.Second, "a", "files-not-distributed")
 		a.expect(2*time.Second, "c", "files-not-distributed master-handed-over")
 		a.cfg.Health.Clear(status.Declaration{Name: "files-not-distributed"})

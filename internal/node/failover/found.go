@@ -29,7 +29,8 @@ func (c *Controller) foundFor(ctx context.Context, name, address string) (*repli
 	if created, err := c.ensureKey(); err != nil {
 		return nil, err
 	} else if created {
-		return nil, fmt.Errorf("%s didn't exist and was created; copy it to %s, with the same owner and mode, and repeat the command", c.path(layout.MastersKey), name)
+		return nil, fmt.Errorf("%s didn't exist and was created; copy it to %s, with the same owner and mode, and repeat the command",
+			c.path(layout.MastersKey), name)
 	}
 	before := c.cfg.Workers()
 	if err := c.found(ctx, address); err != nil {

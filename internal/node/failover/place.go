@@ -107,7 +107,8 @@ func (p place) follow(dir confine.Dir, saved string, log *slog.Logger, save func
 		return address, nil
 	}
 	if err := placeFile.Save(dir, p); err != nil {
-		log.Warn("Can't record this machine's addresses; after a move, run 'testudo readdress --address ADDRESS'.", slog.Any("error", err))
+		log.Warn("Can't record this machine's addresses; after a move, run 'testudo readdress --address ADDRESS'.",
+			slog.Any("error", err))
 	}
 	return address, nil
 }

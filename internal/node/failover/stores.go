@@ -23,7 +23,10 @@ const minFree = 64 << 10
 // storeConditions lists the health conditions that a master's stores raise while their
 // writes fail. They reveal problems that probe can't detect, such as an exceeded quota or a
 // bad block.
-var storeConditions = []string{"keys-not-written", "agent-database-unwritable", "files-not-replicated", "users-unavailable", integrity.ConditionUndistributed.Name}
+var storeConditions = []string{
+	"keys-not-written", "agent-database-unwritable", "files-not-replicated",
+	"users-unavailable", integrity.ConditionUndistributed.Name,
+}
 
 // storeFailure returns the reason why the node can't store a master's changes, or nil.
 // isProbed is true if probing the paths found the failure. It is false if the failure comes

@@ -117,8 +117,13 @@ func (v *view) status() Status {
 	s := Status{IsScanning: v.whyOff == "", WhyOff: v.whyOff, Feeds: []Feed{}}
 	for _, info := range v.feeds.Infos() {
 		s.Feeds = append(s.Feeds, Feed{
-			Name: info.Name, Edition: v.present[info.Name], Advisories: info.Advisories, IsEnded: info.IsEnded, Lacks: info.Lacks,
-			AgeSeconds: max(int64(time.Since(info.Published).Seconds()), 0), IsOld: IsOld(info.Kind, info.Published, v.settings.MaxAge),
+			Name:       info.Name,
+			Edition:    v.present[info.Name],
+			Advisories: info.Advisories,
+			IsEnded:    info.IsEnded,
+			Lacks:      info.Lacks,
+			AgeSeconds: max(int64(time.Since(info.Published).Seconds()), 0),
+			IsOld:      IsOld(info.Kind, info.Published, v.settings.MaxAge),
 		})
 	}
 	return s
@@ -141,6 +146,7 @@ func (s Status) Measure(m status.Samples) {
 		return
 	}
 	for _, f := range s.Feeds {
-		m.Gauge("vulnerability_feed_age_seconds", "Age of the latest record in a feed of vulnerabilities.", float64(f.AgeSeconds), "feed", string(f.Name))
+		m.Gauge("vulnerability_feed_age_seconds", "Age of the latest record in a feed of vulnerabilities.",
+			float64(f.AgeSeconds), "feed", string(f.Name))
 	}
 }

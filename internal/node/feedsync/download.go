@@ -51,7 +51,8 @@ func origins(mirrors *config.FeedURLs) []origin {
 		return origin{kind: kind, url: publisher, isPublisher: true}
 	}
 	return []origin{
-		choose(feed.Exploited, mirrors.Exploited, "https://www.cisa.gov/sites/default/files/feeds/known_exploited_vulnerabilities.json"),
+		choose(feed.Exploited, mirrors.Exploited,
+			"https://www.cisa.gov/sites/default/files/feeds/known_exploited_vulnerabilities.json"),
 		choose(feed.AlmaLinux, mirrors.AlmaLinux, osv+"AlmaLinux/all.zip"),
 		choose(feed.RedHat, mirrors.RedHat, osv+"Red%20Hat/all.zip"),
 		choose(feed.Debian, mirrors.Debian, osv+"Debian/all.zip"),
@@ -141,7 +142,12 @@ func (s *Supplier) download(ctx context.Context, o origin, force bool) error {
 func (s *Store) saveReceipt(o origin, version download.Version) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.record.Downloads[o.kind] = receipt{URLHash: o.hash(), Version: version, Succeeded: time.Now().UTC(), Files: s.viewLocked().present.ofKind(o.kind)}
+	s.record.Downloads[o.kind] = receipt{
+		URLHash:   o.hash(),
+		Version:   version,
+		Succeeded: time.Now().UTC(),
+		Files:     s.viewLocked().present.ofKind(o.kind),
+	}
 	return s.saveLocked()
 }
 
@@ -208,7 +214,9 @@ func (s *Supplier) fetch(ctx context.Context, o origin, name string, known downl
 }
 
 // get is client.Get, but gives up if the server falls silent, and before the disk's reserve.
-func (s *Supplier) get(ctx context.Context, client download.Client, o origin, known download.Version, file io.Writer) (download.Result, error) {
+func (s *Supplier) get(
+	ctx context.Context, client download.Client, o origin, known download.Version, file io.Writer,
+) (download.Result, error) {
 	const diskMargin = 16 << 20
 	maxSilence := cmp.Or(s.maxSilence, defaultSilence)
 	ctx, cancel := context.WithCancel(ctx)

@@ -147,7 +147,11 @@ func TestDownload_IsNotHeldUpByAnUnusedRelease(t *testing.T) {
 		var all []feedtest.Advisory
 		for system, count := range counts {
 			for i := range count {
-				all = append(all, feedtest.Advisory{Ecosystem: system, Package: "curl", CVE: fmt.Sprint("CVE-2024-", system[len("Debian:"):], 100+i)})
+				all = append(all, feedtest.Advisory{
+					Ecosystem: system,
+					Package:   "curl",
+					CVE:       fmt.Sprint("CVE-2024-", system[len("Debian:"):], 100+i),
+				})
 			}
 		}
 		m.putFile("/debian", feedtest.OSV(t, all...))
@@ -227,7 +231,10 @@ func TestJob_BacksOff(t *testing.T) {
 
 // The transport of this test sends nothing, even if the guard fails.
 func TestDownload_NeverContactsPublishersInTests(t *testing.T) {
-	s := &Supplier{Store: newNode(t, config.Master).Store, Transport: &http.Transport{Proxy: func(*http.Request) (*url.URL, error) { return nil, io.EOF }}}
+	s := &Supplier{
+		Store:     newNode(t, config.Master).Store,
+		Transport: &http.Transport{Proxy: func(*http.Request) (*url.URL, error) { return nil, io.EOF }},
+	}
 	for _, o := range origins(&config.FeedURLs{}) {
 		if err := s.download(t.Context(), o, false); err == nil || !strings.Contains(err.Error(), "doesn't contact https://") {
 			t.Errorf("%s: %v", o.kind, err)

@@ -73,7 +73,14 @@ func (s *Store) accept(dir string, names, unused []feed.Name, source string, for
 
 // successor returns the edition of a new file. It is later than previous, whatever the clock says.
 func successor(previous Edition, info feed.Info, source string, force bool) Edition {
-	e := Edition{Digest: info.Digest, Size: info.Size, Published: info.Published, Source: source, Installed: time.Now().UTC(), Forced: previous.Forced}
+	e := Edition{
+		Digest:    info.Digest,
+		Size:      info.Size,
+		Published: info.Published,
+		Source:    source,
+		Installed: time.Now().UTC(),
+		Forced:    previous.Forced,
+	}
 	if !e.Installed.After(previous.Installed) {
 		e.Installed = previous.Installed.Add(time.Millisecond)
 	}

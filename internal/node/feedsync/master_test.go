@@ -51,7 +51,12 @@ func TestImport_KeepsAnEmptiedReleaseAfterItsEnd(t *testing.T) {
 	m := newNode(t, config.Master)
 	var all []feedtest.Advisory
 	for i := range 5 {
-		all = append(all, feedtest.Advisory{Ecosystem: "Debian:10", Package: "curl", CVE: fmt.Sprint("CVE-2020-", 1000+i), Modified: time.Now().AddDate(-3, 0, 0)})
+		all = append(all, feedtest.Advisory{
+			Ecosystem: "Debian:10",
+			Package:   "curl",
+			CVE:       fmt.Sprint("CVE-2020-", 1000+i),
+			Modified:  time.Now().AddDate(-3, 0, 0),
+		})
 	}
 	later := []feedtest.Advisory{all[0]}
 	for i := range 200 {

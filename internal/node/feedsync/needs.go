@@ -115,7 +115,8 @@ func conditions(v *view, n needs, downloads []Download) (list status.Conditions)
 		case slices.Contains(missing, kind):
 			raise(feedMissing, "The feed %s is missing or damaged, so its agents aren't scanned.", kind)
 		case kind == feed.Exploited && isOld:
-			raise(feedOld, "The feed kev is from %s, so CVEs that were listed later aren't marked as known exploited.", day(published))
+			raise(feedOld, "The feed kev is from %s, so CVEs that were listed later aren't marked as known exploited.",
+				day(published))
 		case isOld:
 			raise(feedOld, "The feed %s is from %s, so the findings lack everything later.", name, day(published))
 		case failure != "":

@@ -86,7 +86,11 @@ func Inspect(home confine.Dir, settings *config.Config) Report {
 	s.openLocked()
 	v := s.viewLocked()
 	v.whyOff = s.whyOffLocked()
-	return Report{Status: v.status(), Lost: v.lost.names(), Note: "The node isn't running. It uses and shares its feeds when it starts."}
+	return Report{
+		Status: v.status(),
+		Lost:   v.lost.names(),
+		Note:   "The node isn't running. It uses and shares its feeds when it starts.",
+	}
 }
 
 func load(home confine.Dir, settings *config.Config, scanning *finding.Current, log *slog.Logger) *Store {
@@ -98,7 +102,12 @@ func load(home confine.Dir, settings *config.Config, scanning *finding.Current, 
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		s.log.Warn("Can't read where the feeds came from; they stay in use.", "error", err)
 	}
-	s.record = record{Version: recordFile.Version, Master: saved.Master, Editions: Editions{}, Downloads: map[feed.Kind]receipt{}}
+	s.record = record{
+		Version:   recordFile.Version,
+		Master:    saved.Master,
+		Editions:  Editions{},
+		Downloads: map[feed.Kind]receipt{},
+	}
 	maps.Copy(s.record.Editions, saved.Editions)
 	maps.Copy(s.record.Downloads, saved.Downloads)
 	return s
@@ -157,7 +166,8 @@ func (s *Store) rememberLocked(c choice) {
 		return
 	}
 	if err := s.saveLocked(); err != nil {
-		s.log.Warn("Can't save whether the cluster scans for vulnerabilities; after a restart, the master says it again.", "error", err)
+		s.log.Warn("Can't save whether the cluster scans for vulnerabilities; after a restart, the master says it again.",
+			"error", err)
 	}
 }
 
@@ -229,7 +239,8 @@ func (s *Store) openLocked() {
 	unrecorded := editionsOf(feeds.Infos()).without(s.record.Editions)
 	maps.Copy(s.record.Editions, unrecorded)
 	for name, err := range feeds.Damaged() {
-		s.log.Warn("A feed is damaged, and isn't used until another node, a download or an import replaces it.", "feed", name, "error", err)
+		s.log.Warn("A feed is damaged, and isn't used until another node, a download or an import replaces it.",
+			"feed", name, "error", err)
 		if _, isKnown := s.record.Editions[name]; !isKnown {
 			s.record.Editions[name] = Edition{}
 		}
@@ -271,9 +282,16 @@ func (s *Store) view() *view {
 
 func (s *Store) viewLocked() *view {
 	v := &view{
-		settings: s.settings.Vulnerabilities, master: s.record.Master, choice: s.choiceLocked(),
-		isSupplier: s.isMaster || s.record.Master == unsupplied, whyOff: s.scanning.State().WhyOff,
-		feeds: s.feeds, present: Editions{}, lost: Editions{}, downloads: maps.Clone(s.record.Downloads), changed: s.changed.Next(),
+		settings:   s.settings.Vulnerabilities,
+		master:     s.record.Master,
+		choice:     s.choiceLocked(),
+		isSupplier: s.isMaster || s.record.Master == unsupplied,
+		whyOff:     s.scanning.State().WhyOff,
+		feeds:      s.feeds,
+		present:    Editions{},
+		lost:       Editions{},
+		downloads:  maps.Clone(s.record.Downloads),
+		changed:    s.changed.Next(),
 	}
 	for name, e := range s.record.Editions {
 		if _, isPresent := s.feeds.Info(name); isPresent {

@@ -126,7 +126,8 @@ func (s *Supplier) findNeedsLocked(ctx context.Context, v *view) {
 		s.needs = needsOf(systems)
 		s.failures.Recovered(s.Store.log, "The agents' systems are known again.")
 	case ctx.Err() == nil:
-		s.failures.Fail(s.Store.log, slog.LevelWarn, "Can't find out which feeds the agents need; retrying.", slog.Any("error", err))
+		s.failures.Fail(s.Store.log, slog.LevelWarn, "Can't find out which feeds the agents need; retrying.",
+			slog.Any("error", err))
 	}
 }
 
@@ -195,7 +196,8 @@ func (j *job) record(err error, interval time.Duration, log *slog.Logger) {
 		wait = max(wait, min(refusal.RetryAfter, lastRetry))
 	}
 	j.retry = time.Now().Add(wait)
-	j.failures.Fail(log, slog.LevelWarn, "Can't download a feed of vulnerabilities, so it stays as it is; retrying.", slog.Any("error", err))
+	j.failures.Fail(log, slog.LevelWarn, "Can't download a feed of vulnerabilities, so it stays as it is; retrying.",
+		slog.Any("error", err))
 }
 
 func (s *Supplier) downloadsLocked(v *view) (list []Download) {
@@ -204,7 +206,13 @@ func (s *Supplier) downloadsLocked(v *view) (list []Download) {
 		if j == nil {
 			continue
 		}
-		d := Download{Kind: o.kind, Server: o.server(), Succeeded: v.receiptOf(o).Succeeded, Next: j.next(v, o), IsPending: j.asked > j.served}
+		d := Download{
+			Kind:      o.kind,
+			Server:    o.server(),
+			Succeeded: v.receiptOf(o).Succeeded,
+			Next:      j.next(v, o),
+			IsPending: j.asked > j.served,
+		}
 		if j.err != nil {
 			d.Error = logging.Printable(j.err.Error())
 		}
@@ -245,7 +253,12 @@ func (s *Supplier) handle(ctx context.Context, r Request) (Answer, error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		v := s.Store.view() // under the lock, so that it has the files of each ended download
-		report := Report{Status: v.status(), Lost: v.lost.names(), Missing: s.needs.missing(v), Downloads: s.downloadsLocked(v)}
+		report := Report{
+			Status:    v.status(),
+			Lost:      v.lost.names(),
+			Missing:   s.needs.missing(v),
+			Downloads: s.downloadsLocked(v),
+		}
 		return Answer{Report: report}, nil
 	}
 	return s.Store.Handle(ctx, r)

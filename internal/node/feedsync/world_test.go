@@ -145,7 +145,12 @@ func (n *testNode) wantConditions(want ...string) {
 func debian(t *testing.T, advisories, days int) string {
 	list := make([]feedtest.Advisory, advisories)
 	for i := range list {
-		list[i] = feedtest.Advisory{Package: "curl", CVE: fmt.Sprint("CVE-2024-", 1000+i), Fixed: "2", Modified: time.Now().AddDate(0, 0, -days)}
+		list[i] = feedtest.Advisory{
+			Package:  "curl",
+			CVE:      fmt.Sprint("CVE-2024-", 1000+i),
+			Fixed:    "2",
+			Modified: time.Now().AddDate(0, 0, -days),
+		}
 	}
 	return feedtest.OSV(t, list...)
 }

@@ -119,7 +119,8 @@ func (h *History) Run(ctx context.Context) error {
 		case ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed):
 			text := "Can't record changes in the history, so they can't be rolled back: " + err.Error()
 			failures.Fail(h.cfg.Log, slog.LevelWarn, text)
-			h.cfg.Health.Raise(condUnrecorded, text, "Check the free space and the permissions of queue/db. Changes are distributed meanwhile.")
+			h.cfg.Health.Raise(condUnrecorded, text,
+				"Check the free space and the permissions of queue/db. Changes are distributed meanwhile.")
 			retry = time.After(retryPause)
 		}
 		select {

@@ -56,7 +56,13 @@ type verdicts struct {
 // inBucket returns false if no bucket can have the alerts of a loss.
 func (m *Master) inBucket(node string, l loss) (_ lossIn, ok bool) {
 	lost := alertbucket.Lost{
-		Folder: alertbucket.Folder{Node: node}, From: l.From, Until: l.Until, Started: l.Started, Day: l.File.Day, Key: l.File.Key, Last: l.File.Last,
+		Folder:  alertbucket.Folder{Node: node},
+		From:    l.From,
+		Until:   l.Until,
+		Started: l.Started,
+		Day:     l.File.Day,
+		Key:     l.File.Key,
+		Last:    l.File.Last,
 	}
 	in := lossIn{m.cfg.Bucket.Reader(), lost}
 	return in, in.bucket != nil && l.Cause != alertapi.Unanalysed && node != others
@@ -108,7 +114,11 @@ func (m *Master) adoptCutOffs(ctx context.Context, node string, listed []alertap
 	defer m.mu.Unlock()
 	for _, tail := range tails {
 		next := cmp.Or(m.records[node], known).clone()
-		next.Losses = append(next.Losses, loss{From: tail.From.UnixMilli(), Until: tail.Until.UnixMilli(), Cause: alertapi.Left})
+		next.Losses = append(next.Losses, loss{
+			From:  tail.From.UnixMilli(),
+			Until: tail.Until.UnixMilli(),
+			Cause: alertapi.Left,
+		})
 		next.tidy()
 		m.records[node] = next
 	}

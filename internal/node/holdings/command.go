@@ -57,7 +57,8 @@ func (m *Master) accept(q Request) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if r := m.records[q.Accept]; !q.AcceptAll && (r == nil || len(r.Losses) == 0) {
-		return fmt.Errorf("%s has no gap; 'testudo alerts gaps' lists them. A node that is down for good needs 'testudo ctl forget NODE' first", logging.Quote(q.Accept))
+		return fmt.Errorf("%s has no gap; 'testudo alerts gaps' lists them. A node that is down for good needs 'testudo ctl forget NODE' first",
+			logging.Quote(q.Accept))
 	}
 	for node, r := range m.records {
 		if !q.AcceptAll && node != q.Accept {

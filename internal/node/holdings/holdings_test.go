@@ -68,8 +68,13 @@ func (w *world) elect() { w.open("m", w.newHome(), w.ledger.Elect()) }
 
 func (w *world) open(name string, home confine.Dir, lease ledger.Lease) {
 	w.Master = OpenMaster(w.Context(), MasterConfig{
-		Shelf: NewShelf(home.Name(), name, w.retention), Home: home, Lease: lease, Health: status.NewBoard(), Log: slog.New(slog.DiscardHandler),
-		Members: func() []member.Member { return nil }, Absent: func() []member.Departure { return w.roster },
+		Shelf:   NewShelf(home.Name(), name, w.retention),
+		Home:    home,
+		Lease:   lease,
+		Health:  status.NewBoard(),
+		Log:     slog.New(slog.DiscardHandler),
+		Members: func() []member.Member { return nil },
+		Absent:  func() []member.Departure { return w.roster },
 	})
 }
 
@@ -328,7 +333,9 @@ func FuzzReport(f *testing.F) {
 	f.Add([]byte(`{"now":9000000000000000000,"files":[{"key":1,"last":{"end":2}}],"kept":[-1]}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		known := &record{Files: []file{{Key: 1, Last: alertindex.Landmark{End: 1}}}}
-		found, err := records{}.examine(t.Context(), known, new(lastDigest), func(context.Context, question) (report, error) { return decode[report](text) })
+		found, err := records{}.examine(t.Context(), known, new(lastDigest), func(context.Context, question) (report, error) {
+			return decode[report](text)
+		})
 		if err != nil {
 			return
 		}

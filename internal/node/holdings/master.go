@@ -74,7 +74,8 @@ func OpenMaster(ctx context.Context, cfg MasterConfig) *Master {
 	store.SaveChangesSeparately()
 	saved, loadErr := load(store)
 	if err := cmp.Or(openErr, loadErr); err != nil {
-		cfg.Log.Warn("Can't open the record of the nodes' alerts; searches may not mention alerts that were lost before now.", "error", err)
+		cfg.Log.Warn("Can't open the record of the nodes' alerts; searches may not mention alerts that were lost before now.",
+			"error", err)
 	}
 	m := &Master{
 		cfg: cfg, store: store, saved: saved, records: maps.Clone(saved), digests: map[string]*lastDigest{},
@@ -83,7 +84,8 @@ func OpenMaster(ctx context.Context, cfg MasterConfig) *Master {
 	}
 	m.publish(saved)
 	if err := m.inherit(ctx); err != nil {
-		cfg.Log.Warn("Can't take over the previous master's list of nodes; absent nodes and lost alerts may go unmentioned.", "error", err)
+		cfg.Log.Warn("Can't take over the previous master's list of nodes; absent nodes and lost alerts may go unmentioned.",
+			"error", err)
 	}
 	return m
 }
@@ -111,7 +113,8 @@ func (m *Master) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		m.round(ctx, roundTime)
 		if err := m.save(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) {
-			failures.Fail(m.cfg.Log, slog.LevelWarn, "Can't save which node holds which alerts; trying again.", slog.Any("error", err))
+			failures.Fail(m.cfg.Log, slog.LevelWarn, "Can't save which node holds which alerts; trying again.",
+				slog.Any("error", err))
 		}
 		wakeup.WaitUntil(ctx, m.due, lifecycle.Tick(roundTime))
 	}

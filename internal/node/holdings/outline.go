@@ -34,7 +34,12 @@ func (all records) outline(master string) outline {
 			o.Workers = append(o.Workers, node)
 		}
 		for _, p := range r.periods(node) {
-			l := loss{From: max(p.From.UnixMilli(), 0), Until: p.Until.UnixMilli(), Cause: p.Cause, Accepted: p.Accepted}
+			l := loss{
+				From:     max(p.From.UnixMilli(), 0),
+				Until:    p.Until.UnixMilli(),
+				Cause:    p.Cause,
+				Accepted: p.Accepted,
+			}
 			o.Losses[node] = append(o.Losses[node], l)
 		}
 	}

@@ -149,7 +149,11 @@ func (r *record) updated(n *findings) *record {
 		next.Losses = append(next.Losses, l)
 	}
 	if n.Restore.isNewsTo(r) {
-		next.Losses = append(next.Losses, loss{From: n.Restore.Kept + 1, Until: n.Restore.Restored.UnixMilli(), Cause: alertapi.Restored})
+		next.Losses = append(next.Losses, loss{
+			From:  n.Restore.Kept + 1,
+			Until: n.Restore.Restored.UnixMilli(),
+			Cause: alertapi.Restored,
+		})
 	}
 	next.tidy()
 	return next
@@ -199,7 +203,13 @@ func (r *record) left(now int64) *record {
 	case r.Seen == 0:
 		next.Losses = append(next.Losses, loss{Until: cmp.Or(r.Stopped, now), Cause: alertapi.Left})
 	case len(r.Files) == 0 && r.Stopped == 0:
-		next.Losses = append(next.Losses, loss{From: min(r.waitingSince(), now), Until: now, Cause: alertapi.Left, IsGuess: true, Started: r.Started})
+		next.Losses = append(next.Losses, loss{
+			From:    min(r.waitingSince(), now),
+			Until:   now,
+			Cause:   alertapi.Left,
+			IsGuess: true,
+			Started: r.Started,
+		})
 	}
 	next.tidy()
 	return next
@@ -242,7 +252,13 @@ func (r *record) tidy() {
 	for len(r.Losses) > maxFiles {
 		a, b := r.Losses[0], r.Losses[1]
 		r.Losses = r.Losses[1:]
-		r.Losses[0] = loss{From: a.From, Until: max(a.Until, b.Until), Cause: b.Cause, Accepted: a.Accepted && b.Accepted, AcceptedFrom: max(a.AcceptedFrom, b.AcceptedFrom)}
+		r.Losses[0] = loss{
+			From:         a.From,
+			Until:        max(a.Until, b.Until),
+			Cause:        b.Cause,
+			Accepted:     a.Accepted && b.Accepted,
+			AcceptedFrom: max(a.AcceptedFrom, b.AcceptedFrom),
+		}
 	}
 }
 
@@ -250,7 +266,12 @@ func (r *record) tidy() {
 func (r *record) periods(node string) (periods []alertapi.Loss) {
 	for _, l := range splitAccepted(r.Losses) {
 		next := alertapi.Loss{
-			Node: node, From: timeOf(l.From), Until: timeOf(l.Until), Newest: timeOf(l.File.Last.Time), Cause: l.Cause, Accepted: l.Accepted,
+			Node:     node,
+			From:     timeOf(l.From),
+			Until:    timeOf(l.Until),
+			Newest:   timeOf(l.File.Last.Time),
+			Cause:    l.Cause,
+			Accepted: l.Accepted,
 		}
 		n := len(periods)
 		switch {

@@ -145,7 +145,13 @@ type shelved struct {
 // NewShelf returns the Shelf of a node that hasn't written any alert since its start. keepDays
 // returns the retention, or 0 if there is none.
 func NewShelf(home, node string, keepDays func() int) *Shelf {
-	s := &Shelf{node: node, dir: alertindex.Dir{Home: home}, keepDays: keepDays, started: time.Now(), restore: lastRestore(home, node)}
+	s := &Shelf{
+		node:     node,
+		dir:      alertindex.Dir{Home: home},
+		keepDays: keepDays,
+		started:  time.Now(),
+		restore:  lastRestore(home, node),
+	}
 	if s.restore != nil {
 		s.restoredAt = s.restore.Restored.UnixMilli()
 	}
@@ -245,7 +251,12 @@ func (s *Shelf) read(id dayfile.ID, last shelved) shelved {
 		year, month, day := id.Date().Date()
 		end.Time = time.Date(year, month, day+1, 0, 0, 0, 0, time.Local).UnixMilli() - 1
 	}
-	return shelved{file: file{Key: first.Sum, Day: id.Day, First: first.Time, Last: end}, size: f.Stored, changed: f.Changed, checked: last.checked}
+	return shelved{
+		file:    file{Key: first.Sum, Day: id.Day, First: first.Time, Last: end},
+		size:    f.Stored,
+		changed: f.Changed,
+		checked: last.checked,
+	}
 }
 
 // verify returns the element of report.Kept for an earlier state of a file.

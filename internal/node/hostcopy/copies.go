@@ -109,7 +109,9 @@ func (c *copies) prune() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	oldest := time.Now().Add(-hostfacts.KeepTime)
-	maps.DeleteFunc(c.facts, func(k key, kept copied) bool { return kept.askedAt.Before(oldest) || kept.holder != c.holder(k.id) })
+	maps.DeleteFunc(c.facts, func(k key, kept copied) bool {
+		return kept.askedAt.Before(oldest) || kept.holder != c.holder(k.id)
+	})
 }
 
 // admit reports whether there is room for the new facts in a worker's reply.

@@ -85,7 +85,9 @@ func (m *Master) Entries(ctx context.Context, topic hostfacts.Topics, ids []agen
 }
 
 // gather asks each agent's node, and no other. The nodes read databases until the deadline.
-func (m *Master) gather(ctx context.Context, topic hostfacts.Topics, ids []agent.ID, nodes []string, deadline time.Time) []hostfacts.Entry {
+func (m *Master) gather(
+	ctx context.Context, topic hostfacts.Topics, ids []agent.ID, nodes []string, deadline time.Time,
+) []hostfacts.Entry {
 	entries := make([]hostfacts.Entry, len(ids))
 	var asking sync.WaitGroup
 	for node, b := range byNode(ids, nodes, m.c.Name) {
@@ -100,7 +102,9 @@ func (m *Master) gather(ctx context.Context, topic hostfacts.Topics, ids []agent
 	return entries
 }
 
-func (m *Master) askNode(ctx context.Context, node string, topic hostfacts.Topics, ids []agent.ID, deadline time.Time) []hostfacts.Entry {
+func (m *Master) askNode(
+	ctx context.Context, node string, topic hostfacts.Topics, ids []agent.ID, deadline time.Time,
+) []hostfacts.Entry {
 	l := m.workers.Get(node)
 	switch {
 	case node == m.c.Name:

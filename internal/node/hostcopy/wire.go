@@ -71,7 +71,9 @@ func decodeRequest(payload []byte) (q request, err error) {
 // encodeReply encodes as many of the entries as fit into a page.
 func encodeReply(entries []hostfacts.Entry, revisions []uint64) []byte {
 	w := &writer{}
-	packages := listWriter(w, func(p hostfacts.Package) { w.texts(p.Name, p.Version, p.Architecture, p.Source, p.Format, p.Vendor) })
+	packages := listWriter(w, func(p hostfacts.Package) {
+		w.texts(p.Name, p.Version, p.Architecture, p.Source, p.Format, p.Vendor)
+	})
 	ports := listWriter(w, func(p hostfacts.Port) {
 		w.texts(p.Protocol, p.Address, p.Process)
 		w.number(uint64(p.Number))
@@ -112,12 +114,26 @@ func decodeReply(payload []byte, ids []agent.ID, known []*hostfacts.Host) ([]hos
 	}
 	r := &reader{rest: payload}
 	packages := listReader(r, func() hostfacts.Package {
-		return hostfacts.Package{Name: r.text(), Version: r.text(), Architecture: r.text(), Source: r.text(), Format: r.text(), Vendor: r.text()}
+		return hostfacts.Package{
+			Name:         r.text(),
+			Version:      r.text(),
+			Architecture: r.text(),
+			Source:       r.text(),
+			Format:       r.text(),
+			Vendor:       r.text(),
+		}
 	})
 	ports := listReader(r, func() hostfacts.Port {
-		return hostfacts.Port{Protocol: r.text(), Address: r.text(), Process: r.text(), Number: uint16(r.upTo(math.MaxUint16))}
+		return hostfacts.Port{
+			Protocol: r.text(),
+			Address:  r.text(),
+			Process:  r.text(),
+			Number:   uint16(r.upTo(math.MaxUint16)),
+		}
 	})
-	checks := listReader(r, func() hostfacts.Check { return hostfacts.Check{Policy: r.text(), Title: r.text(), ID: int(r.number())} })
+	checks := listReader(r, func() hostfacts.Check {
+		return hostfacts.Check{Policy: r.text(), Title: r.text(), ID: int(r.number())}
+	})
 
 	entries := make([]hostfacts.Entry, 0, len(ids))
 	now := uint64(time.Now().UnixMilli())

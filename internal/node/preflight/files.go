@@ -27,7 +27,10 @@ import (
 // writtenPaths returns the paths that a node must be able to write, parents first.
 // Directories end in a slash.
 func writtenPaths(cfg *config.Config) []string {
-	paths := []string{"logs/", layout.ClusterLog, layout.RunDir + "/", layout.Lock, layout.ClusterDir + "/", layout.DatabaseDir + "/", layout.ClusterDB}
+	paths := []string{
+		"logs/", layout.ClusterLog, layout.RunDir + "/", layout.Lock,
+		layout.ClusterDir + "/", layout.DatabaseDir + "/", layout.ClusterDB,
+	}
 	if cfg.Runs(config.AgentDBService) {
 		paths = append(paths, layout.GlobalDB, layout.DatabaseDir+"/.global.db.lock")
 	}

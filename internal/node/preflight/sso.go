@@ -12,7 +12,8 @@ func (c *check) signOn() {
 		return
 	}
 	if err := auth.CheckProviderFiles(c.cfg.SSO); err != nil {
-		c.add(config.SeverityWarning, "sso.issuer", layout.Settings, "single sign-on fails while this node is the master: "+err.Error())
+		c.add(config.SeverityWarning, "sso.issuer", layout.Settings,
+			"single sign-on fails while this node is the master: "+err.Error())
 	}
 	c.secretFile("sso.client_secret_file", c.cfg.SSO.SecretFile, "the secret")
 }

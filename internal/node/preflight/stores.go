@@ -48,12 +48,14 @@ func (c *check) store(section string, store objectstore.Config, effect string) {
 // secretFile warns if other users or all nodes can read a file. content names what it holds.
 func (c *check) secretFile(setting, file, content string) {
 	if info, err := os.Stat(file); err == nil && info.Mode()&0o004 != 0 {
-		c.add(config.SeverityWarning, setting, layout.Settings, "the mode of "+file+" lets everyone read it; give it the node's group and mode 0640")
+		c.add(config.SeverityWarning, setting, layout.Settings,
+			"the mode of "+file+" lets everyone read it; give it the node's group and mode 0640")
 	}
 	holdsFile := func(dir string) bool { return strings.HasPrefix(file, c.cfg.Abs(dir)+"/") }
 	synchronised := []string{layout.SharedDir, layout.RulesDir, layout.DecodersDir, layout.ListsDir, "ruleset"}
 	if slices.ContainsFunc(synchronised, holdsFile) {
-		c.add(config.SeverityWarning, setting, layout.Settings, file+" is in a directory that other nodes get; move it to etc/, and replace "+content)
+		c.add(config.SeverityWarning, setting, layout.Settings,
+			file+" is in a directory that other nodes get; move it to etc/, and replace "+content)
 	}
 }
 

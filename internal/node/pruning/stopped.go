@@ -53,7 +53,8 @@ func MakeRoom(o config.LoadOptions) (notes []string) {
 	deleted, err := Stopped(cfg).Keeper().MakeRoom()
 	for _, h := range deleted.Heaps {
 		last := h.Last.Date().Format(time.DateOnly)
-		notes = append(notes, fmt.Sprintf("the disk was full, so the retention has deleted %s up to %s before the start", h.Kind, last))
+		notes = append(notes, fmt.Sprintf("the disk was full, so the retention has deleted %s up to %s before the start",
+			h.Kind, last))
 	}
 	if err != nil {
 		notes = append(notes, "the disk is full, and the retention can't be applied before the start: "+err.Error())

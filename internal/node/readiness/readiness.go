@@ -126,7 +126,8 @@ func (g *Gate) SetRevoked(isRevoked bool) {
 	g.isRevoked.Store(isRevoked)
 	g.cfg.TurnAway(isRevoked, Revoked)
 	if isRevoked {
-		g.cfg.Health.Raise(condRevoked, "The node takes no agents, because "+Revoked+".", "To bring it back, "+identity.ComeBack+".")
+		g.cfg.Health.Raise(condRevoked, "The node takes no agents, because "+Revoked+".",
+			"To bring it back, "+identity.ComeBack+".")
 	} else {
 		g.cfg.Health.Clear(condRevoked)
 	}
@@ -142,7 +143,8 @@ func (g *Gate) update(change func(*saved)) {
 		return
 	}
 	if err := stateFile.Save(g.cfg.Home, g.state); err != nil {
-		g.failures.Fail(g.cfg.Log, slog.LevelWarn, "Can't save whether this node may start without a master; retrying.", slog.Any("error", err))
+		g.failures.Fail(g.cfg.Log, slog.LevelWarn,
+			"Can't save whether this node may start without a master; retrying.", slog.Any("error", err))
 		return
 	}
 	g.disk = g.state

@@ -65,7 +65,13 @@ type job struct {
 
 // New returns a Service that passes admitted requests to the node's handlers. The caller must call Run.
 func New(settings func() *config.Config, handlers operator.Handlers, doctor func(context.Context, DoctorQuery) any) *Service {
-	return &Service{settings: settings, handlers: handlers, doctor: doctor, examining: make(chan struct{}, 1), jobs: make(chan func(context.Context))}
+	return &Service{
+		settings:  settings,
+		handlers:  handlers,
+		doctor:    doctor,
+		examining: make(chan struct{}, 1),
+		jobs:      make(chan func(context.Context)),
+	}
 }
 
 // Run runs the changes until ctx ends. They don't run in their calls, because a call ends with

@@ -37,11 +37,19 @@ const slow = 3 * time.Minute
 // The commands that the local socket lacks, because a local program does their work itself.
 var (
 	// Doctor returns the report of "testudo doctor".
-	Doctor = operator.Command[DoctorQuery, json.RawMessage]{Name: "t_doctor", Timeout: slow, OnWorker: operator.Answered}
+	Doctor = operator.Command[DoctorQuery, json.RawMessage]{
+		Name:     "t_doctor",
+		Timeout:  slow,
+		OnWorker: operator.Answered,
+	}
 	// Files returns the state of the synchronised files.
 	Files = operator.Command[FileQuery, FileStates]{Name: "t_files", Timeout: slow, OnWorker: operator.Relayed}
 	// Setup returns the commands that install an agent.
-	Setup = operator.Command[agentsetup.Options, agentsetup.Setup]{Name: "t_setup", Timeout: slow, OnWorker: operator.Answered}
+	Setup = operator.Command[agentsetup.Options, agentsetup.Setup]{
+		Name:     "t_setup",
+		Timeout:  slow,
+		OnWorker: operator.Answered,
+	}
 	// Add registers an agent, and returns it without its key.
 	Add = operator.Command[NewAgent, NewAgent]{Name: "t_add", Timeout: slow, OnWorker: operator.Relayed}
 	// Import registers agents with their keys, and returns a result for each.
@@ -136,7 +144,8 @@ var table = map[string]row{
 	why.ForgetCommand.Name: fixed(change(admin)),
 	Export.Name:            fixed(change(admin)),
 
-	Doctor.Name:            typed(Doctor, "", func(DoctorQuery) rule { return local(admin) }), // it names weak passwords and unprotected files
+	// The doctor's report names weak passwords and unprotected files.
+	Doctor.Name:            typed(Doctor, "", func(DoctorQuery) rule { return local(admin) }),
 	Setup.Name:             typed(Setup, "", func(agentsetup.Options) rule { return local(nodes) }),
 	drops.Command.Name:     typed(drops.Command, "", func(drops.Request) rule { return read(agents) }),
 	Import.Name:            typed(Import, "keys", func(Keys) rule { return change(admin) }),

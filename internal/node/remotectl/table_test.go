@@ -75,7 +75,8 @@ var requests = func() [][3]string {
 func refusal(t *testing.T, p rbac.Permissions, command, request string) error {
 	t.Helper()
 	route, _ := RouteOf(command, []byte(request))
-	_, err := New(nil, nil, nil).call(t.Context(), &dapi.Call{Permissions: p}, arguments{Command: command, Request: request}, !route.Changes)
+	_, err := New(nil, nil, nil).call(t.Context(), &dapi.Call{Permissions: p},
+		arguments{Command: command, Request: request}, !route.Changes)
 	return err
 }
 

@@ -19,8 +19,10 @@ func (e Exposure) Explain() why.Finding {
 	if !e.Settings.IsEnrolmentOpen() || net.ParseIP(e.Settings.Testudo.Enrolment.Address).IsLoopback() {
 		return why.Finding{}
 	}
-	f := note("Enrolment is open to everyone who reaches %s: it needs no password and no certificate.", e.Settings.EnrolmentAddress())
+	f := note("Enrolment is open to everyone who reaches %s: it needs no password and no certificate.",
+		e.Settings.EnrolmentAddress())
 	f.Name = "enrolment-open"
-	f.Remedy = "Set <use_password> to yes in etc/ossec.conf and run 'testudo reload'; it then writes a password to " + layout.EnrolPassword + " (docs/enrolment.md)."
+	f.Remedy = "Set <use_password> to yes in etc/ossec.conf and run 'testudo reload'; " +
+		"it then writes a password to " + layout.EnrolPassword + " (docs/enrolment.md)."
 	return f
 }

@@ -13,7 +13,12 @@ import (
 
 // ExternalDown means that the listener or the analysis is left to another program, which doesn't
 // answer at its socket.
-var ExternalDown = status.Declaration{Name: "service-down:", Subject: "SETTING", Severity: status.Warning, Title: "An external service doesn't answer"}
+var ExternalDown = status.Declaration{
+	Name:     "service-down:",
+	Subject:  "SETTING",
+	Severity: status.Warning,
+	Title:    "An external service doesn't answer",
+}
 
 // External is the status of a service that another program provides, as /status
 // shows it.

@@ -31,7 +31,9 @@ const (
 	// master doesn't become ready.
 	trialTime, trialStep = 10 * time.Second, 20 * time.Millisecond
 
-	remedy = "Remove the cause, correct the settings ('testudo node -t' checks them), or undo the change with 'testudo config rollback' on the master. Then run 'testudo restart --needed' on the master."
+	remedy = "Remove the cause, correct the settings ('testudo node -t' checks them), " +
+		"or undo the change with 'testudo config rollback' on the master. " +
+		"Then run 'testudo restart --needed' on the master."
 )
 
 // condRefused means that the API or 'testudo restart' asked for a restart, but the node couldn't
@@ -169,7 +171,8 @@ func (r *Restarter) saveLocked() {
 func (r *Restarter) Run(ctx context.Context) error {
 	saved, err := lastgood.Load(r.cfg.Config().Home)
 	if err != nil {
-		r.cfg.Log.Warn("Can't read the last good settings, so the node can't return to them. It saves them again once it has started.", "error", err)
+		r.cfg.Log.Warn("Can't read the last good settings, so the node can't return to them. It saves them again once it has started.",
+			"error", err)
 	}
 	if saved.Proven != nil { // without older settings, there is nothing to protect by waiting
 		for end := time.Now().Add(trialTime); !r.cfg.IsReady() && time.Now().Before(end) && len(r.requests) == 0; {

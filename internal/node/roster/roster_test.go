@@ -33,7 +33,9 @@ func TestExpectWorkers(t *testing.T) {
 		t.Fatal(err)
 	}
 	master := member.NewMaster(member.MasterConfig{})
-	r.ExpectWorkers(t.Context(), master, []replica.Member{{Name: "promoted"}, {Name: "w1"}, {Name: "w2", Address: "192.0.2.2:1516"}, {Name: "x", Witness: true}}, []string{"promoted", "w1", "w2", "w3"})
+	r.ExpectWorkers(t.Context(), master,
+		[]replica.Member{{Name: "promoted"}, {Name: "w1"}, {Name: "w2", Address: "192.0.2.2:1516"}, {Name: "x", Witness: true}},
+		[]string{"promoted", "w1", "w2", "w3"})
 	if absent := master.Absent(); len(absent) != 3 || absent[0].Name != "w1" || !absent[0].Ended.Equal(checked) || absent[1].Address != "192.0.2.2" {
 		t.Errorf("absent: %+v", absent)
 	}

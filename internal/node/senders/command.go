@@ -123,7 +123,9 @@ func (r Request) notFound() error {
 // which nodes took no part.
 func (m *Master) callNodes(ctx context.Context, report *Report) map[string]httpinput.Counts {
 	links := m.links.All()
-	report.Unreached = slices.DeleteFunc(m.cfg.Expected(), func(name string) bool { return name == m.cfg.Name || links[name] != nil })
+	report.Unreached = slices.DeleteFunc(m.cfg.Expected(), func(name string) bool {
+		return name == m.cfg.Name || links[name] != nil
+	})
 	counts := m.cfg.Counts()
 	var mu sync.Mutex
 	var calls sync.WaitGroup

@@ -207,7 +207,8 @@ func (m *Master) send(ctx context.Context, l *link) (state workerState, err erro
 			isCredible := receipt == t.Receipt || !l.PeerIsRestricted()
 			if isRemoved && isCredible {
 				all.remove(hash)
-				m.cfg.Log.Info("A worker knows that a sender's token was removed; the token ends again.", slog.String("sender", t.Name))
+				m.cfg.Log.Info("A worker knows that a sender's token was removed; the token ends again.",
+					slog.String("sender", t.Name))
 			}
 		}
 		return nil

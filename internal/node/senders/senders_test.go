@@ -43,7 +43,12 @@ func newNode(t *testing.T, text []byte) *testNode {
 }
 
 func (n *testNode) lead(lease ledger.Lease) *testNode {
-	m, err := NewMaster(n.t.Context(), MasterConfig{Node: n.Node, Name: "m", Lease: lease, Expected: func() []string { return []string{"m", "w"} }})
+	m, err := NewMaster(n.t.Context(), MasterConfig{
+		Node:     n.Node,
+		Name:     "m",
+		Lease:    lease,
+		Expected: func() []string { return []string{"m", "w"} },
+	})
 	check.Must(n.t, err)
 	n.Master = m
 	go m.Run(n.t.Context())

@@ -65,7 +65,12 @@ type Table struct {
 // Open reads a home's table. If that fails, it raises a condition, and the table is empty.
 func Open(home confine.Dir, health *status.Board) *Table {
 	content, err := file.Load(home)
-	t := &Table{home: home, health: health, checks: rate.NewLimiter(checksPerSecond, checksPerSecond), tokens: content.Tokens}
+	t := &Table{
+		home:   home,
+		health: health,
+		checks: rate.NewLimiter(checksPerSecond, checksPerSecond),
+		tokens: content.Tokens,
+	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		t.failure = err
 		health.Raise(tableUnusable, fmt.Sprintf("The HTTP input asks all senders to try again later: %v.", err), repairAdvice)
@@ -73,7 +78,8 @@ func Open(home confine.Dir, health *status.Board) *Table {
 	return t
 }
 
-const repairAdvice = "On a fixed master, copy the file from a worker or a backup, or delete it, and restart the node. Other nodes get it from their master."
+const repairAdvice = "On a fixed master, copy the file from a worker or a backup, or delete it, and restart the node. " +
+	"Other nodes get it from their master."
 
 // current returns the tokens, and a channel that is closed at their next change.
 func (t *Table) current() (tokens, <-chan struct{}) {
@@ -104,7 +110,8 @@ func (t *Table) follow(next tokens) error {
 	t.failure = t.save(next)
 	t.set(next)
 	if t.failure != nil {
-		t.health.Raise(tableUnusable, fmt.Sprintf("Can't save the senders' tokens: %v.", t.failure), "Free disk space, or make the file writable for the node's account.")
+		t.health.Raise(tableUnusable, fmt.Sprintf("Can't save the senders' tokens: %v.", t.failure),
+			"Free disk space, or make the file writable for the node's account.")
 		return t.failure
 	}
 	t.health.Clear(tableUnusable)

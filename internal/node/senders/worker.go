@@ -63,7 +63,8 @@ func (w Worker) receive(_ context.Context, payload []byte) ([]byte, error) {
 		case isKnown && theirs.isValid() && !t.isValid():
 			state.Receipts[hash] = t.Receipt
 		case !isKnown && t.isValid():
-			w.Log.Warn("The master lacks a sender's token, so the token ends; add the sender again.", slog.String("sender", t.Name))
+			w.Log.Warn("The master lacks a sender's token, so the token ends; add the sender again.",
+				slog.String("sender", t.Name))
 		}
 	}
 	next := masters.merged(own.removed())

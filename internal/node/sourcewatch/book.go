@@ -35,7 +35,13 @@ type book struct {
 
 // openBook returns a book with the stored records. It skips the damaged ones, and reports one of them.
 func openBook(set config.SourceSettings, stored map[string][]byte) (b *book, err error) {
-	b = &book{set: set, records: map[string]*record{}, saved: map[string]record{}, quota: source.Quota{}, full: map[source.Sender]bool{}}
+	b = &book{
+		set:     set,
+		records: map[string]*record{},
+		saved:   map[string]record{},
+		quota:   source.Quota{},
+		full:    map[source.Sender]bool{},
+	}
 	for id, value := range stored {
 		var r record
 		if json.Unmarshal(value, &r) == nil && r.IsValid() {

@@ -66,7 +66,12 @@ func (c *cluster) send(d time.Duration, node string, sources ...source.Source) {
 		if c.isAlive {
 			c.agent.KeepAlive = c.now
 		}
-		in := round{census: &census{c.nodes, map[string]*sighting{}}, now: c.now, step: step, agents: map[agent.ID]agentapi.Presence{7: c.agent}}
+		in := round{
+			census: &census{c.nodes, map[string]*sighting{}},
+			now:    c.now,
+			step:   step,
+			agents: map[agent.ID]agentapi.Presence{7: c.agent},
+		}
 		for name, lasts := range c.lasts {
 			for s, last := range lasts {
 				if c.nodes[name].err == nil {
@@ -197,7 +202,13 @@ func TestRecord_Judge(t *testing.T) {
 func TestCensus_PagesAndNamesGaps(t *testing.T) {
 	table := source.NewTable("a", 1)
 	for i := range 21 * 101 {
-		e := event.Event{AgentID: agent.ID(1 + i/101).String(), Location: fmt.Sprint("(web) any->/", i), Received: time.Now(), Full: "door 7", Log: "door 7"}
+		e := event.Event{
+			AgentID:  agent.ID(1 + i/101).String(),
+			Location: fmt.Sprint("(web) any->/", i),
+			Received: time.Now(),
+			Full:     "door 7",
+			Log:      "door 7",
+		}
 		table.Shard(0).Count(&e, false)
 	}
 	c := takeCensus(t.Context(), map[string]asker{

@@ -47,7 +47,12 @@ func takeCensus(ctx context.Context, nodes map[string]asker) *census {
 			table, err := readTable(ctx, ask)
 			mu.Lock()
 			defer mu.Unlock()
-			c.nodes[name] = &nodeState{ask: ask, err: err, isBehind: table.IsBehind, full: table.Full[:min(len(table.Full), maxFull)]}
+			c.nodes[name] = &nodeState{
+				ask:      ask,
+				err:      err,
+				isBehind: table.IsBehind,
+				full:     table.Full[:min(len(table.Full), maxFull)],
+			}
 			c.add(name, table)
 		})
 	}

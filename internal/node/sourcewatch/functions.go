@@ -21,8 +21,18 @@ var (
 func (m *Master) Functions() []dapi.Function {
 	const module = "testudo.sources"
 	return []dapi.Function{
-		dapi.Typed(dapi.Function{Module: module, Name: "get_sources", Type: dapi.LocalMaster, Needs: []dapi.Permission{readAgents}}, m.getSources),
-		dapi.Typed(dapi.Function{Module: module, Name: "accept", Type: dapi.LocalMaster, Needs: []dapi.Permission{readAgents, changeNodes}}, m.acceptSource),
+		dapi.Typed(dapi.Function{
+			Module: module,
+			Name:   "get_sources",
+			Type:   dapi.LocalMaster,
+			Needs:  []dapi.Permission{readAgents},
+		}, m.getSources),
+		dapi.Typed(dapi.Function{
+			Module: module,
+			Name:   "accept",
+			Type:   dapi.LocalMaster,
+			Needs:  []dapi.Permission{readAgents, changeNodes},
+		}, m.acceptSource),
 	}
 }
 

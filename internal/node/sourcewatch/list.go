@@ -65,10 +65,16 @@ func (c *census) list(ctx context.Context, items map[string]source.Item, q Query
 			gaps = append(gaps, source.Gap{Node: name, Reason: err.Error()})
 		}
 		if n.isBehind {
-			gaps = append(gaps, source.Gap{Node: name, Reason: "its analysis is behind, so its latest events aren't counted yet"})
+			gaps = append(gaps, source.Gap{
+				Node:   name,
+				Reason: "its analysis is behind, so its latest events aren't counted yet",
+			})
 		}
 		if senders := v.describe(n.full); senders != "" {
-			gaps = append(gaps, source.Gap{Node: name, Reason: "its table is full, and leaves out sources of " + senders})
+			gaps = append(gaps, source.Gap{
+				Node:   name,
+				Reason: "its table is full, and leaves out sources of " + senders,
+			})
 		}
 	}
 	return source.List{Sources: page, Total: total, Complete: len(gaps) == 0, Gaps: gaps}

@@ -28,11 +28,19 @@ import (
 
 // notUnderstood means that the ruleset knows hardly any line of a syslog device, an HTTP sender or a
 // node's own file, and that no operator has accepted this.
-var notUnderstood = status.Declaration{Name: "sources-not-understood", Severity: status.Warning, Title: "The logs of some sources aren't understood"}
+var notUnderstood = status.Declaration{
+	Name:     "sources-not-understood",
+	Severity: status.Warning,
+	Title:    "The logs of some sources aren't understood",
+}
 
 // silent means that a steady source has stopped sending. Each such source has an alert, so this
 // condition raises none.
-var silent = status.Declaration{Name: "sources-silent", Severity: status.Warning, Title: "Some sources have fallen silent"}
+var silent = status.Declaration{
+	Name:     "sources-silent",
+	Severity: status.Warning,
+	Title:    "Some sources have fallen silent",
+}
 
 // Rounds are shortRound apart, or longRound beyond fewSources.
 const (
@@ -112,7 +120,8 @@ func (m *Master) lock(ctx context.Context, c *census) {
 	m.mu.Lock()
 	if m.store == nil {
 		var err error
-		m.store, err = ledger.OpenStore(context.WithoutCancel(ctx), m.Home, ledger.Sources, m.Lease) // the store works after an error too
+		// The store works after an error too.
+		m.store, err = ledger.OpenStore(context.WithoutCancel(ctx), m.Home, ledger.Sources, m.Lease)
 		m.warn(ctx, err)
 		m.store.SaveChangesSeparately()
 		m.book, err = openBook(m.Settings, m.store.All())
@@ -150,7 +159,9 @@ func (m *Master) unlock() {
 
 func (m *Master) warn(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) {
-		m.failures.Fail(m.Log, slog.LevelWarn, "Alerts about sources may come late, twice or not at all; 'testudo sources' shows their last events.", slog.Any("error", err))
+		m.failures.Fail(m.Log, slog.LevelWarn,
+			"Alerts about sources may come late, twice or not at all; 'testudo sources' shows their last events.",
+			slog.Any("error", err))
 	}
 }
 

@@ -14,7 +14,11 @@ import (
 )
 
 // Command lists or accepts sources for a local program, which may see all of them.
-var Command = operator.Command[Request, source.List]{Name: "t_sources", Timeout: time.Minute, OnWorker: operator.Answered}
+var Command = operator.Command[Request, source.List]{
+	Name:     "t_sources",
+	Timeout:  time.Minute,
+	OnWorker: operator.Answered,
+}
 
 // nodeCommand asks a worker for a part of its table.
 var nodeCommand = operator.Command[question, answer]{Name: "t_src_own"}
@@ -91,5 +95,10 @@ func (n Node) answer(_ context.Context, q question) (answer, error) {
 	case len(q.Shapes) > 0:
 		return answer{Shapes: table.Shapes(q.Shapes)}, nil
 	}
-	return answer{Rows: table.Rows(q.After, rowsPerAnswer), Full: table.Full(), IsBehind: isBehind, Now: time.Now()}, nil
+	return answer{
+		Rows:     table.Rows(q.After, rowsPerAnswer),
+		Full:     table.Full(),
+		IsBehind: isBehind,
+		Now:      time.Now(),
+	}, nil
 }

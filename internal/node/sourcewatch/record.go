@@ -28,7 +28,9 @@ const (
 	// pauseMemory is the least time for which a pause is remembered. It covers a weekly rhythm.
 	pauseMemory = 15 * day
 
-	keepSteady, keepAccepted = 90 * day, 400 * day // after the last line
+	// How long a record is kept after its source's last line.
+	keepSteady   = 90 * day
+	keepAccepted = 400 * day
 )
 
 // record is the master's knowledge of a source. The exported fields are stored
@@ -99,7 +101,14 @@ func (r *record) hear(now time.Time, step time.Duration) {
 
 // retire forgets that the source was steady.
 func (r *record) retire() {
-	*r = record{Source: r.Source, Node: r.Node, First: r.First, Last: r.Last, IsAccepted: r.IsAccepted, IsSuccessor: r.IsSuccessor}
+	*r = record{
+		Source:      r.Source,
+		Node:        r.Node,
+		First:       r.First,
+		Last:        r.Last,
+		IsAccepted:  r.IsAccepted,
+		IsSuccessor: r.IsSuccessor,
+	}
 }
 
 // judge decides whether the source is hardly understood. With too few lines, as after a restart,
@@ -170,7 +179,14 @@ func (r *record) handOver(next *record) {
 }
 
 func (r *record) event(state event.HealthState, summary string) event.Health {
-	e := event.Health{State: state, Severity: "warning", Condition: "source-silent:" + r.Key(), Node: r.Node, Summary: summary, Since: r.Last}
+	e := event.Health{
+		State:     state,
+		Severity:  "warning",
+		Condition: "source-silent:" + r.Key(),
+		Node:      r.Node,
+		Summary:   summary,
+		Since:     r.Last,
+	}
 	if r.HasAgent() {
 		e.AgentID = r.AgentID
 		e.AgentName = r.AgentName
@@ -181,7 +197,8 @@ func (r *record) event(state event.HealthState, summary string) event.Health {
 // silence returns the event that announces the silence. blind lists the nodes that couldn't be asked.
 func (r *record) silence(blind []string) event.Health {
 	e := r.event(event.HealthBegan, "A source has fallen silent: "+r.Title())
-	e.Detail = fmt.Sprintf("It has sent nothing for at least %s; its longest usual pause is %s.", r.quiet.Round(time.Second), r.pause().Round(time.Second))
+	e.Detail = fmt.Sprintf("It has sent nothing for at least %s; its longest usual pause is %s.",
+		r.quiet.Round(time.Second), r.pause().Round(time.Second))
 	if len(blind) > 0 {
 		e.Detail += " It may have moved to a node whose sources are unknown: " + enumerate(blind) + "."
 	}

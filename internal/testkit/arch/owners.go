@@ -33,7 +33,8 @@ func (m *project) checkOwners() (problems []string) {
 		}
 		ast.Inspect(s.tree, func(n ast.Node) bool {
 			if call, ok := n.(*ast.CallExpr); ok && isFromOS(call.Fun) && createsFile.MatchString(exprText(call)) {
-				problems = append(problems, fmt.Sprintf("%s: use home.Open or package owned instead of %s", m.position(n), exprText(call.Fun)))
+				problems = append(problems, fmt.Sprintf("%s: use home.Open or package owned instead of %s",
+					m.position(n), exprText(call.Fun)))
 			}
 			return true
 		})

@@ -238,7 +238,12 @@ func (n *Node) begin() (confine.Dir, *filetree.Tree, context.Context) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tree, err := filetree.Open(n.Home, filetree.Options{Items: n.cluster.Config.Items, CacheFile: "queue/db/testudo-digests", Workers: 1, Log: n.logger()})
+	tree, err := filetree.Open(n.Home, filetree.Options{
+		Items:     n.cluster.Config.Items,
+		CacheFile: "queue/db/testudo-digests",
+		Workers:   1,
+		Log:       n.logger(),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -61,7 +61,11 @@ func (c *Cluster) poll(limit, every time.Duration, problem func() string) {
 
 func (c *Cluster) manifest(name string) *manifest.Manifest {
 	c.T.Helper()
-	tree, err := filetree.Open(c.nodes[name].Home, filetree.Options{Items: c.Config.Items, Workers: 1, Log: slog.New(slog.DiscardHandler)})
+	tree, err := filetree.Open(c.nodes[name].Home, filetree.Options{
+		Items:   c.Config.Items,
+		Workers: 1,
+		Log:     slog.New(slog.DiscardHandler),
+	})
 	if err != nil {
 		c.T.Fatal(err)
 	}

@@ -59,7 +59,13 @@ func Build(networks map[string]Record) []byte {
 			tree = binary.BigEndian.AppendUint32(tree, uint32(child))
 		}
 	}
-	metadata := Record{"binary_format_major_version": 2, "ip_version": 6, "record_size": 32, "node_count": len(nodes), "database_type": "Test"}
+	metadata := Record{
+		"binary_format_major_version": 2,
+		"ip_version":                  6,
+		"record_size":                 32,
+		"node_count":                  len(nodes),
+		"database_type":               "Test",
+	}
 	file := slices.Concat(tree, separator[:], data, []byte("\xab\xcd\xefMaxMind.com"))
 	return appendValue(file, metadata)
 }

@@ -169,7 +169,13 @@ func checkRedemption(r *http.Request, login url.Values) string {
 }
 
 func (m *Mock) idToken(b Behaviour, key ed25519.PrivateKey, login url.Values) string {
-	claims := Claims{"iss": m.URL, "aud": ClientID, "sub": b.Subject, "nonce": login.Get("nonce"), "exp": time.Now().Add(time.Hour).Unix()}
+	claims := Claims{
+		"iss":   m.URL,
+		"aud":   ClientID,
+		"sub":   b.Subject,
+		"nonce": login.Get("nonce"),
+		"exp":   time.Now().Add(time.Hour).Unix(),
+	}
 	payload := encode(claims.with(b.IDToken))
 	if b.Unsigned {
 		return encode([]byte(`{"alg":"none"}`)) + "." + payload + "."

@@ -37,7 +37,11 @@ func StartReal(t testing.TB, redirectURI string, accounts Accounts) (issuer stri
 	issuer = fmt.Sprintf("http://localhost:%d", freeport.New(t))
 	setup, err := json.Marshal(map[string]any{
 		"issuer": issuer, "accounts": accounts,
-		"client": map[string]any{"client_id": ClientID, "client_secret": ClientSecret, "redirect_uris": []string{redirectURI}},
+		"client": map[string]any{
+			"client_id":     ClientID,
+			"client_secret": ClientSecret,
+			"redirect_uris": []string{redirectURI},
+		},
 	})
 	check.Must(t, err)
 

@@ -47,10 +47,27 @@ func Of(op *contract.Operation, home string, full bool) Request {
 
 // texts holds a valid text for each parameter or format that needs a special one.
 var texts = map[string]string{
-	"q": "id=1", "sort": "-id", "node_id": "master-node", "nodes_list": "master-node", "group_id": "default", "groups_list": "default",
-	"numbers": "000", "numbers_or_all": "000", "timeframe": "5d", "date": "2024-02-29", "range": "1-5", "hash": strings.Repeat("a", 32),
-	"wazuh_key": strings.Repeat("k", 64), "wazuh_version": "4.7.5", "wpk_path": "HOME/var/a.wpk", "get_dirnames_path": "etc/rules",
-	"path": "etc/rules/a.xml", "rule_filename": "a.xml", "rule_filename_path": "a.xml", "xml_filename": "a.xml", "xml_filename_path": "a.xml",
+	"q":                  "id=1",
+	"sort":               "-id",
+	"node_id":            "master-node",
+	"nodes_list":         "master-node",
+	"group_id":           "default",
+	"groups_list":        "default",
+	"numbers":            "000",
+	"numbers_or_all":     "000",
+	"timeframe":          "5d",
+	"date":               "2024-02-29",
+	"range":              "1-5",
+	"hash":               strings.Repeat("a", 32),
+	"wazuh_key":          strings.Repeat("k", 64),
+	"wazuh_version":      "4.7.5",
+	"wpk_path":           "HOME/var/a.wpk",
+	"get_dirnames_path":  "etc/rules",
+	"path":               "etc/rules/a.xml",
+	"rule_filename":      "a.xml",
+	"rule_filename_path": "a.xml",
+	"xml_filename":       "a.xml",
+	"xml_filename_path":  "a.xml",
 }
 
 // value returns a JSON value that fits a schema.

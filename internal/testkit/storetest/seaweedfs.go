@@ -44,7 +44,12 @@ func SeaweedFS(t testing.TB, addOnlyPrefixes ...string) *SeaweedServer {
 	t.Helper()
 	program := filepath.Join(need.SeaweedFS.Require(t), "bin/weed")
 	port := freeport.New(t)
-	s := &SeaweedServer{t: t, dir: shortdir.New(t), endpoint: fmt.Sprint("http://127.0.0.1:", port), addOnly: map[string]mocks3.Keys{}}
+	s := &SeaweedServer{
+		t:        t,
+		dir:      shortdir.New(t),
+		endpoint: fmt.Sprint("http://127.0.0.1:", port),
+		addOnly:  map[string]mocks3.Keys{},
+	}
 	s.command = []string{
 		program, "-logtostderr", "server", "-dir=" + s.dir, "-ip=127.0.0.1", "-ip.bind=127.0.0.1",
 		"-master.telemetry=false", "-master.peers=none", "-master.electionTimeout=1s", "-master.volumeSizeLimitMB=1024",
@@ -75,7 +80,11 @@ func (s *SeaweedServer) writeIdentities(addOnlyPrefixes []string) string {
 	var identities []identity
 	grant := func(action string) mocks3.Keys {
 		k := mocks3.Keys{ID: rand.Text(), Secret: rand.Text()}
-		identities = append(identities, identity{Name: k.ID, Credentials: []map[string]string{{"accessKey": k.ID, "secretKey": k.Secret}}, Actions: []string{action}})
+		identities = append(identities, identity{
+			Name:        k.ID,
+			Credentials: []map[string]string{{"accessKey": k.ID, "secretKey": k.Secret}},
+			Actions:     []string{action},
+		})
 		return k
 	}
 	s.admin = grant("Admin")

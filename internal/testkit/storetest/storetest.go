@@ -64,5 +64,9 @@ func KeysFile(t testing.TB, text string) string {
 }
 
 func configOf(t testing.TB, endpoint, prefix string, keys mocks3.Keys) objectstore.Config {
-	return objectstore.Config{URL: "s3://" + mocks3.Bucket + "/" + prefix, Endpoint: endpoint, CredentialsFile: KeysFile(t, keys.File())}
+	return objectstore.Config{
+		URL:             "s3://" + mocks3.Bucket + "/" + prefix,
+		Endpoint:        endpoint,
+		CredentialsFile: KeysFile(t, keys.File()),
+	}
 }
