@@ -57,8 +57,8 @@ func correlationBytes(cfg *config.Config) int64 {
 	return min(size, 2*garbage.Fit(size*processors)/processors)
 }
 
-// fitted returns a limit of memory. Under a memory limit, a default shrinks to the size of some
-// queues; a value that the operator has set doesn't.
+// fitted returns the bytes that a setting allows. Under a memory limit, a setting at its default
+// shrinks to queues times the size that garbage.Fit allows. A value that the operator has set stays.
 func fitted(set, usual config.ByteSize, queues float64) int64 {
 	if set != usual {
 		return int64(set)

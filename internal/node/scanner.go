@@ -33,7 +33,8 @@ func newScanner(b *base, db *database, a *analysis) *service {
 	return s
 }
 
-// lacksVulnerabilityRules returns false while the rules are unknown.
+// lacksVulnerabilityRules reports whether no rule handles the scanner's events. It returns false
+// while the rules are unknown.
 func (s *analysis) lacksVulnerabilityRules() bool {
 	if s.analyser == nil {
 		return false

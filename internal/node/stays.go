@@ -100,7 +100,7 @@ func (s *stays) workerEnd() []member.Exchange {
 	return []member.Exchange{end}
 }
 
-func (s *stays) put(ctx context.Context, q agentdata.Question) (agentdata.Roll, error) {
+func (s *stays) askNodes(ctx context.Context, q agentdata.Question) (agentdata.Roll, error) {
 	ask := s.ask.Load()
 	if ask == nil {
 		return agentdata.Roll{}, errRoleChanged()
@@ -110,7 +110,7 @@ func (s *stays) put(ctx context.Context, q agentdata.Question) (agentdata.Roll, 
 
 // AskAll implements stay.Cluster.
 func (s *stays) AskAll(ctx context.Context, payload []byte) stay.Roll {
-	roll, err := s.put(ctx, agentdata.Question{Request: payload})
+	roll, err := s.askNodes(ctx, agentdata.Question{Request: payload})
 	if err != nil {
 		return stay.Roll{Absent: true}
 	}
@@ -119,7 +119,7 @@ func (s *stays) AskAll(ctx context.Context, payload []byte) stay.Roll {
 
 // Ask implements stay.Cluster.
 func (s *stays) Ask(ctx context.Context, node string, payload []byte) ([]byte, error) {
-	roll, err := s.put(ctx, agentdata.Question{Node: node, Request: payload})
+	roll, err := s.askNodes(ctx, agentdata.Question{Node: node, Request: payload})
 	return roll.Replies[node], err
 }
 

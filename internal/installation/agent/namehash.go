@@ -1,6 +1,6 @@
 package agent
 
-// NameHash stands for an agent's name in four bytes. It is 0 for the empty name only.
+// NameHash is a hash of an agent's name. It is 0 for the empty name only.
 type NameHash uint32
 
 // HashName returns the FNV-1a hash of the agent's name in an alert. A forwarded alert has the name

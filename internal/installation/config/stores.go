@@ -56,7 +56,8 @@ func (b Bucket) Holds(store storeconfig.Config) bool {
 	return outer.IsDirectory() || serverOf(b.Store) == serverOf(store)
 }
 
-// serverOf returns "" for AWS, where a bucket is the same at every endpoint.
+// serverOf returns the host of a store's endpoint. It returns "" for AWS, where a bucket is the same
+// at every endpoint.
 func serverOf(store storeconfig.Config) string {
 	address := cmp.Or(store.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
 	endpoint, err := storeconfig.ParseEndpoint(address)

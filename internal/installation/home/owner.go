@@ -62,7 +62,7 @@ func account() owned.Owner {
 	return owned.Owner{}
 }
 
-// isOrdinary reports whether a home of this owner is wholly the owner's. Account shares its home
+// isOrdinary reports whether a user owns all files of their home. Account shares its home
 // with root.
 func isOrdinary(owner owned.Owner) bool { return !owner.IsRoot() && owner != account() }
 
@@ -74,14 +74,14 @@ func ForNode(root confine.Dir) confine.Dir { return viewFor(root, true) }
 // group. In an ordinary user's home root keeps nothing, so there it equals ForNode.
 func ForRoot(root confine.Dir) confine.Dir { return viewFor(root, false) }
 
-func viewFor(root confine.Dir, isNodes bool) confine.Dir {
+func viewFor(root confine.Dir, forNode bool) confine.Dir {
 	owner := confine.PolicyOf(root).Owner()
 	switch {
 	case owner.IsRoot() || os.Geteuid() != 0:
 		return root
 	case isOrdinary(owner):
 		return confine.With(root, owned.By(owner))
-	case !isNodes:
+	case !forNode:
 		owner.UID = 0
 	}
 	return confine.With(root, owned.By(owner).Required())
@@ -126,7 +126,8 @@ func NodeIdentity(dir string) (uid, gid int, ok bool) {
 	return owner.UID, owner.GID, !owner.IsRoot()
 }
 
-// Become gives up root for good. It does nothing if the process isn't root, or if to is.
+// Become drops root's privileges permanently. It does nothing unless the process is root and the
+// user to isn't.
 func Become(to owned.Owner) error {
 	if to.IsRoot() || os.Geteuid() != 0 {
 		return nil
@@ -159,7 +160,7 @@ func AsOwner(dir string, f func() error) (err error) {
 }
 
 // Identity returns the user and group ids of Account. ok is false if either does not
-// exist. To learn whose a home is, use Owner.
+// exist. To find the owner of a home, use Owner.
 func Identity() (uid, gid int, ok bool) {
 	u, err := user.Lookup(Account)
 	if err != nil {

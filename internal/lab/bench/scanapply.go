@@ -74,7 +74,7 @@ func importFeed(ctx context.Context, n *fleet.Node, path string) (FeedImport, er
 
 // writeEdition writes a feed with one more CVE, and returns its path.
 func (b *scanBench) writeEdition(ctx context.Context) (string, error) {
-	b.feed.advisories = append(b.feed.advisories, newsAt(len(b.feed.advisories)))
+	b.feed.advisories = append(b.feed.advisories, advisoryOfEdition(len(b.feed.advisories)))
 	b.feed.modified = b.feed.modified.Add(time.Second)
 	path := b.scratch("edition.zip")
 	return path, b.feed.write(ctx, path)
@@ -120,7 +120,7 @@ func (b *scanBench) measureNewFeed(ctx context.Context) error {
 		if err := b.apply(ctx, path); err != nil || b.o.SkipsAlerts {
 			return err
 		}
-		return b.awaitAlerts(ctx, newsAt(0).cve())
+		return b.awaitAlerts(ctx, advisoryOfEdition(0).cve())
 	})
 	return err
 }

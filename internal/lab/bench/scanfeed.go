@@ -37,8 +37,10 @@ func advisoryAt(n int) advisory {
 	return a
 }
 
-// newsAt returns the record that an edition adds to a feed: a critical CVE that every agent has.
-func newsAt(edition int) advisory { return advisory{number: 9_000_000 + edition, fixed: patchLevels} }
+// advisoryOfEdition returns the record that an edition adds to a feed: a critical CVE that every agent has.
+func advisoryOfEdition(edition int) advisory {
+	return advisory{number: 9_000_000 + edition, fixed: patchLevels}
+}
 
 func (a advisory) cve() string { return fmt.Sprint("CVE-2020-", 100_000+a.number) }
 

@@ -32,7 +32,7 @@ func (k Keys) File() string {
 	return "AWS_ACCESS_KEY_ID=" + k.ID + "\nAWS_SECRET_ACCESS_KEY=" + k.Secret + "\n"
 }
 
-// Faults make a server misbehave, or behave like another make. The zero value has none.
+// Faults make a server misbehave, or behave like another vendor's. The zero value has none.
 type Faults struct {
 	Latency      time.Duration // delays every request
 	Down         bool          // close connections without an answer

@@ -53,7 +53,7 @@ type watcher struct {
 	failures logging.Recurring
 }
 
-func (w *watcher) run(ctx context.Context, look func() view) error {
+func (w *watcher) run(ctx context.Context, assess func() view) error {
 	if !lifecycle.WaitTick(ctx, why.RoundInterval) { // leave the disk to a master that has just taken over
 		return nil
 	}
@@ -64,7 +64,7 @@ func (w *watcher) run(ctx context.Context, look func() view) error {
 
 	commit := func(changes map[string][]byte) error { return store.Commit(ctx, changes) }
 	for {
-		err := w.announce(ctx, b, look())
+		err := w.announce(ctx, b, assess())
 		w.warn(ctx, err)
 		err = b.save(commit)
 		w.warn(ctx, err)

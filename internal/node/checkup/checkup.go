@@ -55,8 +55,8 @@ type Checker struct {
 	forecast atomic.Pointer[Forecast] // nil before the first check
 
 	mu        sync.Mutex
-	files     lastgood.Files // as they were at the time read
-	read      time.Time
+	files     lastgood.Files // as they were at readAt
+	readAt    time.Time
 	disk      onDisk
 	problems  []config.Problem
 	obstacles []config.Problem
@@ -150,12 +150,12 @@ func (c *Checker) readSettings(running *config.Config, maxAge time.Duration) {
 		return
 	}
 	files := c.disk.settings
-	isCurrent := files.Equal(c.files) && time.Since(c.read) < maxAge
+	isCurrent := files.Equal(c.files) && time.Since(c.readAt) < maxAge
 	if isCurrent && len(c.obstacles) == 0 { // an obstacle may be a key that is just being replaced
 		return
 	}
 	c.files = files
-	c.read = time.Now()
+	c.readAt = time.Now()
 	_, c.problems = lastgood.Reread(running)
 	if isIdentityGone(c.cfg.Identity, running.Home) {
 		c.problems = slices.DeleteFunc(c.problems, IsMissingKey)

@@ -1,5 +1,5 @@
 // Package dailybackup decides when the master backs itself up to a store, and reports how that goes
-// (docs/reference/backup.md#the-daily-backup). A standby checks that it could go on.
+// (docs/reference/backup.md#the-daily-backup). A standby checks that it could take over.
 package dailybackup
 
 import (
@@ -28,7 +28,7 @@ const (
 	settleTime = 2 * time.Second // a new master first serves its workers and its local socket
 	firstRetry = 5 * time.Second // doubles up to probeTime
 	probeTime  = 10 * time.Minute
-	clockTime  = time.Minute // between looks at the clock, which may jump
+	clockTime  = time.Minute // between checks of the clock, which may jump
 	// restFactor times its own duration is the least pause after a failed backup, up to maxRest.
 	restFactor = 10
 	maxRest    = 6 * time.Hour
@@ -129,10 +129,10 @@ func (k *Keeper) RunStandby(ctx context.Context, health *status.Board, isEligibl
 		cause := objectstore.CauseOf(err)
 		const toleratedFailures = 5
 		isTransient := cause == objectstore.Unreachable || cause == objectstore.Throttled
-		mayPass := isTransient && failures < toleratedFailures
+		isTolerated := isTransient && failures < toleratedFailures
 		if err == nil {
 			health.ClearOwn()
-		} else if !mayPass && ctx.Err() == nil {
+		} else if !isTolerated && ctx.Err() == nil {
 			health.Raise(condUnprepared,
 				"After a failover, this node couldn't make the daily backup: "+err.Error()+".",
 				objectstore.Remedy(err))

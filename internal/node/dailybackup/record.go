@@ -48,7 +48,8 @@ func (r record) in(settings config.DailyBackup) Saved {
 	return r.Last
 }
 
-// isDue ignores times in the future, which come from a clock that was wrong.
+// isDue reports whether the master must make a backup now. It ignores times in the future, which
+// come from a clock that was wrong.
 func (r record) isDue(settings config.DailyBackup, now time.Time) bool {
 	if r.Store != storeOf(settings) {
 		return true

@@ -63,7 +63,7 @@ func conditions(last Saved, err error) (list status.Conditions) {
 }
 
 func remedyFor(err error) string {
-	if _, isStores := errors.AsType[*objectstore.Error](err); isStores {
+	if _, isStoreError := errors.AsType[*objectstore.Error](err); isStoreError {
 		return objectstore.Remedy(err)
 	}
 	return "Remove the cause; 'testudo reload' then retries at once."

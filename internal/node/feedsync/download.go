@@ -63,7 +63,7 @@ func origins(mirrors *config.FeedURLs) []origin {
 
 func (o origin) server() string { return download.Server(o.url.Reveal()) }
 
-// hash stands for the URL on disk.
+// hash returns the digest that is stored in place of the URL, which may hold a secret.
 func (o origin) hash() string { return fmt.Sprintf("%x", sha256.Sum256([]byte(o.url.Reveal()))) }
 
 // isForbidden guards the publishers' servers, since Wazuh's default ossec.conf turns downloads on.
@@ -93,7 +93,7 @@ func (s *Supplier) download(ctx context.Context, o origin, force bool) error {
 	if o.isForbidden() {
 		return fmt.Errorf("this node doesn't contact %s, because it runs in a test or with %s", o.server(), OfflineVariable)
 	}
-	v := s.Store.look()
+	v := s.Store.refresh()
 	last := v.receiptOf(o)
 	hasChangedSince := len(last.Files.without(v.present)) > 0
 	if force || hasChangedSince {
@@ -113,16 +113,16 @@ func (s *Supplier) download(ctx context.Context, o origin, force bool) error {
 	if force {
 		previous = &feed.Set{}
 	}
-	var absence error // the server lacks a month, but has others
+	var missingMonth error // the server lacks a month, but has others
 	if o.kind == feed.Windows && !result.IsUnchanged {
 		months, err := s.fetchMonths(ctx, o, file, previous)
 		if err != nil && len(months) == 0 {
 			return err // the months so far stay for the next attempt
 		}
-		absence = err
+		missingMonth = err
 		inputs = append(inputs, months...)
 		result.IsUnchanged = len(months) == 0 && len(v.present.ofKind(o.kind)) > 0
-		if absence != nil {
+		if missingMonth != nil {
 			result.Version = download.Version{}
 		}
 	}
@@ -136,7 +136,7 @@ func (s *Supplier) download(ctx context.Context, o origin, force bool) error {
 	if err := s.Store.saveReceipt(o, result.Version); err != nil {
 		return err
 	}
-	return absence
+	return missingMonth
 }
 
 func (s *Store) saveReceipt(o origin, version download.Version) error {
@@ -254,7 +254,7 @@ func (s *Supplier) fetchMonths(ctx context.Context, o origin, indexFile string, 
 		return nil, fmt.Errorf("read the answer of %s: %w", o.server(), err)
 	}
 	installed, _ := previous.Info(feed.Name(feed.Windows))
-	var absence error
+	var missingMonth error
 	for _, month := range feed.ChangedMonths(index, installed) {
 		name := fmt.Sprintf("%s/%s-%d", path.Dir(indexFile), month.ID, month.Released.Unix())
 		err := s.fetchMonth(ctx, o.month(month), name)
@@ -262,12 +262,12 @@ func (s *Supplier) fetchMonths(ctx context.Context, o origin, indexFile string, 
 		case err == nil:
 			inputs = append(inputs, feed.Input{Path: s.Store.path(name), Label: month.ID + " of " + o.server()})
 		case refusal != nil && refusal.Code == http.StatusNotFound:
-			absence = fmt.Errorf("%s: %w", month.ID, err)
+			missingMonth = fmt.Errorf("%s: %w", month.ID, err)
 		default:
 			return nil, fmt.Errorf("%s: %w", month.ID, err)
 		}
 	}
-	return inputs, absence
+	return inputs, missingMonth
 }
 
 // fetchMonth downloads a document, unless an earlier attempt has left it.

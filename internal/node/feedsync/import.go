@@ -16,8 +16,8 @@ import (
 	"testudo/internal/platform/owned"
 )
 
-// Beside a busy node, an import pauses after each turn of work. A user waits for it, so it gets more
-// than the node's own work in the background.
+// While the node is busy, an import pauses after each turn of work. A user waits for the import, so
+// it gets more processor time than the node's background work.
 const (
 	importTurn  = 40 * time.Millisecond
 	importPause = 7 * importTurn
@@ -48,7 +48,7 @@ func Import(ctx context.Context, node Sender, scratch string, inputs []feed.Inpu
 	if err := owned.Mkdir(compiled, 0o700); err != nil {
 		return nil, err
 	}
-	infos, err := feed.Compile(ctx, compiled, inputs, feed.Options{Previous: previous, Rest: node.spare})
+	infos, err := feed.Compile(ctx, compiled, inputs, feed.Options{Previous: previous, Rest: node.pauseIfBusy})
 	_, isFileError := errors.AsType[*fs.PathError](err)
 	if err != nil && !isFileError && ctx.Err() == nil {
 		err = fault.Wrap(fault.FeedRefused, err.Error(), err)
@@ -66,8 +66,8 @@ func Import(ctx context.Context, node Sender, scratch string, inputs []feed.Inpu
 	return infos, err
 }
 
-// spare implements feed.Options.Rest for a process on the node's machine.
-func (send Sender) spare(ctx context.Context, since *time.Time) {
+// pauseIfBusy implements feed.Options.Rest for a process on the node's machine.
+func (send Sender) pauseIfBusy(ctx context.Context, since *time.Time) {
 	if time.Since(*since) < importTurn {
 		return
 	}
@@ -95,7 +95,7 @@ func (d directory) send(_ context.Context, r Request) (Answer, error) {
 func (s *Store) Handle(ctx context.Context, r Request) (Answer, error) {
 	switch r.Op {
 	case OpBegin:
-		return Answer{Editions: s.look().present}, nil
+		return Answer{Editions: s.refresh().present}, nil
 	case OpInstall:
 		dir, err := uploadDir(r.Upload)
 		if err != nil {

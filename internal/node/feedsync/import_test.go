@@ -22,7 +22,7 @@ func TestImport_PausesOnlyBesideABusyNode(t *testing.T) {
 			since := began
 			for range 2 { // the node begins to measure at the first question
 				time.Sleep(importTurn)
-				Sender(worker.Handle).spare(t.Context(), &since)
+				Sender(worker.Handle).pauseIfBusy(t.Context(), &since)
 			}
 			if got := time.Since(began) - 2*importTurn; got != want {
 				t.Errorf("the import pauses for %v, want %v", got, want)

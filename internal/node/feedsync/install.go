@@ -98,7 +98,7 @@ func (s *Store) adopt(upload string, offered Editions) error {
 		return err
 	}
 	defer s.discard(dir)
-	uploaded := offered.without(s.look().present)
+	uploaded := offered.without(s.refresh().present)
 	infos, err := s.verify(dir, uploaded.names())
 	if err != nil {
 		return err

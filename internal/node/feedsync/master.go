@@ -198,7 +198,7 @@ func (m *Master) Handle(ctx context.Context, r Request) (Answer, error) {
 	if r.Op != OpList {
 		return m.supplier.handle(ctx, r)
 	}
-	m.store.look()
+	m.store.refresh()
 	nodes := m.stragglers(ctx) // first, because the rounds may bring files
 	answer, err := m.supplier.handle(ctx, r)
 	if answer.Report.IsScanning {

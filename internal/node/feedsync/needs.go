@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// feedMissing means that scanning is on, and that a feed which agents need has never arrived, or is
+// feedMissing means that scanning is on, but a feed that agents need has never arrived, or is
 // damaged or deleted (docs/reference/feeds.md#conditions).
 var feedMissing = status.Declaration{
 	Name:     "feed-missing:",

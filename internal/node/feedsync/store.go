@@ -34,7 +34,7 @@ const (
 	unsupplied  choice = "none" // the master supplies no feeds, so each worker follows its own setting
 )
 
-// checkEvery is the pause between two looks at the files and the agents' systems.
+// checkEvery is the pause between two checks of the files and the agents' systems.
 const checkEvery = 2 * time.Second
 
 const offByWazuh = "Wazuh's own scanner runs on this node, so Testudo's stays off. To switch, turn Wazuh's off in ossec.conf, and set " +
@@ -273,7 +273,7 @@ type view struct {
 	changed    <-chan struct{}
 }
 
-// view reads no files. While scanning is off, it may lack them; see look.
+// view reads no files. While scanning is off, it may lack them; see refresh.
 func (s *Store) view() *view {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -303,8 +303,8 @@ func (s *Store) viewLocked() *view {
 	return v
 }
 
-// look is like view, but first checks the files.
-func (s *Store) look() *view {
+// refresh is like view, but first checks the files.
+func (s *Store) refresh() *view {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.openLocked()

@@ -248,7 +248,7 @@ func (s *Supplier) handle(ctx context.Context, r Request) (Answer, error) {
 	case OpUpdate:
 		return Answer{}, s.update(ctx, r.Force)
 	case OpList:
-		s.Store.look()
+		s.Store.refresh()
 		s.review(ctx)
 		s.mu.Lock()
 		defer s.mu.Unlock()

@@ -12,7 +12,8 @@ import (
 	"testudo/internal/platform/statefile"
 )
 
-// This file tells the writes of commands on a stopped node from edits (docs/internals/records.md).
+// This file distinguishes the writes of commands on a stopped node from manual edits
+// (docs/internals/records.md).
 
 // changeTime returns when a file was last changed, in Unix nanoseconds, or 0 if it is missing. Unlike
 // the time of modification, no program can set it.

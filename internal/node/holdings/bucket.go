@@ -53,7 +53,7 @@ type verdicts struct {
 	checked wakeup.Broadcast
 }
 
-// inBucket returns false if no bucket can have the alerts of a loss.
+// inBucket returns the key of a loss's verdict. ok is false if no bucket can have its alerts.
 func (m *Master) inBucket(node string, l loss) (_ lossIn, ok bool) {
 	lost := alertbucket.Lost{
 		Folder:  alertbucket.Folder{Node: node},
@@ -65,7 +65,7 @@ func (m *Master) inBucket(node string, l loss) (_ lossIn, ok bool) {
 		Last:    l.File.Last,
 	}
 	in := lossIn{m.cfg.Bucket.Reader(), lost}
-	return in, in.bucket != nil && l.Cause != alertapi.Unanalysed && node != others
+	return in, in.bucket != nil && l.Cause != alertapi.Unanalysed && node != otherNodes
 }
 
 // savedOf returns the time up to which the bucket is known to have the alerts of a loss, or 0.

@@ -108,7 +108,7 @@ var alertsLost = status.Declaration{
 	Shared:   true,
 }
 
-// publish raises or clears alertsLost, once it is known which losses the bucket makes good.
+// publish raises or clears alertsLost, once it is known which lost alerts the bucket has.
 func (m *Master) publish(all records) {
 	all, isChecked := m.unsaved(all)
 	if !isChecked {

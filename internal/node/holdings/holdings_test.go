@@ -313,9 +313,9 @@ func TestRecords_AreBounded(t *testing.T) {
 		all[fmt.Sprint(node)] = r
 	}
 	(&Master{records: all}).limitFormer(nil)
-	p := all[others].periods(others)
-	if len(all) != maxFormer+1 || len(all[others].Losses) != maxFiles || len(p) != maxPeriods {
-		t.Fatalf("%d records, %d losses, %d periods", len(all), len(all[others].Losses), len(p))
+	p := all[otherNodes].periods(otherNodes)
+	if len(all) != maxFormer+1 || len(all[otherNodes].Losses) != maxFiles || len(p) != maxPeriods {
+		t.Fatalf("%d records, %d losses, %d periods", len(all), len(all[otherNodes].Losses), len(p))
 	}
 	if last := p[len(p)-1]; p[0].From.UnixMilli() != 1 || last.Until.UnixMilli() != 3000 || last.Accepted {
 		t.Errorf("joining has hidden losses: %v", p)

@@ -27,14 +27,14 @@ import (
 const (
 	roundTime = 2 * time.Second        // between rounds, and the longest wait for a node
 	briefWait = 500 * time.Millisecond // how long a search or a stop waits for fresh reports
-	maxRounds = 8                      // that run at once
+	maxRounds = 8                      // the most rounds that run at once
 
 	// introductionTime is how long a new worker usually takes to name its features.
 	introductionTime = 100 * time.Millisecond
 
-	// The losses of more than maxFormer nodes that have left are joined under the name others.
-	maxFormer = 64
-	others    = "(other nodes)"
+	// The losses of more than maxFormer nodes that have left are joined under the name otherNodes.
+	maxFormer  = 64
+	otherNodes = "(other nodes)"
 )
 
 // MasterConfig configures a Master.
@@ -159,7 +159,7 @@ func (m *Master) save(ctx context.Context) error {
 	return nil
 }
 
-// asker puts a question to one node.
+// asker sends a question to one node.
 type asker func(context.Context, question) (report, error)
 
 func askerOf(s *session.Session) asker {
@@ -260,17 +260,17 @@ func (m *Master) limitFormer(expected map[string]bool) {
 		case expected[node]:
 		case len(r.Losses) == 0:
 			delete(all, node)
-		case node != others:
+		case node != otherNodes:
 			former = append(former, node)
 		}
 	}
 	slices.SortFunc(former, func(a, b string) int { return cmp.Compare(all[a].Seen, all[b].Seen) })
 	for _, node := range former[:max(len(former)-maxFormer, 0)] {
-		joined := cmp.Or(all[others], &record{facts: facts{HasLeft: true}}).clone()
+		joined := cmp.Or(all[otherNodes], &record{facts: facts{HasLeft: true}}).clone()
 		rest, _ := m.unsavedOf(node, all[node])
 		joined.Losses = append(joined.Losses, rest.Losses...)
 		joined.tidy()
-		all[others] = joined
+		all[otherNodes] = joined
 		delete(all, node)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 )
 
-// backlogMargin is by how much a reported backlog can be too short.
+// backlogMargin is the most by which a reported backlog can understate the real one.
 const backlogMargin = 3 * time.Second
 
 // SpoolProbe returns the age of the oldest event in a node's spool, and when the spool last found

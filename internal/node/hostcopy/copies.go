@@ -39,7 +39,7 @@ type key struct {
 type copied struct {
 	host    *hostfacts.Host
 	asOf    time.Time
-	node    string // that has sent the host
+	node    string // the sender of host
 	holder  uint64
 	askedAt time.Time
 }
@@ -76,7 +76,7 @@ func (c *copies) hostsFrom(topic hostfacts.Topics, node string, ids []agent.ID) 
 }
 
 // merge keeps the facts in a node's entries, and gives the last known facts to the entries that lack
-// them for a passing reason. holders is from before the node was asked.
+// them for a temporary reason. holders is from before the node was asked.
 func (c *copies) merge(topic hostfacts.Topics, node string, ids []agent.ID, holders []uint64, entries []hostfacts.Entry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -89,7 +89,7 @@ func (c *copies) merge(topic hostfacts.Topics, node string, ids []agent.ID, hold
 			continue
 		}
 		kept, isKept := c.facts[k]
-		if !isKept || kept.holder != holders[i] || !isPassing(e.Gap) {
+		if !isKept || kept.holder != holders[i] || !isTemporary(e.Gap) {
 			delete(c.facts, k)
 			continue
 		}
@@ -100,7 +100,7 @@ func (c *copies) merge(topic hostfacts.Topics, node string, ids []agent.ID, hold
 	}
 }
 
-func isPassing(gap hostfacts.Gap) bool {
+func isTemporary(gap hostfacts.Gap) bool {
 	return gap == hostfacts.Unread || gap == hostfacts.Unreadable || gap == hostfacts.InDoubt || gap == hostfacts.NodeAbsent
 }
 

@@ -30,7 +30,7 @@ type book struct {
 	records map[string]*record // by key
 	saved   map[string]record  // the records as they are stored
 	quota   source.Quota
-	full    map[source.Sender]bool // had no room in the last round
+	full    map[source.Sender]bool // the senders whose quota was exhausted in the last round
 }
 
 // openBook returns a book with the stored records. It skips the damaged ones, and reports one of them.

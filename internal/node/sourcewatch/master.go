@@ -27,16 +27,16 @@ import (
 )
 
 // notUnderstood means that the ruleset knows hardly any line of a syslog device, an HTTP sender or a
-// node's own file, and that no operator has accepted this.
+// node's own file, and no operator has accepted this.
 var notUnderstood = status.Declaration{
 	Name:     "sources-not-understood",
 	Severity: status.Warning,
 	Title:    "The logs of some sources aren't understood",
 }
 
-// silent means that a steady source has stopped sending. Each such source has an alert, so this
+// sourcesSilent means that a steady source has stopped sending. Each such source has an alert, so this
 // condition raises none.
-var silent = status.Declaration{
+var sourcesSilent = status.Declaration{
 	Name:     "sources-silent",
 	Severity: status.Warning,
 	Title:    "Some sources have fallen silent",
@@ -144,9 +144,9 @@ func (m *Master) unlock() {
 		}
 	}
 	if silences == 0 {
-		m.Health.Clear(silent)
+		m.Health.Clear(sourcesSilent)
 	} else {
-		m.Health.Raise(silent, fmt.Sprintf("Sources that were steady have fallen silent: %d.", silences),
+		m.Health.Raise(sourcesSilent, fmt.Sprintf("Sources that were steady have fallen silent: %d.", silences),
 			"'testudo sources silent' lists them. If one is gone on purpose, run 'testudo sources accept SOURCE'.")
 	}
 	if len(titles) == 0 {

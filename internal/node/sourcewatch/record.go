@@ -114,9 +114,9 @@ func (r *record) retire() {
 // judge decides whether the source is hardly understood. With too few lines, as after a restart,
 // the verdict stays.
 func (r *record) judge(row source.Row) {
-	isOperators := !r.HasAgent() && r.Kind != source.Channel && r.Kind != source.Module
+	isJudged := !r.HasAgent() && r.Kind != source.Channel && r.Kind != source.Module
 	switch {
-	case !isOperators, row.IsSystemLog, row.IsImproved:
+	case !isJudged, row.IsSystemLog, row.IsImproved:
 		r.IsUnknown = false
 	case row.Recent >= minLines:
 		r.IsUnknown = row.Understood*minShare < row.Recent
