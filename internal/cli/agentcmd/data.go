@@ -58,19 +58,6 @@ type dataReport struct {
 	InDoubt bool      `json:"in_doubt,omitempty"`
 }
 
-// printAgentJSON writes a report that has texts from an agent. It doesn't use command.WriteJSON, which
-// would add the alias "role" for a network interface's "type".
-func printAgentJSON(e *command.Env, r any) error {
-	var text strings.Builder
-	enc := json.NewEncoder(&text)
-	enc.SetIndent("", "  ")
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(r); err != nil {
-		return err
-	}
-	return e.Print(text.String())
-}
-
 // Run prints a page of the agent's data.
 func (c *agentDataCmd) Run(e *command.Env) error {
 	admin, err := openAdmin(e, &c.RemoteFlags, c.HomeFlag)
@@ -109,7 +96,7 @@ func (c *agentDataCmd) print(e *command.Env, key agent.Key, query agentadmin.Dat
 	items, total := rows.Items, rows.Total
 	switch {
 	case c.JSON:
-		return printAgentJSON(e, dataReport{key.Text, key.Name, total, append([]result.Object{}, items...), rows.AsOf, rows.InDoubt})
+		return command.WritePlainJSON(e.Out, dataReport{key.Text, key.Name, total, command.OrEmpty(items), rows.AsOf, rows.InDoubt})
 	case total == 0 && rows.InDoubt:
 		return nil
 	case total == 0 && c.Search+c.Query+c.Policy == "":
@@ -117,7 +104,7 @@ func (c *agentDataCmd) print(e *command.Env, key agent.Key, query agentadmin.Dat
 	case total == 0:
 		return e.Print("No such rows.\n")
 	}
-	text := dataTable(query.Columns(), items, screen.New(e.Out).Width())
+	text := dataTable(query.Columns(), items, e.Width())
 	if len(items) < total {
 		text += fmt.Sprintf("%d of %s; see --offset and --limit.\n", len(items), screen.Plural(total, "row"))
 	}

@@ -56,7 +56,7 @@ func (c *groupsListCmd) Run(e *command.Env) error {
 		rows = append(rows, []string{g.Name, number(g.Agents), number(g.Files)})
 	}
 	columns := []screen.Column{{Title: "group"}, {Title: "agents", Right: true}, {Title: "files", Right: true}}
-	return e.Print(screen.Table(columns, rows, screen.New(e.Out).Width()))
+	return e.PrintTable(columns, rows)
 }
 
 // changeFlags are the arguments shared by "groups add" and "groups remove".

@@ -65,8 +65,6 @@ func (c *agentsListCmd) Validate() error {
 		return errors.New("--csv can't be used with --json, --count or --watch")
 	case c.limit() < 0:
 		return errors.New("--limit must not be negative")
-	case c.Every < command.MinRefresh:
-		return fmt.Errorf("--every must be at least %s", command.MinRefresh)
 	case c.Count && (c.filtered() || c.After != ""):
 		return errors.New("--count counts all agents; remove the filters, or omit --count and read the total below the list")
 	}
@@ -75,7 +73,7 @@ func (c *agentsListCmd) Validate() error {
 			return errors.New("--after must be an agent ID")
 		}
 	}
-	return nil
+	return command.CheckRefresh(c.Every)
 }
 
 func (c *agentsListCmd) filtered() bool {
@@ -152,16 +150,13 @@ func (c *agentsListCmd) show(e *command.Env, node ctl.Target, open func() (*agen
 	v.exposures = c.exposureSource(e, node, reader)
 	defer v.exposures.explain(e)
 	switch {
-	case c.Count && c.JSON:
-		counts, err := reader.Counts(e.Ctx)
-		if err != nil {
-			return err
-		}
-		return command.WriteJSON(e.Out, counts)
 	case c.Count:
 		counts, err := reader.Counts(e.Ctx)
 		if err != nil {
 			return err
+		}
+		if c.JSON {
+			return command.WriteJSON(e.Out, counts)
 		}
 		return v.writeCounts(e.Out, counts)
 	case c.CSV:

@@ -49,7 +49,7 @@ func (c *agentRestartCmd) report(e *command.Env, outcomes []*agentadmin.RestartO
 	if c.JSON {
 		err = command.WriteJSON(e.Out, map[string]any{"agents": outcomes, "failed": failed})
 	} else {
-		err = e.Print(screen.Table([]screen.Column{{Title: "id"}, {Title: "name"}, {Title: "result"}}, rows, screen.New(e.Out).Width()))
+		err = e.PrintTable([]screen.Column{{Title: "id"}, {Title: "name"}, {Title: "result"}}, rows)
 	}
 	if failed > 0 {
 		err = errors.Join(err, fmt.Errorf("%d of %s failed", failed, screen.Plural(len(outcomes), "restart")))

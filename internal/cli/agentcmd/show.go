@@ -46,9 +46,9 @@ func (c *agentShowCmd) Run(e *command.Env) error {
 		noteUnknownAge(e, key.ID, d.AsOf)
 	}
 	if c.JSON {
-		return errors.Join(printAgentJSON(e, d), unread)
+		return errors.Join(command.WritePlainJSON(e.Out, d), unread)
 	}
-	return errors.Join(e.Print(detailsText(d, screen.New(e.Out).Width())), unread)
+	return errors.Join(e.Print(detailsText(d, e.Width())), unread)
 }
 
 func detailsText(d *agentadmin.Details, width int) string {

@@ -39,7 +39,7 @@ func (c *agentsListCmd) watch(e *command.Env, open func() (*agentreader.Reader, 
 		case c.JSON:
 			return command.WriteLine(e.Out, p)
 		case p.Error != "" && out.Terminal():
-			out.Live(fmt.Sprintf("%s  %s", p.Time.Local().Format("15:04:05"), e.Hints.Complete(p.Error)))
+			out.Live(fmt.Sprintf("%s  %s", p.Time.Local().Format(time.TimeOnly), e.Hints.Complete(p.Error)))
 		case p.Error != "":
 			fmt.Fprintf(e.Err, "testudo: %s\n", p.Error)
 		case out.Terminal():
@@ -79,7 +79,7 @@ func (v *agentView) snapshot(ctx context.Context, r *reopeningReader) agentSnaps
 
 func (v *agentView) render(p agentSnapshot, width int) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s  %s\n", p.Time.Local().Format("15:04:05"), v.home)
+	fmt.Fprintf(&b, "%s  %s\n", p.Time.Local().Format(time.TimeOnly), v.home)
 	b.WriteString(countTable(*p.Counts, width))
 	if v.counts {
 		return strings.TrimSuffix(b.String(), "\n")

@@ -57,7 +57,7 @@ func (s *alertSearch) printCounts(asJSON bool, table func(a *alertsearch.Answer,
 	case a.Totals == nil || a.Search == nil:
 		err = errors.New("the node's answer has no counts")
 	case asJSON:
-		err = printIndented(s.Env, a)
+		err = command.WritePlainJSON(s.Out, a)
 	case a.Totals.All > 0:
 		err = s.Print(table(a, screen.New(s.Out).Width()))
 	}

@@ -80,5 +80,5 @@ func showGaps(e *command.Env, flags *command.ClusterFlags, q holdings.Request) e
 		advice = "\n" + screen.Printable(report.Note) + "\n"
 	}
 	columns := []screen.Column{{Title: "Node"}, {Title: "From (UTC)"}, {Title: "Until (UTC)"}, {Title: "Cause"}, {Title: "State"}}
-	return e.Print(screen.Table(columns, rows, screen.New(e.Out).Width()) + advice)
+	return e.Print(screen.Table(columns, rows, e.Width()) + advice)
 }

@@ -129,7 +129,7 @@ func (c *alertsHistoryCmd) Run(e *command.Env) error {
 		return node.Advise(err)
 	}
 	if c.JSON {
-		return printIndented(e, h)
+		return command.WritePlainJSON(e.Out, h)
 	}
 	if err := printEntries(e, h.Items); err != nil {
 		return err

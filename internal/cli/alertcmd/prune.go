@@ -13,9 +13,9 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
-	"testudo/internal/installation/lastgood"
 	"testudo/internal/node/pruning"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/screen"
 )
 
@@ -52,7 +52,7 @@ func (c *alertsPruneCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	text := planText(plan, screen.New(e.Out).Width())
+	text := planText(plan, e.Width())
 	if c.DryRun || !slices.ContainsFunc(plan.Nodes, hasWork) {
 		e.Record.IsUnchanged = true
 		return c.finish(e, pruneReport{Report: plan}, text)
@@ -99,8 +99,7 @@ func (c *alertsPruneCmd) sender(e *command.Env) (func(pruning.Request) (pruning.
 }
 
 func (c *alertsPruneCmd) stoppedSender(e *command.Env, target ctl.Target) (func(pruning.Request) (pruning.Report, error), error) {
-	cfg, problems := home.ReadConfig(target.Where, home.StartedAs(target.Where))
-	problems = append(lastgood.Check(cfg), problems...)
+	cfg, problems := localnode.CheckSettings(target.Where)
 	if config.HasErrors(problems) && len(c.Keep) == 0 {
 		return nil, errors.New("the retention is unknown, because the settings have errors; see 'testudo node -t', or give --keep")
 	}
@@ -119,17 +118,14 @@ func (c *alertsPruneCmd) stoppedSender(e *command.Env, target ctl.Target) (func(
 }
 
 // finish prints the outcome. The exit code says whether a node is missing from it.
-func (c *alertsPruneCmd) finish(e *command.Env, r pruneReport, text string) (err error) {
+func (c *alertsPruneCmd) finish(e *command.Env, r pruneReport, text string) error {
 	for i := range r.Nodes {
 		r.Nodes[i].Limits = command.OrEmpty(r.Nodes[i].Limits)
 		r.Nodes[i].Heaps = command.OrEmpty(r.Nodes[i].Heaps)
 	}
-	if c.JSON {
-		err = command.WriteJSON(e.Out, r)
-	} else {
-		err = e.Print(text)
-	}
-	if err == nil && slices.ContainsFunc(r.Nodes, func(n pruning.Result) bool { return n.Failure != "" }) {
+	err := e.Show(c.JSON, r, text)
+	hasFailed := func(n pruning.Result) bool { return n.Failure != "" }
+	if err == nil && slices.ContainsFunc(r.Nodes, hasFailed) {
 		return command.CodeError(command.ExitIncomplete)
 	}
 	return err

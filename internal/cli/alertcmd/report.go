@@ -93,6 +93,6 @@ func collectReport(ctx context.Context, node ctl.Target, scope report.Scope, sta
 			return ctl.Items[report.Agent](node.Call(ctx, "listAgents", args))
 		},
 		Explain:  func(err error) string { return node.Advise(err).Error() },
-		Progress: func(done float64) { status.Live(fmt.Sprintf("Searching: %.0f %%. Ctrl-C cancels.", 100*done)) },
+		Progress: showProgress(status),
 	}, scope)
 }

@@ -34,9 +34,12 @@ func newAlertSearch(e *command.Env, source *alertsource.Source, r alertsearch.Re
 // finish runs the search to its end, and shows its progress.
 func (s *alertSearch) finish() (*alertsearch.Answer, error) {
 	defer s.status.Live("")
-	return alertsearch.Finish(s.Ctx, s.source.Ask, &s.request, func(done float64) {
-		s.status.Live(fmt.Sprintf("Searching: %.0f %%. Ctrl-C cancels.", 100*done))
-	})
+	return alertsearch.Finish(s.Ctx, s.source.Ask, &s.request, showProgress(s.status))
+}
+
+// showProgress returns a function that shows which share of a search is done.
+func showProgress(status *screen.Screen) func(done float64) {
+	return func(done float64) { status.Live(fmt.Sprintf("Searching: %.0f %%. Ctrl-C cancels.", 100*done)) }
 }
 
 // warn prints the gaps and notes of an answer, each only once.

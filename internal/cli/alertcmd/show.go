@@ -35,7 +35,7 @@ func (c *alertsShowCmd) Run(e *command.Env) error {
 		case a.Item == nil:
 			err = errors.New("the node's answer has no alert")
 		case c.JSON:
-			err = printIndented(e, a.Item.Alert)
+			err = command.WritePlainJSON(e.Out, a.Item.Alert)
 		default:
 			err = e.Print(alertFields(a.Item))
 		}

@@ -73,7 +73,7 @@ func (f *triageFlags) act(e *command.Env, action inbox.Action, text string) erro
 	e.Record.Details.Add("alerts", outcome.Names()...)
 	e.Record.IsPartial = len(outcome.Changed) > 0
 	if f.JSON {
-		err = printIndented(e, outcome)
+		err = command.WritePlainJSON(e.Out, outcome)
 	} else {
 		err = printEntries(e, outcome.Changed)
 	}

@@ -65,12 +65,3 @@ func (l *alertLines) write(items []alertsearch.Item) error {
 	}
 	return l.Print(b.String())
 }
-
-// printIndented prints v as JSON. Unlike command.WriteJSON, it adds no members to an alert.
-func printIndented(e *command.Env, v any) error {
-	text, err := alertsearch.Encode(v, "  ")
-	if err != nil {
-		return err
-	}
-	return e.Print(string(text))
-}

@@ -70,5 +70,5 @@ func (c *usersClaimsCmd) list(e *command.Env, d *useradmin.Directory) error {
 	for i, grant := range grants {
 		rows[i] = []string{strconv.Itoa(grant.ID), screen.Printable(grant.Claim), screen.Printable(strings.Join(grant.Roles, ", "))}
 	}
-	return printUserTable(e, [3]string{"id", "claim", "roles"}, rows)
+	return e.PrintTable([]screen.Column{{Title: "id"}, {Title: "claim"}, {Title: "roles"}}, rows)
 }

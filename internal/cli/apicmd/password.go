@@ -3,9 +3,6 @@ package apicmd
 import (
 	"errors"
 	"fmt"
-	"os"
-
-	"golang.org/x/term"
 
 	"testudo/internal/api/access/password"
 	"testudo/internal/api/access/userdb"
@@ -69,7 +66,7 @@ func (f randomFlag) newPassword(e *command.Env, loginFile string) (text string, 
 		return password.Random(), nil
 	case loginFile == "-":
 		return "", command.UsageError{Text: "--password-file and the new password can't both come from standard input"}
-	case term.IsTerminal(int(os.Stdin.Fd())):
+	case command.IsInteractive():
 		var again string
 		if text, err = e.AskSecret("New password: "); err == nil {
 			again, err = e.AskSecret("Again: ")

@@ -80,11 +80,6 @@ func (r userReport) roles() string {
 	return screen.Printable(cmp.Or(strings.Join(r.Roles, ", "), "(none)"))
 }
 
-func printUserTable(e *command.Env, titles [3]string, rows [][]string) error {
-	columns := []screen.Column{{Title: titles[0]}, {Title: titles[1]}, {Title: titles[2]}}
-	return e.Print(screen.Table(columns, rows, screen.New(e.Out).Width()))
-}
-
 type usersListCmd struct{ usersFlags }
 
 // Run lists the users.
@@ -98,7 +93,7 @@ func (c *usersListCmd) Run(e *command.Env) error {
 		if c.JSON {
 			return command.WriteJSON(e.Out, map[string]any{"users": users})
 		}
-		return printUserTable(e, [3]string{"id", "user", "roles"}, rows)
+		return e.PrintTable([]screen.Column{{Title: "id"}, {Title: "user"}, {Title: "roles"}}, rows)
 	})
 }
 
@@ -135,7 +130,7 @@ func (c *usersShowCmd) Run(e *command.Env) error {
 		if err := e.Print("\n"); err != nil {
 			return err
 		}
-		return printUserTable(e, [3]string{"effect", "actions", "resources"}, rows)
+		return e.PrintTable([]screen.Column{{Title: "effect"}, {Title: "actions"}, {Title: "resources"}}, rows)
 	})
 }
 
@@ -254,5 +249,5 @@ func (c *usersRolesCmd) list(e *command.Env, d *useradmin.Directory) error {
 	if c.JSON {
 		return command.WriteJSON(e.Out, map[string]any{"roles": roles})
 	}
-	return printUserTable(e, [3]string{"id", "role", "users"}, rows)
+	return e.PrintTable([]screen.Column{{Title: "id"}, {Title: "role"}, {Title: "users"}}, rows)
 }

@@ -68,10 +68,7 @@ func (c *Backup) Run(e *command.Env) error {
 
 // stream writes the archive to standard output, and verifies it on the way.
 func stream(e *command.Env, source *recovery.Source) (*recovery.Archive, error) {
-	out := e.Out
-	if hinted, ok := out.(command.HintWriter); ok {
-		out = hinted.W // it must not rewrite the archive
-	}
+	out := e.Verbatim()
 	if f, ok := out.(*os.File); ok {
 		if term.IsTerminal(int(f.Fd())) {
 			return nil, errors.New("standard output is a terminal; redirect it, or give a file")

@@ -136,6 +136,6 @@ func (c *dbListCmd) Run(e *command.Env) error {
 		rows = append(rows, []string{b.Name, b.Time, b.Kind, screen.Size(b.Bytes)})
 	}
 	columns := []screen.Column{{Title: "backup"}, {Title: "local time"}, {Title: "kind"}, {Title: "size", Right: true}}
-	_, err = fmt.Fprint(e.Out, screen.Table(columns, rows, screen.New(e.Out).Width()))
+	_, err = fmt.Fprint(e.Out, screen.Table(columns, rows, e.Width()))
 	return err
 }

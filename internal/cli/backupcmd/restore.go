@@ -126,7 +126,7 @@ func (c *Restore) restoreNode(e *command.Env, archive *recovery.Archive, content
 		report.Next = append(report.Next, "The node gets the replicated state from the other master-eligible nodes. If none has survived, start it and run 'testudo restore "+
 			command.EscapeArg(c.File)+c.arguments()+" --cluster'.")
 	}
-	return errors.Join(err, e.Report(c.JSON, report, restoredText(report), true))
+	return errors.Join(err, e.Show(c.JSON, report, restoredText(report)))
 }
 
 // pipedKeys returns nil unless --keys is a pipe.

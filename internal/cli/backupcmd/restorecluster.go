@@ -45,10 +45,7 @@ func (c *Restore) restoreLedger(e *command.Env, cluster string, made time.Time, 
 		message = "Took the cluster back to " + c.source() + ". To undo that, run 'testudo restore " + command.EscapeArg(kept) + "' on the master."
 	}
 	report.Message = message
-	if c.JSON {
-		return command.WriteJSON(e.Out, report)
-	}
-	return e.Print(screen.Printable(message) + "\n") // no table: the members are still taking up their roles
+	return e.Show(c.JSON, report, screen.Printable(message)+"\n") // no table: the members are still taking up their roles
 }
 
 // errNoFlags is the error for flags that don't apply to a backup of only a part of a node.

@@ -133,7 +133,7 @@ func (c *Restore) list(e *command.Env) error {
 	for _, stored := range all {
 		fmt.Fprintln(&text, stored)
 	}
-	return e.Report(c.JSON, all, text.String(), true)
+	return e.Show(c.JSON, all, text.String())
 }
 
 // download copies the archive at the URL, or the newest below it, and makes c.File its URL.

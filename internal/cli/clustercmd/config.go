@@ -61,7 +61,7 @@ type configHistoryCmd struct {
 // Run lists the latest entries.
 func (c *configHistoryCmd) Run(e *command.Env) error {
 	return c.run(e, history.Request{Op: history.OpList, Limit: c.Limit}, func(r history.Report) string {
-		return ctl.HistoryText(r, screen.New(e.Out).Width())
+		return ctl.HistoryText(r, e.Width())
 	})
 }
 

@@ -46,7 +46,8 @@ type Ctl struct {
 // warnIfAllListed warns about disconnected nodes, unless the user asked for specific names.
 func warnIfAllListed(e *command.Env, client *ctl.Client, names []string) {
 	if len(names) == 0 {
-		warnLostNodes(e, client)
+		reports, _ := client.Why(e.Ctx, "") // ignore the error: the warning is optional
+		warnOfLost(e, reports)
 	}
 }
 
@@ -88,7 +89,7 @@ func (c *ctlNodesCmd) Run(e *command.Env) error {
 	for i, n := range nodes {
 		nodes[i].Type = roles.Word(n.Name, n.Type)
 	}
-	return e.Print(ctl.NodesTable(ctl.WithStates(nodes, states), screen.New(e.Out).Width()))
+	return e.Print(ctl.NodesTable(ctl.WithStates(nodes, states), e.Width()))
 }
 
 type ctlAgentsCmd struct {
@@ -110,7 +111,7 @@ func (c *ctlAgentsCmd) Run(e *command.Env) error {
 	case c.JSON:
 		return command.WriteJSON(e.Out, map[string]any{"agents": command.OrEmpty(agents)})
 	}
-	return e.Print(ctl.AgentsTable(agents, screen.New(e.Out).Width()))
+	return e.Print(ctl.AgentsTable(agents, e.Width()))
 }
 
 type ctlHealthCmd struct {
@@ -140,7 +141,7 @@ func (c *ctlHealthCmd) Run(e *command.Env) error {
 	case c.More:
 		return e.Print(ctl.HealthText(h, time.Now()))
 	}
-	return e.Print(ctl.HealthTable(h, time.Now(), screen.New(e.Out).Width()))
+	return e.Print(ctl.HealthTable(h, time.Now(), e.Width()))
 }
 
 // missingNodeError returns an error for the first of names that is missing from the
@@ -158,14 +159,8 @@ func missingNodeError(h nodeinfo.Health, names []string) error {
 	return nil
 }
 
-// warnLostNodes warns about known nodes that are missing from a list of connected
-// nodes. It writes to standard error, so that scripts don't mistake them for connected
-// nodes.
-func warnLostNodes(e *command.Env, client *ctl.Client) {
-	reports, _ := client.Why(e.Ctx, "") // ignore the error: the warning is optional
-	warnOfLost(e, reports)
-}
-
+// warnOfLost names the known nodes that aren't connected. It writes to standard error, so that
+// scripts don't mistake them for connected nodes.
 func warnOfLost(e *command.Env, reports []why.Report) {
 	for _, f := range why.Lost(reports) {
 		fmt.Fprintf(e.Err, "testudo: %s\n", screen.Printable(f.Text))

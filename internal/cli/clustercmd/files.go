@@ -103,7 +103,7 @@ func (c *Files) printAccepted(e *command.Env, states remotectl.FileStates, v *fi
 	if v.Held != nil {
 		what = "Held back: " + v.Held.Detail + "."
 	}
-	_, err := fmt.Fprintf(e.Out, "%s\nAccepted: the master will propagate the change at its next scan. This approval expires at %s.\n", what, until.Local().Format("15:04:05"))
+	_, err := fmt.Fprintf(e.Out, "%s\nAccepted: the master will propagate the change at its next scan. This approval expires at %s.\n", what, until.Local().Format(time.TimeOnly))
 	return err
 }
 

@@ -91,7 +91,7 @@ func (v *fileView) writeJSON(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("write JSON: %w", err)
 	}
-	nodes, err := json.Marshal(append([]nodeSummary{}, v.Nodes...))
+	nodes, err := json.Marshal(command.OrEmpty(v.Nodes))
 	if err != nil {
 		return fmt.Errorf("write JSON: %w", err)
 	}

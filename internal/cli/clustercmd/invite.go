@@ -93,7 +93,7 @@ func (c *invitationsListCmd) Run(e *command.Env) error {
 		if len(r.Invitations) == 0 {
 			return "No invitation is open; 'testudo ctl invite' makes one.\n"
 		}
-		return ctl.InvitationsTable(r.Invitations, time.Now(), screen.New(e.Out).Width())
+		return ctl.InvitationsTable(r.Invitations, time.Now(), e.Width())
 	})
 	return err
 }
@@ -119,7 +119,7 @@ func (c *ctlIdentitiesCmd) Run(e *command.Env) error {
 		if len(r.Nodes) == 0 {
 			return "No node has an identity; see 'testudo ctl invite --help' and 'testudo ctl migrate --help'.\n"
 		}
-		return ctl.IdentitiesTable(r.Nodes, time.Now(), screen.New(e.Out).Width()) + "Certificate authority: " + screen.Printable(string(r.Authority)) + "\n"
+		return ctl.IdentitiesTable(r.Nodes, time.Now(), e.Width()) + "Certificate authority: " + screen.Printable(string(r.Authority)) + "\n"
 	})
 	return err
 }

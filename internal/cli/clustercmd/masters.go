@@ -64,9 +64,9 @@ func (f *mastersFlags) print(e *command.Env, report failover.Report) error {
 	case f.JSON:
 		return command.WriteJSON(e.Out, report)
 	case report.Message == "":
-		return e.Print(ctl.MastersText(report, time.Now(), screen.New(e.Out).Width()))
+		return e.Print(ctl.MastersText(report, time.Now(), e.Width()))
 	}
-	return e.Print(ctl.OutcomeText(report, time.Now(), screen.New(e.Out).Width()))
+	return e.Print(ctl.OutcomeText(report, time.Now(), e.Width()))
 }
 
 type mastersStatusCmd struct{ remoteMastersFlags }
@@ -202,13 +202,10 @@ func (c *mastersBackupCmd) Run(e *command.Env) error {
 		return err
 	}
 	report, err := c.ask(e, failover.Request{Op: failover.OpBackup, File: path})
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case c.JSON:
-		return command.WriteJSON(e.Out, report)
 	}
-	return e.Print(screen.Printable(report.Message) + "\n")
+	return e.Show(c.JSON, report, screen.Printable(report.Message)+"\n")
 }
 
 // MastersRestore implements "testudo ctl masters restore".
@@ -253,7 +250,7 @@ func (c *MastersRestore) restorePiped(e *command.Env) error {
 		return err
 	}
 	report.Message = "Restored the replicated state from " + command.InputName(c.File) + "."
-	return e.Report(c.JSON, report, screen.Printable(report.Message)+"\n", true)
+	return e.Show(c.JSON, report, screen.Printable(report.Message)+"\n")
 }
 
 // ConfirmRestore checks that the node may replace the replicated state, and asks the operator.

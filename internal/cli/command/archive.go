@@ -40,27 +40,46 @@ func OpenInput(e *Env, name string) (io.ReadCloser, error) {
 	if !IsPipe(name) {
 		return os.Open(name)
 	}
-	isStdin := name == "-" || name == os.Stdin.Name()
-	if isStdin && term.IsTerminal(int(os.Stdin.Fd())) {
+	if name != "-" && name != os.Stdin.Name() {
+		return e.pipeFrom(func(w io.Writer) error { return copyFile(w, name) }), nil // even opening a named pipe blocks
+	}
+	if IsInteractive() {
 		return nil, errors.New("standard input is a terminal; redirect it, or give a file. With a container, use -i without -t")
 	}
+	return e.Interruptible(os.Stdin), nil
+}
+
+// IsInteractive reports whether standard input is a terminal.
+func IsInteractive() bool { return term.IsTerminal(int(os.Stdin.Fd())) }
+
+func copyFile(w io.Writer, name string) error {
+	f, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	_, err = io.Copy(w, f)
+	return err
+}
+
+// Interruptible wraps in so that SIGINT or SIGTERM ends a pending read. A direct read from
+// standard input can't be interrupted.
+func (e *Env) Interruptible(in io.Reader) io.ReadCloser {
+	return e.pipeFrom(func(w io.Writer) error {
+		_, err := io.Copy(w, in)
+		return err
+	})
+}
+
+// pipeFrom returns a reader of the output of write. Reads fail after an interrupt.
+func (e *Env) pipeFrom(write func(io.Writer) error) io.ReadCloser {
 	r, w := io.Pipe()
 	go func() { // after an interrupt, this goroutine lives until the process exits
-		defer context.AfterFunc(e.Ctx, func() { w.CloseWithError(e.Ctx.Err()) })()
-		in := os.Stdin
-		if !isStdin {
-			named, err := os.Open(name) // a named pipe blocks until it has a writer
-			if err != nil {
-				w.CloseWithError(err)
-				return
-			}
-			defer named.Close()
-			in = named
-		}
-		_, err := io.Copy(w, in)
-		w.CloseWithError(err)
+		stop := context.AfterFunc(e.Ctx, func() { w.CloseWithError(e.Ctx.Err()) })
+		defer stop()
+		w.CloseWithError(write(w))
 	}()
-	return r, nil
+	return r
 }
 
 // OpenArchive is like OpenInput, but the result can be read at any place. It copies a pipe to a

@@ -38,13 +38,25 @@ func (e *Env) Note(format string, args ...any) {
 	fmt.Fprintln(e.Err, screen.Printable(fmt.Sprintf(format, args...)))
 }
 
-// Report prints a report as JSON, or else its text. Unless ok is set, the exit code is 1.
-func (e *Env) Report(asJSON bool, report any, text string, ok bool) (err error) {
+// Width returns the width for tables on standard output; 0 means no limit.
+func (e *Env) Width() int { return screen.New(e.Out).Width() }
+
+// PrintTable prints a table that fits the terminal.
+func (e *Env) PrintTable(columns []screen.Column, rows [][]string) error {
+	return e.Print(screen.Table(columns, rows, e.Width()))
+}
+
+// Show prints a report as JSON, or else its text.
+func (e *Env) Show(asJSON bool, report any, text string) error {
 	if asJSON {
-		err = WriteJSON(e.Out, report)
-	} else {
-		err = e.Print(text)
+		return WriteJSON(e.Out, report)
 	}
+	return e.Print(text)
+}
+
+// Report is like Show, but the exit code is 1 unless ok is set.
+func (e *Env) Report(asJSON bool, report any, text string, ok bool) error {
+	err := e.Show(asJSON, report, text)
 	if err == nil && !ok {
 		return CodeError(ExitFailed)
 	}

@@ -56,9 +56,9 @@ func (e *Env) CompleteHints(run *kong.Context, modelFor func(words []string) *ko
 		return e.remoteArgs != nil || run.Selected().Name == "join" || localnode.IsWitness(dir) || localnode.MayBeWorker(dir)
 	})}
 	e.Hints.SetHome(dir)
-	e.Err = HintWriter{e.Err, e.Hints.Completer(false)}
+	e.Err = hintWriter{e.Err, e.Hints.Completer(false)}
 	if !slices.Contains(verbatimVerbs, run.Selected().Path()) {
-		e.Out = HintWriter{e.Out, e.Hints.Completer(value("--json") == true)}
+		e.Out = hintWriter{e.Out, e.Hints.Completer(value("--json") == true)}
 	}
 }
 
@@ -141,15 +141,15 @@ func (h *Hints) Completer(inJSON bool) func(string) string {
 	return escaped.Complete
 }
 
-// HintWriter is an io.Writer that adds the program path and --home to the commands
+// hintWriter is an io.Writer that adds the program path and --home to the commands
 // suggested in each write; see [Hints.Complete].
-type HintWriter struct {
-	W        io.Writer
+type hintWriter struct {
+	to       io.Writer
 	complete func(string) string
 }
 
-func (w HintWriter) Write(p []byte) (int, error) {
-	if _, err := io.WriteString(w.W, w.complete(string(p))); err != nil {
+func (w hintWriter) Write(p []byte) (int, error) {
+	if _, err := io.WriteString(w.to, w.complete(string(p))); err != nil {
 		return 0, err
 	}
 	return len(p), nil
@@ -157,25 +157,24 @@ func (w HintWriter) Write(p []byte) (int, error) {
 
 // Verbatim returns standard output without the completion of hints, for text from agents and users.
 func (e *Env) Verbatim() io.Writer {
-	if w, ok := e.Out.(HintWriter); ok {
-		return w.W
+	if w, ok := e.Out.(hintWriter); ok {
+		return w.to
 	}
 	return e.Out
 }
 
 // Fd returns the underlying file descriptor, so that package screen can detect a
 // terminal.
-func (w HintWriter) Fd() uintptr {
-	file, _ := w.W.(*os.File)
-	return file.Fd() // if w.W isn't a file, file is nil and Fd returns an invalid descriptor
+func (w hintWriter) Fd() uintptr {
+	file, _ := w.to.(*os.File)
+	return file.Fd() // if w.to isn't a file, file is nil and Fd returns an invalid descriptor
 }
+
+var plainWord = lazyregexp.New(`^[\w/.+:@%-]+$`)
 
 // QuoteArg quotes a word for a POSIX shell if necessary.
 func QuoteArg(word string) string {
-	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("/._-+:@%", r)
-	}
-	if word != "" && strings.IndexFunc(word, func(r rune) bool { return !plain(r) }) < 0 {
+	if plainWord.MatchString(word) {
 		return word
 	}
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"

@@ -70,15 +70,6 @@ type NodeFlags struct {
 	JSON bool `name:"json" help:"Write JSON."`
 }
 
-// Client returns a client for the node, and the node's home directory.
-func (f *NodeFlags) Client() (*ctl.Client, string, error) {
-	dir, err := f.Locate("")
-	if err != nil {
-		return nil, "", err
-	}
-	return ctl.New(dir), dir, nil
-}
-
 // AbsolutePath is filepath.Abs, except that an empty path stays empty.
 func AbsolutePath(path string) (string, error) {
 	if path == "" {

@@ -32,29 +32,38 @@ var commonNames = map[string]struct {
 
 // WriteJSON writes a value as indented JSON, adding the alias fields from
 // [commonNames].
-func WriteJSON(w io.Writer, v any) error { return encodeJSON(w, v, "  ") }
+func WriteJSON(w io.Writer, v any) error { return writeWithAliases(w, v, "  ") }
 
 // WriteLine is like WriteJSON, but writes a single line.
-func WriteLine(w io.Writer, v any) error { return encodeJSON(w, v, "") }
+func WriteLine(w io.Writer, v any) error { return writeWithAliases(w, v, "") }
+
+// WritePlainJSON is like WriteJSON, but adds no aliases. It is for alerts and agents' data, in which
+// a member such as "type" has another meaning.
+func WritePlainJSON(w io.Writer, v any) error { return encodeJSON(w, v, "  ") }
+
+func writeWithAliases(w io.Writer, v any, indent string) error {
+	text, err := json.Marshal(v)
+	if err != nil {
+		return fmt.Errorf("write JSON: %w", err)
+	}
+	dec := json.NewDecoder(bytes.NewReader(text))
+	dec.UseNumber()
+	withAliases, err := withCommonNames(dec)
+	if err != nil {
+		return fmt.Errorf("write JSON: %w", err)
+	}
+	return encodeJSON(w, withAliases, indent)
+}
 
 func encodeJSON(w io.Writer, v any, indent string) error {
-	text, err := json.Marshal(v)
-	if err == nil {
-		dec := json.NewDecoder(bytes.NewReader(text))
-		dec.UseNumber()
-		v, err = withCommonNames(dec)
-	}
 	var encoded bytes.Buffer
-	if err == nil {
-		enc := json.NewEncoder(&encoded)
-		enc.SetIndent("", indent)
-		enc.SetEscapeHTML(false)
-		err = enc.Encode(v)
+	enc := json.NewEncoder(&encoded)
+	enc.SetIndent("", indent)
+	enc.SetEscapeHTML(false)
+	if err := enc.Encode(v); err != nil {
+		return fmt.Errorf("write JSON: %w", err)
 	}
-	if err == nil {
-		_, err = io.WriteString(w, screen.Escape(encoded.String()))
-	}
-	if err != nil {
+	if _, err := io.WriteString(w, screen.Escape(encoded.String())); err != nil {
 		return fmt.Errorf("write JSON: %w", err)
 	}
 	return nil

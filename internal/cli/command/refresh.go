@@ -1,6 +1,7 @@
 package command
 
 import (
+	"fmt"
 	"time"
 
 	"testudo/internal/platform/screen"
@@ -37,6 +38,13 @@ func RefreshLoop[P any](e *Env, every time.Duration, times int, fetch func() P, 
 	return e.Ctx.Err()
 }
 
-// MinRefresh is the shortest refresh interval in watch mode. It limits the load on the
-// node.
-const MinRefresh = 100 * time.Millisecond
+// minRefresh is the shortest refresh interval in watch mode. It limits the load on the node.
+const minRefresh = 100 * time.Millisecond
+
+// CheckRefresh checks the value of --every.
+func CheckRefresh(every time.Duration) error {
+	if every < minRefresh {
+		return fmt.Errorf("--every must be at least %s", minRefresh)
+	}
+	return nil
+}

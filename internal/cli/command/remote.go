@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
-	"golang.org/x/term"
 
 	"testudo/api/client"
 	"testudo/internal/api/access/userdb"
@@ -93,7 +92,7 @@ func (f *RemoteFlags) password(e *Env, user string) (string, error) {
 		return secret.Reveal(), err
 	case os.Getenv(PasswordVariable) != "":
 		return os.Getenv(PasswordVariable), nil
-	case term.IsTerminal(int(os.Stdin.Fd())):
+	case IsInteractive():
 		return e.AskSecret("Password of " + screen.Printable(user) + ": ")
 	}
 	return "", fmt.Errorf("the API needs the password of %s: use --password-file or set %s", user, PasswordVariable)

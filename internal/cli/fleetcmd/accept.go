@@ -162,5 +162,5 @@ func (c *revokeCmd) Run(e *command.Env) error {
 	e.Record.Details.Add("package", a.Package)
 	e.Record.Details.Add("agent", a.Agent)
 	e.Record.Details.Add("group", a.Group)
-	return e.Report(c.JSON, map[string]string{"revoked": c.ID}, "Revoked "+c.ID+".\n", true)
+	return e.Show(c.JSON, map[string]string{"revoked": c.ID}, "Revoked "+c.ID+".\n")
 }

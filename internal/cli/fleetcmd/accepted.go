@@ -3,7 +3,6 @@ package fleetcmd
 import (
 	"bufio"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -23,7 +22,7 @@ type acceptedCmd struct {
 // Validate checks the flags of the output.
 func (c *acceptedCmd) Validate() error {
 	if c.CSV && c.JSON {
-		return errors.New("--csv and --json can't be used together")
+		return errTwoFormats
 	}
 	return nil
 }
@@ -45,7 +44,7 @@ func (c *acceptedCmd) Run(e *command.Env) error {
 	case len(all) == 0:
 		return e.Print("No acceptances.\n")
 	}
-	_, err = fmt.Fprint(e.Verbatim(), acceptanceTable(all, screen.New(e.Out).Width()))
+	_, err = fmt.Fprint(e.Verbatim(), acceptanceTable(all, e.Width()))
 	return err
 }
 

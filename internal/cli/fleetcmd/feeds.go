@@ -124,7 +124,7 @@ func (c *Feeds) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	return e.Report(c.JSON, report, describeSupply(e, &report), true)
+	return e.Show(c.JSON, report, describeSupply(e, &report))
 }
 
 // Update is "testudo vulnerabilities update".
@@ -190,7 +190,7 @@ func describeSupply(e *command.Env, r *feedsync.Report) string {
 	table := "No feed is installed.\n"
 	if len(rows) > 0 {
 		columns := []screen.Column{{Title: "Feed"}, {Title: "Published"}, {Title: "Age"}, {Title: "Advisories"}, {Title: "Source"}}
-		table = screen.Table(columns, rows, screen.New(e.Out).Width())
+		table = screen.Table(columns, rows, e.Width())
 	}
 	if notes.Len() == 0 {
 		return table

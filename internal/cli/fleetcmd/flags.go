@@ -15,6 +15,8 @@ import (
 // defaultRows is the length of a table without --limit.
 const defaultRows = 50
 
+var errTwoFormats = errors.New("--csv and --json can't be used together")
+
 // agentFlags select the node to ask, and say how agents are named.
 type agentFlags struct {
 	command.ClusterFlags
@@ -56,7 +58,7 @@ type questionFlags struct {
 func (f *questionFlags) Validate() error {
 	switch {
 	case f.CSV && f.JSON:
-		return errors.New("--csv and --json can't be used together")
+		return errTwoFormats
 	case f.limit() < 0 || f.limit() > fleetapi.MaxRows:
 		return fmt.Errorf("--limit must be from 1 to %d, or 0 for all", fleetapi.MaxRows)
 	case f.CSV && f.limit() > 0:

@@ -29,7 +29,7 @@ type report struct {
 }
 
 func newReport(e *command.Env, flags *questionFlags, call fleetapi.Caller, query fleetapi.Query) *report {
-	return &report{env: e, flags: flags, call: call, query: query, out: bufio.NewWriter(e.Verbatim()), width: screen.New(e.Out).Width()}
+	return &report{env: e, flags: flags, call: call, query: query, out: bufio.NewWriter(e.Verbatim()), width: e.Width()}
 }
 
 func (r *report) isTable() bool { return !r.flags.JSON && !r.flags.CSV }

@@ -120,7 +120,7 @@ func endBench(e *command.Env, name string, report interface{ Table(width int) st
 	case asJSON:
 		err = command.WriteJSON(e.Out, report)
 	default:
-		_, err = fmt.Fprint(e.Out, report.Table(screen.New(e.Out).Width()))
+		_, err = fmt.Fprint(e.Out, report.Table(e.Width()))
 	}
 	if checked, ok := report.(interface{ OK() bool }); ok && err == nil && !checked.OK() {
 		return errors.New("a check has failed; see the report")

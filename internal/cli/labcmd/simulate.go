@@ -54,6 +54,14 @@ func (c *simulateAgentsCmd) Validate() (err error) {
 	return nil
 }
 
+// asUsage turns an error about the options into a usage error, and returns others unchanged.
+func asUsage(err error) error {
+	if errors.Is(err, simulate.ErrOptions) {
+		return command.UsageError{Text: err.Error()}
+	}
+	return err
+}
+
 // parseShare parses a fraction between 0 and 1, written as "1%" or "0.01".
 func parseShare(text string) (float64, error) {
 	number, percent := strings.CutSuffix(text, "%")
@@ -101,7 +109,7 @@ func (c *simulateAgentsCmd) Run(e *command.Env) error {
 		if err := command.WriteJSON(e.Out, report); err != nil {
 			return err
 		}
-	} else if _, err := fmt.Fprint(e.Out, simulationTable(report, screen.New(e.Out).Width())); err != nil {
+	} else if _, err := fmt.Fprint(e.Out, simulationTable(report, e.Width())); err != nil {
 		return fmt.Errorf("write the result: %w", err)
 	}
 	if !c.Remove {
@@ -200,6 +208,14 @@ func lagText(l simulate.Lag) string {
 		return "-"
 	}
 	return fmt.Sprintf("p50 %.0f p99 %.0f ms", l.P50, l.P99)
+}
+
+// verdictRow returns the last row of a report's table. problem is "" if all is well.
+func verdictRow(problem string) []string {
+	if problem != "" {
+		return []string{"all well", "NO: " + problem}
+	}
+	return []string{"all well", "yes"}
 }
 
 // simulationTable formats a report as a table.

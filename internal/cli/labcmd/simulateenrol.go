@@ -64,11 +64,8 @@ func (c *simulateEnrolCmd) Run(e *command.Env) error {
 		}
 	}
 	run, err := simulate.NewEnrolment(o)
-	if errors.Is(err, simulate.ErrOptions) {
-		return command.UsageError{Text: err.Error()}
-	}
 	if err != nil {
-		return err
+		return asUsage(err)
 	}
 	run.Run(e.Ctx)
 	display.end()
@@ -79,12 +76,7 @@ func (c *simulateEnrolCmd) Run(e *command.Env) error {
 		}
 	}
 	report := run.Report()
-	if c.JSON {
-		err = command.WriteJSON(e.Out, report)
-	} else {
-		_, err = fmt.Fprint(e.Out, enrolTable(report, screen.New(e.Out).Width()))
-	}
-	if err != nil {
+	if err := e.Show(c.JSON, report, enrolTable(report, e.Width())); err != nil {
 		return err
 	}
 	display.out.Linef("The agents stay enrolled. To remove them: testudo simulate enrol --mark %s --cleanup HOME", report.Mark)
@@ -162,10 +154,6 @@ func enrolTable(r simulate.EnrolReport, width int) string {
 		}
 		rows = append(rows, []string{"keys in " + h.Home, text})
 	}
-	verdict := "yes"
-	if r.Problem != "" {
-		verdict = "NO: " + r.Problem
-	}
-	rows = append(rows, []string{"all well", verdict})
+	rows = append(rows, verdictRow(r.Problem))
 	return screen.Table([]screen.Column{{Title: "enrolment"}, {Title: ""}}, rows, width)
 }

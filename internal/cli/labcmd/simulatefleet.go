@@ -59,11 +59,8 @@ const agentPort = "1514"
 func (c *simulateFleetCmd) Run(e *command.Env) error {
 	display := &simulationScreen{out: screen.New(e.Err)}
 	keys, err := c.keys(e, display)
-	if errors.Is(err, simulate.ErrOptions) {
-		return command.UsageError{Text: err.Error()}
-	}
 	if err != nil {
-		return err
+		return asUsage(err)
 	}
 	o := simulate.FleetOptions{
 		Keys: keys, ReusesKeys: true, Rate: c.Rate, Duration: c.Duration, Keepalive: c.Keepalive, Ramp: c.Ramp, Retries: c.Retries,
@@ -79,23 +76,15 @@ func (c *simulateFleetCmd) Run(e *command.Env) error {
 		o.Servers = append(o.Servers, fakeagent.Server{Address: s, UDP: c.UDP})
 	}
 	fleet, err := simulate.NewFleet(o)
-	if errors.Is(err, simulate.ErrOptions) {
-		return command.UsageError{Text: err.Error()}
-	}
 	if err != nil {
-		return err
+		return asUsage(err)
 	}
 	display.step(fmt.Sprintf("%s connect to %s", screen.Plural(len(keys), "agent"), strings.Join(c.Servers, ", ")))
 	fleet.Run(e.Ctx)
 	display.end()
 	report := fleet.Report()
-	if c.JSON {
-		err = command.WriteJSON(e.Out, report)
-	} else {
-		_, err = fmt.Fprint(e.Out, fleetTable(report, screen.New(e.Out).Width()))
-	}
-	if err != nil {
-		return fmt.Errorf("write the result: %w", err)
+	if err := e.Show(c.JSON, report, fleetTable(report, e.Width())); err != nil {
+		return err
 	}
 	if c.Keys == "" {
 		display.out.Linef("The agents stay enrolled. To use them again: --keys HOME; to remove them: 'testudo simulate enrol --cleanup HOME', with the home of the master")
@@ -177,10 +166,6 @@ func fleetTable(r simulate.FleetReport, width int) string {
 			rows = append(rows, []string{"  lost, for example", text})
 		}
 	}
-	verdict := "yes"
-	if r.Problem != "" {
-		verdict = "NO: " + r.Problem
-	}
-	rows = append(rows, []string{"all well", verdict})
+	rows = append(rows, verdictRow(r.Problem))
 	return screen.Table([]screen.Column{{Title: "fleet"}, {Title: ""}}, rows, width)
 }

@@ -70,7 +70,7 @@ func checkText(e *command.Env, cfg *config.Config, problems []config.Problem, se
 			rows = append(rows, []string{s.Path, s.Value, s.Source})
 		}
 		columns := []screen.Column{{Title: "setting"}, {Title: "value"}, {Title: "from"}}
-		if _, err := io.WriteString(e.Out, screen.Table(columns, rows, screen.New(e.Out).Width())); err != nil {
+		if _, err := io.WriteString(e.Out, screen.Table(columns, rows, e.Width())); err != nil {
 			return fmt.Errorf("write the settings: %w", err)
 		}
 	}

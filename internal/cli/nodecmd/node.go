@@ -3,6 +3,7 @@
 package nodecmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -90,7 +91,8 @@ func (c *Node) Run(e *command.Env) error {
 	case config.HasErrors(problems):
 		return refuse(e, n)
 	case cfg.Cluster.Disabled:
-		return fmt.Errorf("the cluster is disabled in %s; %s", confName(dir, conf), preflight.EnableHint(cfg))
+		file := cmp.Or(conf, filepath.Join(dir, config.ConfPath))
+		return fmt.Errorf("the cluster is disabled in %s; %s", file, preflight.EnableHint(cfg))
 	}
 	return run(e, n)
 }
@@ -105,11 +107,4 @@ func (c *Node) prepare(e *command.Env) (dirs mounted.Dirs, standing []*identity.
 		standing, err = c.PrepareHome(e, dir, dirs)
 	}
 	return dirs, standing, err
-}
-
-func confName(dir, conf string) string {
-	if conf != "" {
-		return conf
-	}
-	return filepath.Join(dir, config.ConfPath)
 }

@@ -48,7 +48,7 @@ func (c *firewallListCmd) Run(e *command.Env) error {
 	for i, b := range reply.Blocks {
 		rows[i] = []string{b.Address.String(), b.Until.Local().Format(time.DateTime)}
 	}
-	return e.Print(screen.Table([]screen.Column{{Title: "address"}, {Title: "blocked until"}}, rows, screen.New(e.Out).Width()))
+	return e.PrintTable([]screen.Column{{Title: "address"}, {Title: "blocked until"}}, rows)
 }
 
 type firewallRemoveCmd struct {

@@ -59,8 +59,5 @@ func (c *rulesetImportCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	if c.JSON {
-		return command.WriteJSON(e.Out, report)
-	}
-	return e.Print(report.String())
+	return e.Show(c.JSON, report, report.String())
 }

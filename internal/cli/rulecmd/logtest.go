@@ -2,13 +2,10 @@ package rulecmd
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"io"
 	"os"
 	"strings"
-
-	"golang.org/x/term"
 
 	"testudo/internal/analysis/author/logtest"
 	"testudo/internal/analysis/module/winevent"
@@ -62,7 +59,7 @@ func (c *Logtest) Run(e *command.Env) error {
 			return err
 		}
 		return s.finish()
-	case c.File == nil && term.IsTerminal(int(os.Stdin.Fd())):
+	case c.File == nil && command.IsInteractive():
 		return s.prompt(os.Stdin)
 	}
 	return s.tryAll(inputs...)
@@ -93,7 +90,7 @@ func (s *logtestSession) tryAll(inputs ...io.Reader) (result error) {
 // tryLines analyses each non-blank line of in, and reports whether it could. If the server rejects
 // a line, it prints a note that begins with prefix, and continues with the next.
 func (s *logtestSession) tryLines(in io.Reader, prefix string) (isWhole bool, err error) {
-	input := interruptible(&s.Env, in)
+	input := s.Interruptible(in)
 	defer input.Close()
 	number, first, isWhole := 0, 0, true
 	for line, err := range textfile.Lines(input, logtest.MaxLine+1) {
@@ -133,16 +130,4 @@ func (s *logtestSession) gather(line string) string {
 		s.partial, text = text+"\n", ""
 	}
 	return text
-}
-
-// interruptible wraps in so that a pending read fails when the program gets SIGINT or
-// SIGTERM. A direct read from standard input can't be interrupted.
-func interruptible(e *command.Env, in io.Reader) io.ReadCloser {
-	r, w := io.Pipe()
-	go func() {
-		defer context.AfterFunc(e.Ctx, func() { w.CloseWithError(e.Ctx.Err()) })()
-		_, err := io.Copy(w, in)
-		w.CloseWithError(err)
-	}()
-	return r
 }

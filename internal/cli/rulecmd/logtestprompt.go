@@ -38,7 +38,7 @@ func (s *logtestSession) prompt(in *os.File) error {
 		return fmt.Errorf("set up the terminal: %w", err)
 	}
 	defer term.Restore(fd, before) //nolint:errcheck // fails only if the terminal is gone
-	keys := interruptible(&s.Env, in)
+	keys := s.Interruptible(in)
 	defer keys.Close()
 	editor := newLineEditor(keys, screen)
 	editor.SetBracketedPasteMode(true)

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/term"
-
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/author/replay"
 	"testudo/internal/analysis/event"
@@ -133,7 +131,7 @@ func (c *Replay) readTimes(o *replay.Options) (err error) {
 func (c *Replay) open(e *command.Env) (inputs []replay.Input, size int64, err error) {
 	files := c.Files
 	if len(files) == 0 {
-		if term.IsTerminal(int(os.Stdin.Fd())) {
+		if command.IsInteractive() {
 			return nil, 0, command.UsageError{Text: "name the files to replay, or pipe a log into the command"}
 		}
 		files = []string{"-"}
@@ -142,7 +140,7 @@ func (c *Replay) open(e *command.Env) (inputs []replay.Input, size int64, err er
 	for _, path := range files {
 		in := replay.Input{Name: "stdin", Location: "stdin", Written: time.Now(), Size: -1}
 		if path == "-" {
-			in.Content = interruptible(e, os.Stdin)
+			in.Content = e.Interruptible(os.Stdin)
 		} else if in, err = replay.Open(path, inputs); err != nil {
 			return inputs, 0, err
 		}

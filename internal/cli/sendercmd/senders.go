@@ -88,7 +88,7 @@ func (c *addCmd) example(token, where string) string {
 	case !c.IsRemote():
 		dir, _ := filepath.Abs(where)
 		cfg, _ := config.Load(config.LoadOptions{Home: cmp.Or(dir, where)}) // the node reports the problems
-		if cfg == nil || !cfg.ServesAPI() {
+		if !cfg.ServesAPI() {
 			return "Logs arrive at the port of the API, which this node doesn't serve. Send to another node, or see docs/api.md.\n"
 		}
 		url, certificate = cfg.API.URL(), cfg.API.HTTPS.Certificate
@@ -123,7 +123,7 @@ type listCmd struct{ command.ClusterFlags }
 // Run prints the senders.
 func (c *listCmd) Run(e *command.Env) error {
 	return send(e, &c.ClusterFlags, senders.Request{Op: senders.OpList}, func(r senders.Report, _ string) string {
-		return table(r.Senders, screen.New(e.Out).Width()) + lastRefusal("Unknown and removed senders", r.Strangers) +
+		return table(r.Senders, e.Width()) + lastRefusal("Unknown and removed senders", r.Strangers) +
 			note("The counts lack these nodes, which didn't answer", r.Unreached) + noteUnable(r)
 	})
 }

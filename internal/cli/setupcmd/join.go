@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/term"
-
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -93,7 +91,7 @@ func (c *Join) Run(e *command.Env) error {
 func (c *Join) token(e *command.Env) (_ identity.Token, err error) {
 	text := os.Getenv(tokenVariable)
 	switch {
-	case c.TokenFile == "-" && term.IsTerminal(int(os.Stdin.Fd())):
+	case c.TokenFile == "-" && command.IsInteractive():
 		text, err = e.AskSecret("Paste the token: ")
 	case c.TokenFile != "":
 		text, err = textfile.ReadSecret(c.TokenFile, "token", textfile.Trimmed)

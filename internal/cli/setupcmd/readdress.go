@@ -45,12 +45,9 @@ func (c *Readdress) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	err = setup.Readdress{Address: c.Address, Bind: c.Bind, Master: c.Master}.Save(dir)
-	if wrong, ok := errors.AsType[setup.OptionError](err); ok {
-		return command.UsageError{Text: wrong.Error()}
-	}
-	if err != nil {
-		return err
+	addresses := setup.Readdress{Address: c.Address, Bind: c.Bind, Master: c.Master}
+	if err := addresses.Save(dir); err != nil {
+		return asUsage(err)
 	}
 	outcome := "The node isn't running; " + localnode.HowToStart
 	if p != nil {

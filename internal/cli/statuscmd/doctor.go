@@ -39,19 +39,10 @@ func (c *Doctor) Run(e *command.Env) error {
 		return command.WithExitCode(err, exitErrors)
 	}
 	if c.Problems {
-		kept := []doctor.Finding{}
-		for _, f := range report.Findings {
-			if f.Severity != doctor.Fine {
-				kept = append(kept, f)
-			}
-		}
-		report.Findings = kept
+		isFine := func(f doctor.Finding) bool { return f.Severity == doctor.Fine }
+		report.Findings = command.OrEmpty(slices.DeleteFunc(report.Findings, isFine))
 	}
-	if c.JSON {
-		err = command.WriteJSON(e.Out, report)
-	} else {
-		err = e.Print(c.text(report))
-	}
+	err = e.Show(c.JSON, report, c.text(report))
 	switch {
 	case err != nil:
 		return err

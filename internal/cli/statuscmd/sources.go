@@ -43,19 +43,15 @@ func (c *sourcesListCmd) Validate() error {
 // Run prints the sources.
 func (c *sourcesListCmd) Run(e *command.Env) error {
 	list, err := askSources(e, &c.ClusterFlags, sourcewatch.Request{Query: sourcewatch.Query{Search: c.Search, Limit: c.Limit}})
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case c.JSON:
-		err = command.WriteJSON(e.Out, list)
-	default:
-		err = e.Print(c.describe(list, screen.New(e.Out).Width()))
 	}
+	err = e.Show(c.JSON, list, c.describe(list, e.Width()))
 	for _, gap := range list.Gaps {
 		fmt.Fprintf(e.Err, "testudo: the list is incomplete: %s: %s\n", screen.Printable(gap.Node), screen.Printable(gap.Reason))
 	}
 	if err == nil && !list.Complete {
-		return command.CodeError(command.ExitUnhealthy)
+		return command.CodeError(command.ExitIncomplete)
 	}
 	return err
 }
@@ -129,7 +125,7 @@ func (c *sourcesAcceptCmd) Run(e *command.Env) error {
 	case c.JSON:
 		return command.WriteJSON(e.Out, map[string][]source.Item{"sources": list.Sources})
 	}
-	return e.Print(sourceTable(list.Sources, screen.New(e.Out).Width()))
+	return e.Print(sourceTable(list.Sources, e.Width()))
 }
 
 func askSources(e *command.Env, flags *command.ClusterFlags, r sourcewatch.Request) (list source.List, err error) {

@@ -66,12 +66,7 @@ type statusReport struct {
 func (r *statusReport) ready() bool { return r.Ready != nil && *r.Ready }
 
 // Validate checks the flags of --watch.
-func (c *Status) Validate() error {
-	if c.Every < command.MinRefresh {
-		return fmt.Errorf("--every must be at least %s", command.MinRefresh)
-	}
-	return nil
-}
+func (c *Status) Validate() error { return command.CheckRefresh(c.Every) }
 
 // Run prints the status, once or until Ctrl-C.
 func (c *Status) Run(e *command.Env) error {
@@ -87,11 +82,7 @@ func (c *Status) Run(e *command.Env) error {
 		return command.WithExitCode(err, exitUnknown)
 	}
 	r.addCluster(e.Ctx)
-	if c.JSON {
-		err = command.WriteJSON(e.Out, r)
-	} else {
-		err = e.Print(r.text(screen.New(e.Out).Width()))
-	}
+	err = e.Show(c.JSON, r, r.text(e.Width()))
 	switch {
 	case err != nil:
 		return command.WithExitCode(err, exitUnknown)

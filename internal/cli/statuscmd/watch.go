@@ -3,7 +3,6 @@ package statuscmd
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"time"
 
 	"testudo/internal/cli/command"
@@ -20,13 +19,8 @@ type Watch struct {
 	Times int           `help:"Exit after this many refreshes; 0 runs until Ctrl-C."`
 }
 
-// Validate checks that --every is at least command.MinRefresh.
-func (c *Watch) Validate() error {
-	if c.Every < command.MinRefresh {
-		return fmt.Errorf("--every must be at least %s", command.MinRefresh)
-	}
-	return nil
-}
+// Validate checks --every.
+func (c *Watch) Validate() error { return command.CheckRefresh(c.Every) }
 
 // clusterSnapshot is the result of one refresh of "testudo ctl watch".
 type clusterSnapshot struct {
@@ -82,7 +76,7 @@ func (c *Watch) show(e *command.Env, out *screen.Screen, p clusterSnapshot) erro
 	if c.JSON {
 		return command.WriteLine(e.Out, p)
 	}
-	text := p.Time.Local().Format("15:04:05") + "\n"
+	text := p.Time.Local().Format(time.TimeOnly) + "\n"
 	for _, f := range p.Lost {
 		text += " ! " + screen.Printable(f.Text) + "\n"
 	}

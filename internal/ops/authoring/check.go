@@ -31,7 +31,7 @@ func (s *Ruleset) Check(o CheckOptions) *CheckReport {
 	w := s.files
 	selected := func(file string) bool { return o.All || w.Selected(file) }
 	report := &CheckReport{Loads: true, Findings: []*rulecheck.Finding{}}
-	for _, f := range slices.Concat(w.Source.Decoders, w.Source.Lists, w.Source.Rules, w.Source.Sigma) {
+	for _, f := range filesOf(w.Source) {
 		if selected(f.Name) {
 			report.Files++
 		}

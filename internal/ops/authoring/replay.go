@@ -15,7 +15,6 @@ import (
 	"testudo/internal/analysis/author/workspace"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/rules/ruleset"
-	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/analysis/service"
 	"testudo/internal/installation/config"
 	"testudo/internal/ops/localnode"
@@ -128,7 +127,7 @@ func compileWorkspace(w *workspace.Workspace, isDraft bool) (rules *ruleset.Rule
 		text := strings.TrimSpace(FileMessage(o.File, o.Line, "left out: "+o.Reason))
 		switch {
 		case !isDraft || !w.Selected(o.File):
-		case o.Cause == sigma.BrokenFile || o.Cause == sigma.Mistake:
+		case isMistake(o.Cause):
 			failures = append(failures, errors.New(text))
 		default:
 			warnings = append(warnings, text)
@@ -138,6 +137,6 @@ func compileWorkspace(w *workspace.Workspace, isDraft bool) (rules *ruleset.Rule
 }
 
 func isSameSource(a, b *ruleset.Source) bool {
-	files := func(s *ruleset.Source) []ruleset.File { return slices.Concat(s.Decoders, s.Lists, s.Rules, s.Sigma) }
-	return slices.EqualFunc(files(a), files(b), func(a, b ruleset.File) bool { return bytes.Equal(a.Text, b.Text) })
+	hasSameText := func(a, b ruleset.File) bool { return bytes.Equal(a.Text, b.Text) }
+	return slices.EqualFunc(filesOf(a), filesOf(b), hasSameText)
 }

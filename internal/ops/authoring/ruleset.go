@@ -4,8 +4,11 @@ package authoring
 
 import (
 	"fmt"
+	"slices"
 
 	"testudo/internal/analysis/author/workspace"
+	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/analysis/service"
 	"testudo/internal/installation/config"
 	"testudo/internal/ops/localnode"
@@ -46,3 +49,10 @@ func FileMessage(file string, line int, text string) string {
 
 // Home returns the home whose ruleset this is.
 func (s *Ruleset) Home() string { return s.cfg.Home }
+
+func filesOf(s *ruleset.Source) []ruleset.File {
+	return slices.Concat(s.Decoders, s.Lists, s.Rules, s.Sigma)
+}
+
+// isMistake reports whether a Sigma rule is left out for a cause that its author can mend.
+func isMistake(cause sigma.Cause) bool { return cause == sigma.BrokenFile || cause == sigma.Mistake }

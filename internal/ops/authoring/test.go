@@ -8,7 +8,6 @@ import (
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/analysis/author/ruletest"
 	"testudo/internal/analysis/rules/ruleset"
-	"testudo/internal/analysis/rules/sigma"
 )
 
 // TestReport is the result of running the ruleset's test files.
@@ -56,7 +55,7 @@ func (s *Ruleset) runTests(ctx context.Context, files []string) (*TestReport, er
 		return nil, err
 	}
 	for _, o := range rules.Sigma.LeftOut { // they don't refuse the ruleset, but a case that expects no match would pass
-		if (o.Cause == sigma.BrokenFile || o.Cause == sigma.Mistake) && s.files.Selected(o.File) {
+		if isMistake(o.Cause) && s.files.Selected(o.File) {
 			report.Errors = append(report.Errors, ruletest.Mistake{File: o.File, Line: o.Line, Text: o.Error()})
 		}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 )
@@ -26,19 +27,12 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // fill writes files, given as pairs of name and content.
 func fill(t testing.TB, dir string, files ...string) string {
 	for pair := range slices.Chunk(files, 2) {
 		name := filepath.Join(dir, pair[0])
-		must(t, os.MkdirAll(filepath.Dir(name), 0o750))
-		must(t, os.WriteFile(name, []byte(pair[1]), 0o640))
+		check.Must(t, os.MkdirAll(filepath.Dir(name), 0o750))
+		check.Must(t, os.WriteFile(name, []byte(pair[1]), 0o640))
 	}
 	return dir
 }
@@ -62,9 +56,9 @@ func write(t testing.TB, dir string) ([]byte, Omitted, error) {
 func restore(t *testing.T, archive []byte, to Target) Result {
 	t.Helper()
 	c, err := Verify(t.Context(), bytes.NewReader(archive))
-	must(t, err)
+	check.Must(t, err)
 	result, err := c.Restore(t.Context(), bytes.NewReader(archive), to)
-	must(t, err)
+	check.Must(t, err)
 	return result
 }
 
@@ -81,7 +75,7 @@ func TestRestore_IntoHome(t *testing.T) {
 	archive, _, err := write(t, fill(t, t.TempDir(),
 		"etc/ossec.conf", "old", "etc/identity.json", "old", "etc/odd\n\\name", "odd", senderCounter, "7:5:", "queue/masters/vote", "old",
 		day+"1.json", "a", day+"2.json", "b", day+"4.json", "d", position+"a", "old", position+"b", "old"))
-	must(t, err)
+	check.Must(t, err)
 	dir := fill(t, t.TempDir(),
 		"etc/ossec.conf", "new", "etc/identity.json", "new", "etc/shared/later/agent.conf", "new", "queue/db/global.db-wal", "new", "queue/masters/vote", "new", "notes", "new",
 		day+"1.json.gz", zip("a and more"), day+"2.json", "b and more", position+"a", "new")
@@ -97,13 +91,13 @@ func TestRestore_RootRefusesTheAccountsLinks(t *testing.T) {
 	need.Root.Require(t)
 	const account = 1234
 	archive, _, err := write(t, fill(t, t.TempDir(), "etc/ossec.conf", "conf", "etc/rules/program", "planted"))
-	must(t, err)
+	check.Must(t, err)
 	c, err := Verify(t.Context(), bytes.NewReader(archive))
-	must(t, err)
+	check.Must(t, err)
 	dir := fill(t, t.TempDir(), "etc/ossec.conf", "conf", "bin/program", "root's")
-	must(t, os.Symlink("../bin", dir+"/etc/rules"))
-	must(t, os.Chown(dir, account, account))
-	must(t, os.Lchown(dir+"/etc/rules", account, account))
+	check.Must(t, os.Symlink("../bin", dir+"/etc/rules"))
+	check.Must(t, os.Chown(dir, account, account))
+	check.Must(t, os.Lchown(dir+"/etc/rules", account, account))
 	if _, err = c.Restore(t.Context(), bytes.NewReader(archive), Target{Dir: dir}); err == nil || !strings.Contains(err.Error(), "chown -h root") {
 		t.Errorf("got %v", err)
 	}
@@ -114,12 +108,12 @@ func TestRestore_RootRefusesTheAccountsLinks(t *testing.T) {
 func TestRestore_Unfinished(t *testing.T) {
 	archive := func(files ...string) []byte {
 		b, _, err := write(t, fill(t, t.TempDir(), append(files, "etc/ossec.conf", "conf")...))
-		must(t, err)
+		check.Must(t, err)
 		return b
 	}
 	good := archive("etc/a", "good")
 	c, err := Verify(t.Context(), bytes.NewReader(good))
-	must(t, err)
+	check.Must(t, err)
 	for _, changed := range [][]byte{good[:len(good)/2], archive("etc/a", "else"), archive()} {
 		dir := t.TempDir()
 		_, err := c.Restore(t.Context(), bytes.NewReader(changed), Target{Dir: dir})
@@ -130,16 +124,16 @@ func TestRestore_Unfinished(t *testing.T) {
 			}
 		}
 		restore(t, good, Target{Dir: dir})
-		must(t, CheckFinished(dir))
+		check.Must(t, CheckFinished(dir))
 		expect(t, dir, "etc/a", "good")
 	}
 }
 
 func TestRestore_FailsBeforeFirstChange(t *testing.T) {
 	archive, _, err := write(t, fill(t, t.TempDir(), "etc/ossec.conf", "old"))
-	must(t, err)
+	check.Must(t, err)
 	c, err := Verify(t.Context(), bytes.NewReader(archive))
-	must(t, err)
+	check.Must(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	dir := fill(t, t.TempDir(), "etc/ossec.conf", "new")
@@ -152,9 +146,9 @@ func TestRestore_FailsBeforeFirstChange(t *testing.T) {
 
 func TestRestore_LinkedDatabase(t *testing.T) {
 	archive, err := os.ReadFile("testdata/format-1.tar.gz")
-	must(t, err)
+	check.Must(t, err)
 	dir, disk := fill(t, t.TempDir(), "queue/db/other", ""), fill(t, t.TempDir(), "a.db", "new", "a.db-wal", "log")
-	must(t, os.Symlink(filepath.Join(disk, "a.db"), filepath.Join(dir, "queue/db/global.db")))
+	check.Must(t, os.Symlink(filepath.Join(disk, "a.db"), filepath.Join(dir, "queue/db/global.db")))
 	restore(t, archive, Target{Dir: dir})
 	expect(t, disk, "a.db-wal", "", "a.db-wal.before-restore", "log")
 }
@@ -171,22 +165,22 @@ func TestViewFor_Program(t *testing.T) {
 // TestRestore_Format1 restores an archive that the first release with this package has written.
 func TestRestore_Format1(t *testing.T) {
 	archive, err := os.ReadFile("testdata/format-1.tar.gz")
-	must(t, err)
+	check.Must(t, err)
 	dir := t.TempDir()
 	restore(t, archive, Target{Dir: dir})
 	expect(t, dir, "etc/client.keys", "001 web-01 any example\n", "logs/alerts/2026/Jan/ossec-alerts-01.json", "{}\n", manifestName, "")
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: filepath.Join(dir, "queue/db/global.db"), ReadOnly: true, Setup: sqlitedb.AnySchema})
-	must(t, err)
+	check.Must(t, err)
 	defer db.Close()
-	must(t, db.Read(t.Context(), func(c *sqlitedb.Conn) error { return sqlitedb.Exec(c, "SELECT id FROM agent") }))
+	check.Must(t, db.Read(t.Context(), func(c *sqlitedb.Conn) error { return sqlitedb.Exec(c, "SELECT id FROM agent") }))
 }
 
 func TestWrite_Links(t *testing.T) {
 	dir, disk := fill(t, t.TempDir(), "etc/ossec.conf", "conf", "etc/shared/default/agent.conf", "x"), fill(t, t.TempDir(), "rules/a.xml", "rule")
-	must(t, os.Symlink(filepath.Join(disk, "rules"), filepath.Join(dir, "etc/rules")))
-	must(t, os.Symlink(disk, filepath.Join(dir, "etc/shared/deep")))
+	check.Must(t, os.Symlink(filepath.Join(disk, "rules"), filepath.Join(dir, "etc/rules")))
+	check.Must(t, os.Symlink(disk, filepath.Join(dir, "etc/shared/deep")))
 	archive, omitted, err := write(t, dir)
-	must(t, err)
+	check.Must(t, err)
 	if !slices.Equal(omitted.Links, []string{"etc/shared/deep"}) {
 		t.Errorf("left out: %v", omitted.Links)
 	}
@@ -194,7 +188,7 @@ func TestWrite_Links(t *testing.T) {
 	restore(t, archive, Target{Dir: empty})
 	expect(t, empty, "etc/rules/a.xml", "rule")
 
-	must(t, os.RemoveAll(disk))
+	check.Must(t, os.RemoveAll(disk))
 	if _, _, err := write(t, dir); err == nil || !strings.Contains(err.Error(), "etc/rules") {
 		t.Errorf("with an unmounted disk: %v", err)
 	}
@@ -205,7 +199,7 @@ func TestWrite_DatabaseInUse(t *testing.T) {
 	dir := fill(t, t.TempDir(), "etc/ossec.conf", "conf", "queue/db/other", "")
 	o := sqlitedb.Options{Path: filepath.Join(dir, "queue/db/001.db"), LogPages: 20, Migrations: []string{"CREATE TABLE t (n, filler); INSERT INTO t VALUES (0, '')"}}
 	db, err := sqlitedb.Open(t.Context(), o)
-	must(t, err)
+	check.Must(t, err)
 	defer db.Close()
 	ctx, stop := context.WithCancel(t.Context())
 	var writer sync.WaitGroup
@@ -220,12 +214,12 @@ func TestWrite_DatabaseInUse(t *testing.T) {
 	})
 	for range 3 {
 		archive, _, err := write(t, dir)
-		must(t, err)
+		check.Must(t, err)
 		to := t.TempDir()
 		restore(t, archive, Target{Dir: to})
 		copied, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: filepath.Join(to, "queue/db/001.db"), ReadOnly: true, Setup: sqlitedb.AnySchema})
-		must(t, err)
-		must(t, copied.Read(t.Context(), func(c *sqlitedb.Conn) error {
+		check.Must(t, err)
+		check.Must(t, copied.Read(t.Context(), func(c *sqlitedb.Conn) error {
 			return sqlitedb.Select(c, "SELECT sum(n), count(*) FROM t", func(s *sqlitedb.Stmt) error {
 				if s.ColumnInt(0) != 0 || s.ColumnInt(1) == 0 {
 					t.Errorf("%d rows add up to %d", s.ColumnInt(1), s.ColumnInt(0))
@@ -233,7 +227,7 @@ func TestWrite_DatabaseInUse(t *testing.T) {
 				return nil
 			})
 		}))
-		must(t, copied.Close())
+		check.Must(t, copied.Close())
 	}
 }
 
@@ -259,7 +253,7 @@ func TestVerify_Refuses(t *testing.T) {
 	const v1 = `{"format":1}`
 	good := forge(v1, tar.Header{Name: "etc/a"}, true)
 	_, err := Verify(t.Context(), bytes.NewReader(good))
-	must(t, err)
+	check.Must(t, err)
 	for _, c := range []struct {
 		archive []byte
 		want    string

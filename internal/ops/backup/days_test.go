@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/analysis/daily"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
 
@@ -43,7 +44,7 @@ func (m month) home(t testing.TB) string {
 
 func (m month) archive(t testing.TB) []byte {
 	archive, _, err := write(t, m.home(t))
-	must(t, err)
+	check.Must(t, err)
 	return archive
 }
 
@@ -53,10 +54,10 @@ func readMonth(t *testing.T, dir string) month {
 	names, _ := filepath.Glob(filepath.Join(dir, filepath.Dir(january), "*"))
 	for _, name := range names {
 		text, err := os.ReadFile(name)
-		must(t, err)
+		check.Must(t, err)
 		if plain, err := gzip.NewReader(bytes.NewReader(text)); err == nil && strings.HasSuffix(name, ".gz") {
 			text, err = io.ReadAll(plain)
-			must(t, err)
+			check.Must(t, err)
 		}
 		m[strings.TrimPrefix(name, filepath.Join(dir, january))] = string(text)
 	}
@@ -159,7 +160,7 @@ func TestRestore_Checksums(t *testing.T) {
 		for range 2 {
 			restore(t, archive, Target{Dir: dir})
 			chains, err := daily.Verify(t.Context(), dir, time.Time{})
-			must(t, err)
+			check.Must(t, err)
 			if len(chains[0].Problems) != c.problems {
 				t.Errorf("%s: %q", name, chains[0].Problems)
 			}
@@ -183,11 +184,11 @@ func TestRestore_InterruptedMerge(t *testing.T) {
 	restore(t, archive, Target{Dir: whole})
 	fill(t, dir, index+"/obstacle", "x")
 	c, err := Verify(t.Context(), bytes.NewReader(archive))
-	must(t, err)
+	check.Must(t, err)
 	if _, err := c.Restore(t.Context(), bytes.NewReader(archive), Target{Dir: dir}); err == nil || CheckFinished(dir) == nil {
 		t.Fatalf("got %v", err)
 	}
-	must(t, os.RemoveAll(filepath.Join(dir, index)))
+	check.Must(t, os.RemoveAll(filepath.Join(dir, index)))
 	restore(t, archive, Target{Dir: dir})
 	readMonth(t, whole).expectIn(t, dir)
 }
@@ -195,36 +196,36 @@ func TestRestore_InterruptedMerge(t *testing.T) {
 func TestMergeSetAside(t *testing.T) {
 	dir := month{"01.json": records("x"), "01.json.gz.restored": zip(records("ab"))}.home(t)
 	_, err := MergeSetAside(t.Context(), dir)
-	must(t, err)
+	check.Must(t, err)
 	month{"01.json": records("x"), "01-001.json.gz": records("ab")}.expectIn(t, dir)
 }
 
 func TestRestore_TooLittleSpace(t *testing.T) {
 	need.Mount.Require(t)
 	dir := fill(t, t.TempDir(), "etc/ossec.conf", "new", "logs/hidden", "")
-	must(t, unix.Mount("none", dir+"/logs", "tmpfs", 0, "size=5m"))
+	check.Must(t, unix.Mount("none", dir+"/logs", "tmpfs", 0, "size=5m"))
 	defer unix.Unmount(dir+"/logs", unix.MNT_DETACH)
 	archive := month{"01.json": strings.Repeat(records("a"), 200_000)}.archive(t)
 	c, err := Verify(t.Context(), bytes.NewReader(archive))
-	must(t, err)
+	check.Must(t, err)
 	_, _, early := c.Preview(Target{Dir: dir})
 	_, late := c.Restore(t.Context(), bytes.NewReader(archive), Target{Dir: dir})
 	if got := fmt.Sprint(early, late); strings.Count(got, "disk of "+dir+"/logs") != 2 {
 		t.Errorf("got %s", got)
 	}
-	must(t, CheckFinished(dir))
+	check.Must(t, CheckFinished(dir))
 	expect(t, dir, "etc/ossec.conf", "new", january+"01.json", "")
 }
 
 func TestRestore_DaysLeaveTheReserve(t *testing.T) {
 	need.Mount.Require(t)
 	dir := t.TempDir()
-	must(t, unix.Mount("none", dir, "tmpfs", 0, "size=48m"))
+	check.Must(t, unix.Mount("none", dir, "tmpfs", 0, "size=48m"))
 	defer unix.Unmount(dir, unix.MNT_DETACH)
 	fill(t, dir, "tmp/filler", strings.Repeat("x", 43<<20))
 	for isRefused, days := range map[bool]month{true: {"01.json": records("a")}, false: {}} {
 		c, err := Verify(t.Context(), bytes.NewReader(days.archive(t)))
-		must(t, err)
+		check.Must(t, err)
 		if _, _, err := c.Preview(Target{Dir: dir}); isRefused != (err != nil) {
 			t.Errorf("with %d days: %v", len(days), err)
 		}
@@ -239,7 +240,7 @@ func TestBackupsInTheHome(t *testing.T) {
 	}
 	dir := fill(t, month{}.home(t), append(backups, "mine/notes.tar.gz", zip("notes"))...)
 	archive, _, err := write(t, dir)
-	must(t, err)
+	check.Must(t, err)
 	if r := restore(t, archive, Target{Dir: t.TempDir()}); r.Written != 2 {
 		t.Errorf("the archive has %d files, want ossec.conf and the notes", r.Written)
 	}

@@ -13,15 +13,16 @@ import (
 	"time"
 
 	"testudo/internal/platform/pace"
+	"testudo/internal/testkit/check"
 )
 
 func TestRestore_KeepsWhatTheArchiveOmits(t *testing.T) {
 	dir := fill(t, t.TempDir(), "etc/ossec.conf", "old", "etc/private", "old")
-	must(t, os.Mkdir(dir+"/etc/closed", 0))
-	must(t, os.Chmod(dir+"/etc/private", 0))
+	check.Must(t, os.Mkdir(dir+"/etc/closed", 0))
+	check.Must(t, os.Chmod(dir+"/etc/private", 0))
 	if os.Getuid() == 0 { // access(2) goes by the real user, so change that for this thread
-		must(t, os.Chmod(filepath.Dir(dir), 0o750))
-		must(t, os.Chmod(dir, 0o750))
+		check.Must(t, os.Chmod(filepath.Dir(dir), 0o750))
+		check.Must(t, os.Chmod(dir, 0o750))
 		runtime.LockOSThread() // the thread ends with the test
 		if _, _, errno := syscall.RawSyscall(syscall.SYS_SETREUID, 4711, 0, 0); errno != 0 {
 			t.Fatal(errno)
@@ -29,9 +30,9 @@ func TestRestore_KeepsWhatTheArchiveOmits(t *testing.T) {
 	}
 	var archive bytes.Buffer
 	_, err := Write(t.Context(), &archive, Source{Dir: dir, TempDir: t.TempDir(), Manifest: Manifest{Kind: Master}, SkipsUnreadable: true})
-	must(t, err)
+	check.Must(t, err)
 	c, err := Verify(t.Context(), bytes.NewReader(archive.Bytes()))
-	must(t, err)
+	check.Must(t, err)
 	if !slices.Equal(c.Omitted.Names(), []string{"etc/closed", "etc/private"}) || c.Files != 1 {
 		t.Errorf("got %d files, and %+v", c.Files, c.Omitted)
 	}

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/screen"
 )
 
 // Balance returns the nodes' counts of agents, after doing what request asks for.
@@ -52,7 +53,7 @@ func (m *Mover) Drain(ctx context.Context, name string, force bool) error {
 		case !s.Drained:
 			return name + " isn't drained any more"
 		case s.Agents+s.Leaving > 0:
-			return fmt.Sprintf("%s still has %s", name, agents(s.Agents+s.Leaving))
+			return fmt.Sprintf("%s still has %s", name, screen.Plural(s.Agents+s.Leaving, "agent"))
 		case s.Uploading != "":
 			return fmt.Sprintf("%s has yet to upload %s", name, s.Uploading)
 		}
@@ -235,11 +236,14 @@ func (m *Mover) await(ctx context.Context, obstacle func() string) error {
 const sayInterval, repeatInterval = 2 * time.Second, 30 * time.Second
 
 func (m *Mover) sayProgress(wait string) {
-	switch p := m.Report.Progress; {
-	case p.Round != m.round && p.Round > 0 && p.Refusing:
-		m.Progress(fmt.Sprintf("Round %d: refusing %s until they try their next server, which takes about a minute.", p.Round, agents(p.Asked)))
-	case p.Round != m.round && p.Round > 0:
-		m.Progress(fmt.Sprintf("Round %d: asking %s to reconnect.", p.Round, agents(p.Asked)))
+	p := m.Report.Progress
+	isNewRound := p.Round != m.round && p.Round > 0
+	asked := screen.Plural(p.Asked, "agent")
+	switch {
+	case isNewRound && p.Refusing:
+		m.Progress(fmt.Sprintf("Round %d: refusing %s until they try their next server, which takes about a minute.", p.Round, asked))
+	case isNewRound:
+		m.Progress(fmt.Sprintf("Round %d: asking %s to reconnect.", p.Round, asked))
 	case time.Since(m.lastSaid) >= sayInterval && wait != m.lastWait, time.Since(m.lastSaid) >= repeatInterval:
 		m.lastWait = wait
 		m.Progress("Waiting, because " + wait + ".")
@@ -247,8 +251,8 @@ func (m *Mover) sayProgress(wait string) {
 		return
 	}
 	m.lastSaid = time.Now()
-	if m.Report.Progress.Round > 0 {
-		m.round = m.Report.Progress.Round
+	if p.Round > 0 {
+		m.round = p.Round
 	}
 }
 
@@ -276,11 +280,4 @@ func (m *Mover) counts() string {
 		parts = append(parts, text)
 	}
 	return strings.Join(parts, ", ")
-}
-
-func agents(n int) string {
-	if n == 1 {
-		return "1 agent"
-	}
-	return strconv.Itoa(n) + " agents"
 }

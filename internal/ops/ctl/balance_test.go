@@ -25,6 +25,12 @@ func moverOf(t *testing.T, report balance.Report, asked func(request string)) (*
 	return &Mover{Client: New(home), Progress: func(line string) { said.WriteString(line + "\n") }}, said
 }
 
+// serveReports returns the home of a node that answers each request with the next report.
+func serveReports(t *testing.T, reports <-chan balance.Report) string {
+	next := func(context.Context, []byte) ([]byte, error) { return json.Marshal(<-reports) }
+	return serveHome(t, localsock.Commands{Operator: operator.Handlers{balance.Command.Name: next}})
+}
+
 func TestMover_SaysWhatIsNotDone(t *testing.T) {
 	drain := func(m *Mover) error { return m.Drain(t.Context(), "a", false) }
 	undrain := func(m *Mover) error { return m.Undrain(t.Context(), "a") }
@@ -61,7 +67,7 @@ func TestMover_AwaitsTheReturnThroughAFailover(t *testing.T) {
 	reports <- balance.Report{Nodes: []balance.State{{Node: "a", Agents: 20}, {Node: "b", Had: 10}}}
 	reports <- balance.Report{Nodes: []balance.State{{Node: "a", Agents: 20}}, Alone: "it isn't connected to a master"}
 	reports <- balance.Report{Nodes: []balance.State{{Node: "a", Agents: 10}, {Node: "b", Agents: 10}}}
-	home := serveHome(t, localsock.Commands{Operator: operator.Handlers{balance.Command.Name: func(context.Context, []byte) ([]byte, error) { return json.Marshal(<-reports) }}})
+	home := serveReports(t, reports)
 	var last string
 	m := &Mover{Client: New(home), Timeout: time.Hour, Progress: func(line string) { last = line }}
 	if err := m.AwaitReturn(t.Context()); err != nil || last != "Agents now: a 10, b 10." {
@@ -73,7 +79,7 @@ func TestMover_AFailoverFailsTheRebalancing(t *testing.T) {
 	reports := make(chan balance.Report, 2)
 	reports <- balance.Report{Nodes: []balance.State{{Node: "a", Agents: 20}, {Node: "b"}}, Progress: balance.Progress{Running: true}}
 	reports <- balance.Report{Nodes: []balance.State{{Node: "b"}, {Node: "a", Agents: 20}}, Progress: balance.Progress{Ended: true}}
-	home := serveHome(t, localsock.Commands{Operator: operator.Handlers{balance.Command.Name: func(context.Context, []byte) ([]byte, error) { return json.Marshal(<-reports) }}})
+	home := serveReports(t, reports)
 	m := &Mover{Client: New(home), Timeout: time.Hour, Progress: func(string) {}}
 	if err := m.Rebalance(t.Context()); err == nil || !strings.Contains(err.Error(), "the master has changed") {
 		t.Errorf("error %v", err)

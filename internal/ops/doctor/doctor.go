@@ -63,7 +63,7 @@ var checks = []struct {
 	{"masters", (*exam).masters, false},
 	{"sockets", (*exam).sockets, true},
 	{"ports", (*exam).ports, true},
-	{EnrolmentCheck, (*exam).enrolment, true},
+	{enrolmentCheck, (*exam).enrolment, true},
 	{"certificates", (*exam).otherCertificates, true},
 	{"api", (*exam).api, true},
 	{"agents", (*exam).agents, true},
@@ -82,14 +82,6 @@ var checks = []struct {
 	{"versions", (*exam).versions, true},
 	{"clock", (*exam).clock, false},
 	{clusterCheck, (*exam).cluster, false},
-}
-
-// Checks returns the names of all checks.
-func Checks() (names []string) {
-	for _, c := range checks {
-		names = append(names, c.name)
-	}
-	return append(names, nodeCheck)
 }
 
 // requestTimeout is the timeout for one request to the node.

@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -169,7 +168,7 @@ func TestExamine_StoppedNode(t *testing.T) {
 		t.Error("the report contains the cluster key")
 	}
 	for _, f := range r.Findings {
-		if !slices.Contains(Checks(), f.Check) || (f.Severity == Fine) != (f.Remedy == "") {
+		if !isCheck(f.Check) || (f.Severity == Fine) != (f.Remedy == "") {
 			t.Errorf("%+v", f)
 		}
 	}
@@ -404,4 +403,13 @@ func TestConfiguration_OpenMetricsAreNoProblem(t *testing.T) {
 	if r.Worst != Fine {
 		t.Error(formatFindings(r))
 	}
+}
+
+func isCheck(name string) bool {
+	for _, c := range checks {
+		if c.name == name {
+			return true
+		}
+	}
+	return name == nodeCheck
 }

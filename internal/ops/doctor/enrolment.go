@@ -18,8 +18,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// EnrolmentCheck is the Check of the findings about enrolment.
-const EnrolmentCheck = "enrolment"
+// enrolmentCheck is the Check of the findings about enrolment.
+const enrolmentCheck = "enrolment"
 
 // enrolment checks the socket, port, certificate and password that agents need to enrol
 // (docs/reference/settings.md#auth-enrolment).
@@ -58,7 +58,7 @@ func (x *exam) enrolment(ctx context.Context) {
 // openEnrolment warns if other machines can enrol without a password or certificate.
 func (x *exam) openEnrolment() {
 	if open := (report.Exposure{Settings: x.cfg}).Explain(); open.Text != "" {
-		x.add(EnrolmentCheck, Warning, open.Text, open.Remedy)
+		x.add(enrolmentCheck, Warning, open.Text, open.Remedy)
 	} else if x.cfg.IsEnrolmentOpen() {
 		x.fine("Anyone on this machine can enrol without a password; other machines can't reach %s.", x.cfg.EnrolmentAddress())
 	}

@@ -166,9 +166,7 @@ func (x *exam) database(ctx context.Context, name, remedy string) {
 }
 
 func quickCheck(ctx context.Context, path string) error {
-	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
-		Path: path, ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil }, // accept any schema
-	})
+	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, ReadOnly: true, Setup: sqlitedb.AnySchema})
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/lastgood"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/ctl"
@@ -23,6 +24,9 @@ func HasConf(dir string) bool {
 	_, err := os.Lstat(filepath.Join(dir, config.ConfPath))
 	return err == nil
 }
+
+// IsHome reports whether dir holds a node or a witness.
+func IsHome(dir string) bool { return HasConf(dir) || identity.Exists(dir) }
 
 // IsWitness reports whether dir holds a witness that has an identity.
 func IsWitness(dir string) bool {
@@ -74,6 +78,13 @@ func Describe(dir string) backup.Manifest {
 		m.Kind = backup.Worker
 	}
 	return m
+}
+
+// CheckSettings reads a home's configuration as its node would. The problems include those that
+// lastgood.Check finds.
+func CheckSettings(dir string) (*config.Config, []config.Problem) {
+	cfg, problems := home.ReadConfig(dir, home.StartedAs(dir))
+	return cfg, append(lastgood.Check(cfg), problems...)
 }
 
 // LoadWithAnalysis loads a home's configuration for a command that uses its rules or alerts. Unlike

@@ -10,8 +10,6 @@ import (
 
 	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
-	"testudo/internal/installation/lastgood"
 	"testudo/internal/ops/ctl"
 )
 
@@ -30,8 +28,7 @@ func Reload(ctx context.Context, dir string) error {
 	case pid == 0:
 		return errors.New("the node's process isn't visible here; run this command in its container")
 	}
-	cfg, problems := home.ReadConfig(dir, home.StartedAs(dir))
-	problems = append(lastgood.Check(cfg), problems...)
+	_, problems := CheckSettings(dir)
 	if config.HasErrors(problems) {
 		return fmt.Errorf("the running settings stay in force: %w", config.Error(problems))
 	}

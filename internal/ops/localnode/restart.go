@@ -15,7 +15,6 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
-	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/preflight"
 	"testudo/internal/ops/ctl"
@@ -64,8 +63,7 @@ func (p *Process) restartAndWait(ctx context.Context, timeout time.Duration, pro
 // RestartOnly restarts the node, unless it couldn't start again. It doesn't wait until the node is ready.
 func (p *Process) RestartOnly(ctx context.Context, timeout time.Duration, progress func(string)) error {
 	if !IsWitness(p.dir) {
-		cfg, problems := home.ReadConfig(p.dir, home.StartedAs(p.dir))
-		problems = append(lastgood.Check(cfg), problems...)
+		cfg, problems := CheckSettings(p.dir)
 		if p.isStale { // otherwise the node runs the other checks itself
 			problems = preflight.StartProblems(ctx, cfg, problems, p.IsRoot())
 		}

@@ -61,12 +61,17 @@ func haveSameContent(a, b string) bool {
 			return nil
 		}
 		defer f.Close()
-		hash := sha256.New()
-		if _, err := io.Copy(hash, f); err != nil {
-			return nil
-		}
-		return hash.Sum(nil)
+		return sumOf(f)
 	}
 	first := sum(a)
 	return first != nil && bytes.Equal(first, sum(b))
+}
+
+// sumOf returns the SHA-256 of the rest of r, or nil if it can't be read.
+func sumOf(r io.Reader) []byte {
+	hash := sha256.New()
+	if _, err := io.Copy(hash, r); err != nil {
+		return nil
+	}
+	return hash.Sum(nil)
 }

@@ -132,7 +132,7 @@ func targetFor(o Options, b *backup.Contents) (t backup.Target, err error) {
 	case o.KeysFile != "":
 		t.Extra[layout.Keys], err = o.readKeys()
 	}
-	if err == nil && !localnode.HasConf(dir) && !identity.Exists(dir) {
+	if err == nil && !localnode.IsHome(dir) {
 		err = b.CheckEmpty(dir)
 	}
 	// The node may have joined again, or got a new certificate. Only a master with another

@@ -72,7 +72,7 @@ func (p *Plan) Apply(ctx context.Context, content io.ReadSeeker) (*Restored, err
 
 // writeHome creates the home if necessary, and restores its files.
 func writeHome(ctx context.Context, archive *backup.Contents, content io.ReadSeeker, t backup.Target) (result backup.Result, err error) {
-	isNew := !localnode.HasConf(t.Dir) && !identity.Exists(t.Dir)
+	isNew := !localnode.IsHome(t.Dir)
 	if err := home.MakeFor(t.Dir, isNew, archive.Kind == backup.Witness); err != nil {
 		return result, err
 	}

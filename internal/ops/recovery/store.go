@@ -98,9 +98,7 @@ func (s *Shelf) has(ctx context.Context, name string, want []byte) bool {
 		return false
 	}
 	defer stored.Close()
-	sum := sha256.New()
-	_, err = io.Copy(sum, stored)
-	return err == nil && bytes.Equal(sum.Sum(nil), want)
+	return bytes.Equal(sumOf(stored), want)
 }
 
 // storedName returns a name that says whose backup this is (docs/reference/backup.md#in-a-store).

@@ -51,7 +51,7 @@ type Home struct {
 // Create creates the home in dir, with the API's users.
 func (o *Init) Create(ctx context.Context, dir string) (*Home, error) {
 	if home.IsAgent(dir) {
-		return nil, fmt.Errorf("%s holds a Wazuh agent; give the node another --home, such as %s", dir, home.BesideAgent)
+		return nil, agentHomeError(dir)
 	}
 	made, err := o.create(dir, o.Force)
 	switch {

@@ -32,12 +32,12 @@ type joinPlan struct {
 
 func (o *Join) plan(dir string, token identity.Token) (joinPlan, error) {
 	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // the checks below cover the problems that matter
-	forWitness, exists := token.Role == identity.Witness, localnode.HasConf(dir) || identity.Exists(dir)
-	interrupted := localnode.HasConf(dir) && !cfg.HasIdentity && cfg.Cluster.Role == config.Worker && cfg.Cluster.Key == ""
+	forWitness := token.Role == identity.Witness
+	interrupted := localnode.HasConf(dir) && !cfg.HasIdentity && isKeylessWorker(cfg)
 	switch {
 	case home.IsAgent(dir):
-		return joinPlan{}, fmt.Errorf("%s holds a Wazuh agent; give the node another --home, such as %s", dir, home.BesideAgent)
-	case exists && !o.Again && !interrupted:
+		return joinPlan{}, agentHomeError(dir)
+	case localnode.IsHome(dir) && !o.Again && !interrupted:
 		return joinPlan{}, fmt.Errorf("%s is already a home; give another --home, or --again to give its node a new identity", dir)
 	case !home.CanCreate(dir):
 		return joinPlan{}, fmt.Errorf("can't write to %s; run this as root or as its owner, or give another --home", dir)
@@ -53,6 +53,11 @@ func (o *Join) plan(dir string, token identity.Token) (joinPlan, error) {
 		return joinPlan{}, fmt.Errorf("%s has no %s; for a new node, leave out --again", dir, config.ConfPath)
 	}
 	return o.planNew(dir, token)
+}
+
+// isKeylessWorker reports whether a node can reach its master only with an identity.
+func isKeylessWorker(cfg *config.Config) bool {
+	return cfg.Cluster.Role == config.Worker && cfg.Cluster.Key == ""
 }
 
 func (o *Join) planNew(dir string, token identity.Token) (plan joinPlan, err error) {

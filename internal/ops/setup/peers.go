@@ -80,7 +80,7 @@ func (p *Peer) needsHome() bool {
 		return true
 	}
 	cfg, _ := config.Load(config.LoadOptions{Home: p.Dir})
-	return cfg.Cluster.Role == config.Worker && cfg.Cluster.Key == ""
+	return isKeylessWorker(cfg)
 }
 
 func (p *Peer) name() string {

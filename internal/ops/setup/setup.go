@@ -8,12 +8,17 @@ import (
 	"strings"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
 )
 
 // OptionError reports options that are invalid, or that don't fit the home.
 type OptionError string
 
 func (e OptionError) Error() string { return string(e) }
+
+func agentHomeError(dir string) error {
+	return fmt.Errorf("%s holds a Wazuh agent; give the node another --home, such as %s", dir, home.BesideAgent)
+}
 
 // nodeName returns the given name, or else a name after this machine.
 func nodeName(given string, role config.Role) (string, error) {
