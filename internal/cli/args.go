@@ -24,16 +24,14 @@ func commandFirst(root *kong.Node, words []string) []string {
 	var path, flags []string
 	verb := root
 	for len(words) > 0 && !verb.Leaf() {
-		if name, _, joined := strings.Cut(words[0], "="); slices.Contains(leadingFlags, name) && (joined || len(words) > 1) {
-			n := 2
-			if joined {
-				n = 1
-			}
-			flags, words = append(flags, words[:n]...), words[n:]
+		if n := leadingFlagLength(words); n > 0 {
+			flags = append(flags, words[:n]...)
+			words = words[n:]
 			continue
 		}
 		name := words[0]
-		if present, renamed := renamedVerbs[strings.Join(append(slices.Clip(path), name), " ")]; renamed {
+		fullName := strings.Join(append(slices.Clip(path), name), " ")
+		if present, renamed := renamedVerbs[fullName]; renamed {
 			name = present
 		}
 		child, unknown := command.FindVerb(verb, []string{name})
@@ -51,17 +49,33 @@ func commandFirst(root *kong.Node, words []string) []string {
 		}
 	}
 	// A shell alias with --home must not get in the way of the help, or hide a mistyped command.
-	if verb.Name == "help" || verb.Name == "version" || !verb.Leaf() && verb.DefaultCmd == nil {
+	lacksCommand := !verb.Leaf() && verb.DefaultCmd == nil
+	if verb.Name == "help" || verb.Name == "version" || lacksCommand {
 		flags = nil
 	}
 	return slices.Concat(path, flags, words)
+}
+
+// leadingFlagLength returns the number of words that a leading flag and its value take at the
+// start of words, or 0 if there is no such flag.
+func leadingFlagLength(words []string) int {
+	name, _, joined := strings.Cut(words[0], "=")
+	switch {
+	case !slices.Contains(leadingFlags, name):
+		return 0
+	case joined:
+		return 1
+	case len(words) > 1:
+		return 2
+	}
+	return 0
 }
 
 // flagsFirst moves the flags of a command before its arguments. The parser would end a list of
 // arguments at the first flag, and refuse the rest.
 func flagsFirst(root *kong.Node, words []string) []string {
 	verb, rest := command.FindVerb(root, words)
-	if n := len(verb.Positional); n == 0 || !verb.Positional[n-1].IsSlice() || verb.Positional[n-1].Passthrough || verb.Passthrough {
+	if !endsInList(verb) {
 		return words
 	}
 	ordered, arguments := slices.Clone(words[:len(words)-len(rest)]), []string{}
@@ -80,6 +94,15 @@ func flagsFirst(root *kong.Node, words []string) []string {
 		}
 	}
 	return slices.Concat(ordered, arguments, rest)
+}
+
+// endsInList reports whether the last argument of a command is a list in which flags keep their meaning.
+func endsInList(verb *kong.Node) bool {
+	if len(verb.Positional) == 0 || verb.Passthrough {
+		return false
+	}
+	last := verb.Positional[len(verb.Positional)-1]
+	return last.IsSlice() && !last.Passthrough
 }
 
 // takesValue reports whether f takes the next argument as its value. It returns false

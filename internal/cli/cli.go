@@ -116,10 +116,12 @@ func Main(args []string, s Streams) int {
 	if report := command.AdoptDaemon(e); report != nil {
 		defer report.Close()
 	}
-	if name := filepath.Base(args[0]); slices.Contains(nodecmd.DaemonNames, name) {
+
+	name := filepath.Base(args[0])
+	if slices.Contains(nodecmd.DaemonNames, name) {
 		return e.Finish(name, clusterd(e, name))
 	}
-	if filepath.Base(args[0]) == controlcmd.Name {
+	if name == controlcmd.Name {
 		return e.Finish(controlcmd.Name, controlcmd.Run(e, args[1:]))
 	}
 	if words := controlcmd.CtlArgs(args); words != nil {
@@ -168,7 +170,10 @@ func parse(e *command.Env, grammar any, options ...kong.Option) (*kong.Context, 
 	if err != nil {
 		return nil, fmt.Errorf("grammar of the command line: %w", err)
 	}
-	run, err := parser.Parse(flagsFirst(parser.Model.Node, commandFirst(parser.Model.Node, e.Args[1:])))
+
+	words := commandFirst(parser.Model.Node, e.Args[1:])
+	words = flagsFirst(parser.Model.Node, words)
+	run, err := parser.Parse(words)
 	if helped {
 		return nil, nil
 	}

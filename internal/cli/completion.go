@@ -62,7 +62,8 @@ func (c *completeCmd) Run(e *command.Env) error {
 	before, current := words[:len(words)-1], words[len(words)-1]
 	var b strings.Builder
 	for _, line := range candidates(e.Ctx, model(), before, current) {
-		if line == completeFiles || line == completeDirectories || line != "" && strings.HasPrefix(line, current) {
+		isForShell := line == completeFiles || line == completeDirectories
+		if isForShell || line != "" && strings.HasPrefix(line, current) {
 			b.WriteString(line + "\n")
 		}
 	}
@@ -123,7 +124,8 @@ func candidates(ctx context.Context, root *kong.Node, before []string, current s
 		return lines
 	case !isFlag && arguments < len(verb.Positional):
 		argument := verb.Positional[arguments]
-		return valuesOf(ctx, argument, cmp.Or(argument.Tag.Get("placeholder"), strings.ToUpper(argument.Name)), where)
+		placeholder := cmp.Or(argument.Tag.Get("placeholder"), strings.ToUpper(argument.Name))
+		return valuesOf(ctx, argument, placeholder, where)
 	}
 	return flagCandidates(verb)
 }
@@ -133,7 +135,10 @@ func flagCandidates(verb *kong.Node) (lines []string) {
 	if verb.Parent == nil && !verb.Leaf() {
 		lines = append(lines, described("--version", "Print the version"))
 	}
-	for _, f := range slices.DeleteFunc(command.FlagsOf(verb), func(f *kong.Flag) bool { return f.Hidden }) {
+	for _, f := range command.FlagsOf(verb) {
+		if f.Hidden {
+			continue
+		}
 		lines = append(lines, described("--"+f.Name, f.Help))
 		if f.Tag.Negatable != "" {
 			lines = append(lines, "--no-"+f.Name)

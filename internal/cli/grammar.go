@@ -14,7 +14,8 @@ import (
 func grammarFor(words []string) any {
 	for field := range reflect.TypeFor[root]().Fields() {
 		if len(words) > 0 && words[0] == strings.ToLower(field.Name) {
-			return reflect.New(reflect.StructOf([]reflect.StructField{field})).Interface()
+			single := reflect.StructOf([]reflect.StructField{field})
+			return reflect.New(single).Interface()
 		}
 	}
 	return new(root)

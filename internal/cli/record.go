@@ -48,6 +48,7 @@ func entryOf(run *kong.Context) (audit.Entry, bool) {
 	if isRemote || !hasHome || slices.Contains(unrecorded, path) {
 		return audit.Entry{}, false
 	}
+
 	c, isDeclared := changes[path]
 	if !isDeclared {
 		c = routine("testudo " + path)
@@ -59,6 +60,7 @@ func entryOf(run *kong.Context) (audit.Entry, bool) {
 	if lacksWritingFlag || slices.ContainsFunc(readingFlags, isSet) {
 		return audit.Entry{}, false
 	}
+
 	roles := slices.Concat(given["role"], given["set"], given["add"])
 	if strings.HasPrefix(path, "users ") && slices.Contains(roles, "administrator") {
 		c.Kind = audit.Administrator // in case the command dies before it can say so
@@ -110,6 +112,7 @@ func runRecorded(e *command.Env, run *kong.Context) error {
 	if pathOf(run.Selected()) == "restore" {
 		given = home.LocateNew(given)
 	}
+
 	record, _ := beginRecord(given, entry) // retried below, since a restore creates its home
 	err := run.Run(e)
 	outcome, hasTried := e.Outcome(err)
@@ -117,11 +120,13 @@ func runRecorded(e *command.Env, run *kong.Context) error {
 		record.Cancel()
 		return err
 	}
+
 	entry.Outcome = outcome
 	if e.Record.MakesAdministrator {
 		entry.Kind = audit.Administrator
 	}
 	entry.Object = strings.TrimSpace(entry.Object + " " + e.Record.Details.String())
+
 	var writeErr error
 	if record == nil {
 		record, writeErr = beginRecord(given, entry)

@@ -137,6 +137,7 @@ func (c *agentRemoveCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
+
 	removed := []agentReport{}
 	var failed []error
 	for _, word := range c.Agents {
@@ -156,6 +157,7 @@ func (c *agentRemoveCmd) Run(e *command.Env) error {
 		failed = []error{fmt.Errorf("nothing removed: %w", errors.Join(failed...))}
 	}
 	failed = append(failed, keys.Close())
+
 	if c.JSON {
 		err = command.WriteJSON(e.Out, map[string]any{"removed": removed})
 	} else {

@@ -96,11 +96,19 @@ func (c *agentDataCmd) print(e *command.Env, key agent.Key, query agentadmin.Dat
 	items, total := rows.Items, rows.Total
 	switch {
 	case c.JSON:
-		return command.WritePlainJSON(e.Out, dataReport{key.Text, key.Name, total, command.OrEmpty(items), rows.AsOf, rows.InDoubt})
+		return command.WritePlainJSON(e.Out, dataReport{
+			ID:      key.Text,
+			Name:    key.Name,
+			Total:   total,
+			Items:   command.OrEmpty(items),
+			AsOf:    rows.AsOf,
+			InDoubt: rows.InDoubt,
+		})
 	case total == 0 && rows.InDoubt:
 		return nil
 	case total == 0 && c.Search+c.Query+c.Policy == "":
-		return e.Print(screen.Printable(fmt.Sprintf("Agent %s, %s, has reported no data of the kind %s.", key.Text, key.Name, c.Kind)) + "\n")
+		line := fmt.Sprintf("Agent %s, %s, has reported no data of the kind %s.", key.Text, key.Name, c.Kind)
+		return e.Print(screen.Printable(line) + "\n")
 	case total == 0:
 		return e.Print("No such rows.\n")
 	}

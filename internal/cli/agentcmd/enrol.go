@@ -71,6 +71,7 @@ func (c *Enrol) Run(e *command.Env) error {
 			return fmt.Errorf("can't write the key to %s: %w", c.Out, err)
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(e.Ctx, c.Timeout)
 	defer cancel()
 	began := time.Now()
@@ -81,8 +82,13 @@ func (c *Enrol) Run(e *command.Env) error {
 	if err != nil {
 		return withAdvice(err, c.PasswordFile != "")
 	}
+	return c.deliver(e, key, took)
+}
+
+// deliver saves or prints a new key, and reports the enrolment.
+func (c *Enrol) deliver(e *command.Env, key agent.Key, took time.Duration) error {
 	if c.Out == "-" {
-		_, err = fmt.Fprintln(e.Out, key.Line())
+		_, err := fmt.Fprintln(e.Out, key.Line())
 		return err
 	}
 	if c.Out != "" {
@@ -90,16 +96,18 @@ func (c *Enrol) Run(e *command.Env) error {
 			return fmt.Errorf("agent %s was enrolled, but saving its key failed: %w", key.Text, err)
 		}
 	}
+
+	tookMS := float64(took.Microseconds()) / 1000
 	if c.JSON {
-		return command.WriteJSON(e.Out, enrolReport{reportOf(key), c.Server, float64(took.Microseconds()) / 1000, c.Out})
+		return command.WriteJSON(e.Out, enrolReport{agentReport: reportOf(key), Server: c.Server, TookMS: tookMS, File: c.Out})
 	}
-	text := fmt.Sprintf("Enrolled as agent %s, %s (%s), after %.0f ms.", key.Text, key.Name, key.Address, float64(took.Microseconds())/1000)
+	text := fmt.Sprintf("Enrolled as agent %s, %s (%s), after %.0f ms.", key.Text, key.Name, key.Address, tookMS)
 	if c.Out != "" {
 		text += fmt.Sprintf(" The key is in %s.", c.Out)
 	} else {
 		text += " The key was not saved; use --out FILE to save it."
 	}
-	_, err = fmt.Fprintln(e.Out, text)
+	_, err := fmt.Fprintln(e.Out, text)
 	return err
 }
 

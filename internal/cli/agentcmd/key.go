@@ -59,25 +59,36 @@ func (c *agentExportCmd) Run(e *command.Env) error {
 	for _, problem := range keys.Problems {
 		fmt.Fprintf(e.Err, "testudo: etc/client.keys: %s\n", screen.Printable(problem))
 	}
-	if err == nil && c.File == "-" {
-		_, err = io.WriteString(e.Out, keys.Lines)
+	if err == nil {
+		err = c.write(e, keys.Lines)
 	}
 	if err != nil {
 		return fmt.Errorf("export the keys: %w", err)
-	} else if c.File == "-" {
+	}
+	if c.File == "-" {
 		return nil
+	}
+	count := screen.Plural(strings.Count(keys.Lines, "\n"), "key")
+	_, err = fmt.Fprintf(e.Out, "Exported %s to %s, readable only by its owner.\n", count, c.File)
+	return err
+}
+
+// write writes the keys to standard output or to the file. It leaves no incomplete file.
+func (c *agentExportCmd) write(e *command.Env, lines string) error {
+	if c.File == "-" {
+		_, err := io.WriteString(e.Out, lines)
+		return err
 	}
 	dir, _ := home.Locate(c.Home)
 	file, err := home.CreateExport(dir, c.File)
 	if err != nil {
-		return fmt.Errorf("export the keys: %w", err)
+		return err
 	}
-	_, err = file.WriteString(keys.Lines)
+	_, err = file.WriteString(lines)
 	if err = errors.Join(err, file.Close()); err != nil {
-		return fmt.Errorf("export the keys: %w", errors.Join(err, os.Remove(c.File)))
+		return errors.Join(err, os.Remove(c.File))
 	}
-	_, err = fmt.Fprintf(e.Out, "Exported %s to %s, readable only by its owner.\n", screen.Plural(strings.Count(keys.Lines, "\n"), "key"), c.File)
-	return err
+	return nil
 }
 
 // agentImportCmd implements "testudo agents import".
@@ -101,6 +112,17 @@ type importFailed struct {
 	Problem string `json:"problem"`
 }
 
+func (r *importReport) add(k agent.Key, outcome keyadmin.Outcome, err error) {
+	switch outcome {
+	case keyadmin.Added:
+		r.Added = append(r.Added, reportOf(k))
+	case keyadmin.Kept:
+		r.Kept = append(r.Kept, reportOf(k))
+	case keyadmin.Failed:
+		r.Failed = append(r.Failed, importFailed{reportOf(k), screen.OneLine(err.Error())})
+	}
+}
+
 // Run imports the agents. It continues with the rest if one can't be added.
 func (c *agentImportCmd) Run(e *command.Env) error {
 	admin, err := openAdmin(e, &c.RemoteFlags, c.HomeFlag)
@@ -115,17 +137,9 @@ func (c *agentImportCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
+
 	report := importReport{Added: []agentReport{}, Kept: []agentReport{}, Failed: []importFailed{}}
-	err = keys.Import(e.Ctx, list, c.Replace, func(k agent.Key, outcome keyadmin.Outcome, err error) {
-		switch outcome {
-		case keyadmin.Added:
-			report.Added = append(report.Added, reportOf(k))
-		case keyadmin.Kept:
-			report.Kept = append(report.Kept, reportOf(k))
-		case keyadmin.Failed:
-			report.Failed = append(report.Failed, importFailed{reportOf(k), screen.OneLine(err.Error())})
-		}
-	})
+	err = keys.Import(e.Ctx, list, c.Replace, report.add)
 	names := make([]string, len(report.Added))
 	for i, a := range report.Added {
 		names[i] = a.Name
@@ -135,6 +149,7 @@ func (c *agentImportCmd) Run(e *command.Env) error {
 	if err = errors.Join(err, keys.Close()); err != nil {
 		return fmt.Errorf("import keys: %w", err)
 	}
+
 	if c.JSON {
 		err = command.WriteJSON(e.Out, report)
 	} else {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"testudo/internal/cli/command"
@@ -74,9 +75,7 @@ func writeList(w io.Writer, list []listedAgent) error {
 	out := bufio.NewWriter(w)
 	columns := []screen.Column{{Title: "id"}, {Title: "name"}, {Title: "address"}, {Title: "state"}}
 	width := screen.New(w).Width()
-	for rest := list; len(rest) > 0; {
-		page := rest[:min(len(rest), screen.PageRows)]
-		rest = rest[len(page):]
+	for page := range slices.Chunk(list, screen.PageRows) {
 		rows := make([][]string, 0, len(page))
 		for _, a := range page {
 			rows = append(rows, []string{a.ID, a.Name, a.Address, screen.OrDash(a.State)})

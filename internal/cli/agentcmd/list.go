@@ -58,8 +58,9 @@ func (c *agentsListCmd) limit() int {
 
 // Validate rejects invalid flag values, and filters combined with --count.
 func (c *agentsListCmd) Validate() error {
+	isUnknown := func(state string) bool { return !slices.Contains(agentreader.Statuses(), state) }
 	switch {
-	case slices.ContainsFunc(c.State, func(state string) bool { return !slices.Contains(agentreader.Statuses(), state) }):
+	case slices.ContainsFunc(c.State, isUnknown):
 		return fmt.Errorf("--state must be one of %s", strings.Join(agentreader.Statuses(), ", "))
 	case c.CSV && (c.JSON || c.Count || c.Watch):
 		return errors.New("--csv can't be used with --json, --count or --watch")
@@ -103,7 +104,8 @@ func fullVersion(version string) string {
 
 // Run prints the matching agents, or their counts.
 func (c *agentsListCmd) Run(e *command.Env) error {
-	if err := c.RefuseIf(c.Keys || c.Removed, "--keys and --removed read a local file, so they don't work with --url or $"+command.URLVariable); err != nil {
+	const refusal = "--keys and --removed read a local file, so they don't work with --url or $" + command.URLVariable
+	if err := c.RefuseIf(c.Keys || c.Removed, refusal); err != nil {
 		return err
 	}
 	node, err := c.Target(e, c.HomeFlag)
@@ -120,7 +122,8 @@ func (c *agentsListCmd) Run(e *command.Env) error {
 	if way, _ := node.Way(e.Ctx, ctl.ToRead); way == ctl.ByFiles { // a user of the API may not see all names
 		c.warnUnknownNames(e, admin, node.Client)
 	}
-	return c.show(e, node, func() (*agentreader.Reader, error) { return admin.List(e.Ctx, c.source()) })
+	open := func() (*agentreader.Reader, error) { return admin.List(e.Ctx, c.source()) }
+	return c.show(e, node, open)
 }
 
 func (c *agentsListCmd) source() agentadmin.Source {

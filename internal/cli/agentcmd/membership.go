@@ -66,7 +66,13 @@ func (c *agentGroupsCmd) Run(e *command.Env) error {
 		return err
 	}
 	if c.JSON {
-		return command.WriteJSON(e.Out, membershipReport{reportOf(key), command.OrEmpty(groups), !slices.Equal(old, groups)})
+		return command.WriteJSON(e.Out, membershipReport{
+			agentReport: reportOf(key),
+			Groups:      command.OrEmpty(groups),
+			Changed:     !slices.Equal(old, groups),
+		})
 	}
-	return e.Print(screen.Printable(fmt.Sprintf("Groups of agent %s, %s: %s", key.Text, key.Name, cmp.Or(strings.Join(groups, ", "), "(none)"))) + "\n")
+	list := cmp.Or(strings.Join(groups, ", "), "(none)")
+	line := fmt.Sprintf("Groups of agent %s, %s: %s", key.Text, key.Name, list)
+	return e.Print(screen.Printable(line) + "\n")
 }

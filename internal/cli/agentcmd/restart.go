@@ -39,7 +39,8 @@ func (c *agentRestartCmd) report(e *command.Env, outcomes []*agentadmin.RestartO
 	for _, o := range outcomes {
 		text := "told to restart"
 		if !o.Sent {
-			text, failed = "failed: "+o.Error, failed+1
+			text = "failed: " + o.Error
+			failed++
 		} else {
 			e.Record.Details.Add("restarted", o.Name)
 			e.Record.IsPartial = true

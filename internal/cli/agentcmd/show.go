@@ -46,9 +46,11 @@ func (c *agentShowCmd) Run(e *command.Env) error {
 		noteUnknownAge(e, key.ID, d.AsOf)
 	}
 	if c.JSON {
-		return errors.Join(command.WritePlainJSON(e.Out, d), unread)
+		err = command.WritePlainJSON(e.Out, d)
+	} else {
+		err = e.Print(detailsText(d, e.Width()))
 	}
-	return errors.Join(e.Print(detailsText(d, e.Width())), unread)
+	return errors.Join(err, unread)
 }
 
 func detailsText(d *agentadmin.Details, width int) string {
@@ -71,6 +73,7 @@ func detailsText(d *agentadmin.Details, width int) string {
 		}
 		return strconv.Itoa(*n)
 	}
+
 	var policies *int
 	if d.Policies != nil {
 		policies = new(len(d.Policies))
@@ -92,11 +95,15 @@ func detailsText(d *agentadmin.Details, width int) string {
 	if len(d.Policies) == 0 {
 		return text
 	}
-	rows := make([][]string, len(d.Policies))
-	for i, p := range d.Policies {
+	return text + "\n" + policyTable(d.Policies, width)
+}
+
+func policyTable(policies []agentadmin.PolicySummary, width int) string {
+	rows := make([][]string, len(policies))
+	for i, p := range policies {
 		rows[i] = []string{screen.Printable(p.ID), strconv.Itoa(p.Fail), strconv.Itoa(p.Pass), strconv.Itoa(p.Invalid), strconv.Itoa(p.Score) + "%"}
 	}
-	return text + "\n" + screen.Table([]screen.Column{
+	return screen.Table([]screen.Column{
 		{Title: "policy"}, {Title: "failed", Right: true}, {Title: "passed", Right: true}, {Title: "not applicable", Right: true}, {Title: "score", Right: true},
 	}, rows, width)
 }

@@ -161,10 +161,11 @@ func agentRow(a agentreader.Agent, x *exposure) []string {
 		t := time.Unix(a.LastKeepalive, 0)
 		heard = screen.FormatTime(&t)
 	}
-	return append([]string{
+	cells := []string{
 		a.ID, a.Name, screen.OrDash(a.IP), screen.OrDash(a.Status), screen.OrDash(a.Node), screen.OrDash(strings.TrimPrefix(a.Version, "Wazuh ")),
 		screen.OrDash(strings.Join(a.Groups, ",")), heard, a.System,
-	}, x.cells()...)
+	}
+	return slices.Concat(cells, x.cells())
 }
 
 // writeCSV exports the agents. The cells about vulnerabilities are empty unless the master scans.

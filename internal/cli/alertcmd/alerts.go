@@ -81,20 +81,7 @@ func (r *verifyReport) write(e *command.Env) {
 	}
 	for i := range r.Chains {
 		c := &r.Chains[i]
-		line := "no checksums"
-		if c.Days > 0 {
-			result := "intact"
-			if len(c.Problems) > 0 {
-				result = screen.Plural(len(c.Problems), "problem")
-			}
-			line = fmt.Sprintf("%s; checked %s from %s to %s", result, screen.Plural(c.Days, "day"), c.First, c.Last)
-		} else if len(c.Problems) > 0 {
-			line = screen.Plural(len(c.Problems), "problem") + "; " + line
-		}
-		if c.Unsigned > 0 {
-			line += "; " + screen.Plural(c.Unsigned, "day") + " not signed"
-		}
-		fmt.Fprintf(e.Out, "%s: %s\n", c.Name, line)
+		fmt.Fprintf(e.Out, "%s: %s\n", c.Name, describeChain(c))
 		for _, name := range c.Restarts {
 			fmt.Fprintf(e.Out, "  a new chain begins at %s\n", name)
 		}
@@ -102,6 +89,23 @@ func (r *verifyReport) write(e *command.Env) {
 			fmt.Fprintf(e.Out, "  %s\n", problem)
 		}
 	}
+}
+
+func describeChain(c *daily.Chain) string {
+	line := "no checksums"
+	if c.Days > 0 {
+		result := "intact"
+		if len(c.Problems) > 0 {
+			result = screen.Plural(len(c.Problems), "problem")
+		}
+		line = fmt.Sprintf("%s; checked %s from %s to %s", result, screen.Plural(c.Days, "day"), c.First, c.Last)
+	} else if len(c.Problems) > 0 {
+		line = screen.Plural(len(c.Problems), "problem") + "; " + line
+	}
+	if c.Unsigned > 0 {
+		line += "; " + screen.Plural(c.Unsigned, "day") + " not signed"
+	}
+	return line
 }
 
 // senderFlags are the flags of the commands that send alerts in the node's place.

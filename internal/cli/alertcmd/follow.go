@@ -52,7 +52,10 @@ func (c *alertsFollowCmd) Run(e *command.Env) error {
 			if err != nil {
 				return err
 			}
-			if e.Ctx.Err() != nil || !isBehind && !lifecycle.Sleep(e.Ctx, followPause) {
+			if !isBehind {
+				lifecycle.Sleep(e.Ctx, followPause)
+			}
+			if e.Ctx.Err() != nil {
 				s.isIncomplete = f.hasSkipped || len(f.missing) > 0
 				return s.outcome()
 			}
@@ -75,20 +78,10 @@ func (f *alertFollower) next() (isBehind bool, err error) {
 	ctx, cancel := context.WithTimeout(f.Ctx, followTimeout)
 	defer cancel()
 	a, err := f.source.Ask(ctx, f.request)
-	switch status := alertsource.RefusalStatus(err); {
-	case err == nil:
-	case f.request.Cursor == "" || status > 0 && status < http.StatusInternalServerError:
-		return false, cmp.Or(f.Ctx.Err(), err)
-	default:
-		if f.Ctx.Err() == nil && !f.isCutOff {
-			if request, ok := errors.AsType[*url.Error](err); ok { // leave out the URL with its long cursor
-				err = request.Err
-			}
-			f.isCutOff = true
-			f.update([]string{"Can't get new alerts; trying again each second: " + err.Error()})
-		}
-		return false, nil
+	if err != nil {
+		return false, f.handleFailure(err)
 	}
+
 	if f.request.Cursor == "" {
 		f.say("Following new alerts; Ctrl-C ends.")
 	}
@@ -100,11 +93,30 @@ func (f *alertFollower) next() (isBehind bool, err error) {
 		missing, f.hasSkipped = append(missing, alertsearch.GapText(gap)), f.hasSkipped || gap.Partial
 	}
 	f.update(missing)
+
 	f.request.Cursor, f.request.Wait, f.isCutOff = a.Cursor, followWait, false
 	if len(missing) > 0 { // notice their return at once
 		f.request.Wait = 0
 	}
 	return a.More, f.lines.write(a.Items)
+}
+
+// handleFailure warns once and returns nil if the failed request should be repeated.
+func (f *alertFollower) handleFailure(err error) error {
+	status := alertsource.RefusalStatus(err)
+	isRefused := status > 0 && status < http.StatusInternalServerError
+	isFirst := f.request.Cursor == ""
+	if isFirst || isRefused {
+		return cmp.Or(f.Ctx.Err(), err)
+	}
+	if f.Ctx.Err() == nil && !f.isCutOff {
+		if request, ok := errors.AsType[*url.Error](err); ok { // leave out the URL with its long cursor
+			err = request.Err
+		}
+		f.isCutOff = true
+		f.update([]string{"Can't get new alerts; trying again each second: " + err.Error()})
+	}
+	return nil
 }
 
 // update prints the warnings that are new, and a line when the last one has ended.

@@ -63,6 +63,11 @@ func showGaps(e *command.Env, flags *command.ClusterFlags, q holdings.Request) e
 	case len(report.Gaps) == 0:
 		return e.Print("No alerts are known to be gone.\n")
 	}
+	return e.Print(gapsText(report, e.Width()))
+}
+
+// gapsText returns the table of gaps, and what to do about them.
+func gapsText(report holdings.Report, width int) string {
 	advice := ""
 	rows := make([][]string, len(report.Gaps))
 	for i, gap := range report.Gaps {
@@ -80,5 +85,5 @@ func showGaps(e *command.Env, flags *command.ClusterFlags, q holdings.Request) e
 		advice = "\n" + screen.Printable(report.Note) + "\n"
 	}
 	columns := []screen.Column{{Title: "Node"}, {Title: "From (UTC)"}, {Title: "Until (UTC)"}, {Title: "Cause"}, {Title: "State"}}
-	return e.Print(screen.Table(columns, rows, e.Width()) + advice)
+	return screen.Table(columns, rows, width) + advice
 }

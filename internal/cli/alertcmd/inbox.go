@@ -45,7 +45,8 @@ func (c *alertsInboxCmd) Run(e *command.Env) error {
 	if len(c.Query) == 0 {
 		c.Query = []string{"level:>=" + strconv.Itoa(alertapi.Medium)}
 	}
-	return c.withSearch(e, alertsearch.Request{Operation: alertsearch.Groups, Limit: c.Limit}, c.Query, func(s *alertSearch) error {
+	r := alertsearch.Request{Operation: alertsearch.Groups, Limit: c.Limit}
+	return c.withSearch(e, r, c.Query, func(s *alertSearch) error {
 		return s.printCounts(c.JSON, c.table, c.hint)
 	})
 }

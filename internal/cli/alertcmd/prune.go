@@ -61,23 +61,29 @@ func (c *alertsPruneCmd) Run(e *command.Env) error {
 		return err
 	}
 	for i, planned := range plan.Nodes {
-		if !hasWork(planned) {
-			continue
-		}
-		done, err := send(pruning.Request{Node: planned.Node, Order: daily.Order{Keep: c.Keep, Consent: planned.Consent()}})
-		if err != nil || len(done.Nodes) != 1 {
-			plan.Nodes[i] = pruning.Result{Node: planned.Node, Failure: fmt.Sprintf("it is unknown which files it has deleted: %v", err)}
-		} else {
-			plan.Nodes[i] = done.Nodes[0]
+		if hasWork(planned) {
+			plan.Nodes[i] = c.carryOut(send, planned)
 		}
 	}
 	return c.finish(e, pruneReport{Deleted: true, Report: plan}, prunedText(plan))
 }
 
+// carryOut makes one node delete the files that the operator has confirmed.
+func (c *alertsPruneCmd) carryOut(send pruneSender, planned pruning.Result) pruning.Result {
+	order := daily.Order{Keep: c.Keep, Consent: planned.Consent()}
+	done, err := send(pruning.Request{Node: planned.Node, Order: order})
+	if err != nil || len(done.Nodes) != 1 {
+		return pruning.Result{Node: planned.Node, Failure: fmt.Sprintf("it is unknown which files it has deleted: %v", err)}
+	}
+	return done.Nodes[0]
+}
+
 func hasWork(r pruning.Result) bool { return r.Failure == "" && len(r.Heaps)+len(r.Waiting) > 0 }
 
-// sender returns the function that passes a request to the cluster, or to the files of a stopped node.
-func (c *alertsPruneCmd) sender(e *command.Env) (func(pruning.Request) (pruning.Report, error), error) {
+// pruneSender passes a request to the cluster, or to the files of a stopped node.
+type pruneSender func(pruning.Request) (pruning.Report, error)
+
+func (c *alertsPruneCmd) sender(e *command.Env) (pruneSender, error) {
 	target, err := c.Target(e, c.HomeFlag)
 	if err != nil {
 		return nil, err
@@ -98,7 +104,7 @@ func (c *alertsPruneCmd) sender(e *command.Env) (func(pruning.Request) (pruning.
 	}, nil
 }
 
-func (c *alertsPruneCmd) stoppedSender(e *command.Env, target ctl.Target) (func(pruning.Request) (pruning.Report, error), error) {
+func (c *alertsPruneCmd) stoppedSender(e *command.Env, target ctl.Target) (pruneSender, error) {
 	cfg, problems := localnode.CheckSettings(target.Where)
 	if config.HasErrors(problems) && len(c.Keep) == 0 {
 		return nil, errors.New("the retention is unknown, because the settings have errors; see 'testudo node -t', or give --keep")

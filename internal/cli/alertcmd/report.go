@@ -86,12 +86,16 @@ func collectReport(ctx context.Context, node ctl.Target, scope report.Scope, sta
 	alerts := alertsource.Open(node)
 	defer alerts.Close()
 	defer status.Live("")
+	listAgents := func(ctx context.Context, q string, limit int) ([]report.Agent, error) {
+		args := ctl.Args{"q": q, "limit": limit, "select": strings.Split(report.AgentFields, ","), "sort": ctl.Sort{Fields: []string{"id"}, Order: "asc"}}
+		return ctl.Items[report.Agent](node.Call(ctx, "listAgents", args))
+	}
 	return report.Collect(ctx, report.Cluster{
-		Alerts: alerts.Ask, History: node.InboxHistory, Fleet: node.Fleet, Sources: node.Sources,
-		Agents: func(ctx context.Context, q string, limit int) ([]report.Agent, error) {
-			args := ctl.Args{"q": q, "limit": limit, "select": strings.Split(report.AgentFields, ","), "sort": ctl.Sort{Fields: []string{"id"}, Order: "asc"}}
-			return ctl.Items[report.Agent](node.Call(ctx, "listAgents", args))
-		},
+		Alerts:   alerts.Ask,
+		History:  node.InboxHistory,
+		Fleet:    node.Fleet,
+		Sources:  node.Sources,
+		Agents:   listAgents,
 		Explain:  func(err error) string { return node.Advise(err).Error() },
 		Progress: showProgress(status),
 	}, scope)

@@ -73,6 +73,19 @@ func (s *alertSearch) summarise(a *alertsearch.Answer, found int, more string) {
 	if r.Query != "" {
 		text += " for [" + r.Query + "]"
 	}
+	text += periodText(r, a) + "."
+	if found == 0 {
+		word, note := alertsearch.WhyEmpty(r.Query)
+		if word != "" {
+			note += " Only whole words match. To find a part of a word, write '*" + alertquery.Quote(word) + "*'."
+		}
+		more = strings.TrimSpace(note + " " + more)
+	}
+	s.say(text + " " + more)
+}
+
+// periodText returns the words about the period of a search, after a space, or "".
+func periodText(r *alertsearch.Request, a *alertsearch.Answer) (text string) {
 	switch {
 	case r.Since == "" && r.Until == "":
 		text += " in the last 24 hours (change that with --since)"
@@ -84,15 +97,7 @@ func (s *alertSearch) summarise(a *alertsearch.Answer, found int, more string) {
 	if !a.Until.IsZero() {
 		text += " before " + alertTime(a.Until) + " UTC"
 	}
-	text = strings.TrimSuffix(text, ",") + "."
-	if found == 0 {
-		word, note := alertsearch.WhyEmpty(r.Query)
-		if word != "" {
-			note += " Only whole words match. To find a part of a word, write '*" + alertquery.Quote(word) + "*'."
-		}
-		more = strings.TrimSpace(note + " " + more)
-	}
-	s.say(text + " " + more)
+	return strings.TrimSuffix(text, ",")
 }
 
 // outcome returns the error that sets the exit code.

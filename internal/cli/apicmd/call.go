@@ -128,13 +128,16 @@ func printAnswer(e *command.Env, op *contract.Operation, answer []byte) error {
 	}
 	// Print the answer unchanged if it isn't JSON, or if it is a downloaded file. A file
 	// may itself be JSON, so only the member "error" identifies the API's own envelope.
-	if json.Unmarshal(answer, &envelope) != nil || op.RawType != "" && envelope.Error == nil {
+	isJSON := json.Unmarshal(answer, &envelope) == nil
+	isFile := op.RawType != "" && envelope.Error == nil
+	if !isJSON || isFile {
 		if screen.New(e.Out).Terminal() {
 			return e.Print(string(answer))
 		}
 		_, err := e.Out.Write(answer)
 		return err
 	}
+
 	var indented bytes.Buffer
 	_ = json.Indent(&indented, bytes.TrimSpace(answer), "", "  ") // can't fail: answer was decoded above
 	if err := e.Print(indented.String() + "\n"); err != nil {
@@ -166,9 +169,19 @@ func (c *apiCallCmd) target() (*contract.Operation, string, error) {
 	case op.Credentials == contract.Basic:
 		return nil, "", errors.New("this command logs in by itself; 'testudo api token' prints a token")
 	}
-	query, err := url.ParseQuery(strings.ReplaceAll(rawQuery, ";", "%3B"))
+	query, err := c.query(op, rawQuery)
 	if err != nil {
 		return nil, "", err
+	}
+	target := url.URL{Path: path, RawQuery: query.Encode()}
+	return op, target.RequestURI(), nil
+}
+
+// query joins the parameters in the path with those in the arguments, and checks them.
+func (c *apiCallCmd) query(op *contract.Operation, rawQuery string) (url.Values, error) {
+	query, err := url.ParseQuery(strings.ReplaceAll(rawQuery, ";", "%3B"))
+	if err != nil {
+		return nil, err
 	}
 	for _, param := range c.Params {
 		name, value, _ := strings.Cut(param, "=")
@@ -176,13 +189,15 @@ func (c *apiCallCmd) target() (*contract.Operation, string, error) {
 	}
 	for name, values := range query {
 		if slices.Contains(values, "") {
-			return nil, "", fmt.Errorf("the parameter %q needs the form NAME=VALUE, with a value", name)
+			return nil, fmt.Errorf("the parameter %q needs the form NAME=VALUE, with a value", name)
 		}
-		if p := op.Param(name); len(values) > 1 && p != nil && p.Type != contract.Array { // the node would keep only the last
-			return nil, "", fmt.Errorf("the parameter %q is given twice, but takes only one value", name)
+		p := op.Param(name)
+		takesOne := p != nil && p.Type != contract.Array
+		if takesOne && len(values) > 1 { // the node would keep only the last
+			return nil, fmt.Errorf("the parameter %q is given twice, but takes only one value", name)
 		}
 	}
-	return op, (&url.URL{Path: path, RawQuery: query.Encode()}).RequestURI(), nil
+	return query, nil
 }
 
 // body returns the request's body and the content type that the operation expects.

@@ -35,13 +35,15 @@ func (c *usersPasswordCmd) Run(e *command.Env) error {
 		if err := d.SetPassword(e.Ctx, u, text); err != nil {
 			return fmt.Errorf("the master hasn't confirmed the password: %w", err)
 		}
+
+		name := screen.Printable(c.Name)
 		switch {
 		case c.JSON:
 			return command.WriteJSON(e.Out, userdb.Credential{User: c.Name, Password: c.shown(text)})
 		case c.Random:
-			return e.Print(fmt.Sprintf("New password of %s, shown only once; the user's tokens have ended:\n\n  %s\n", screen.Printable(c.Name), text))
+			return e.Print(fmt.Sprintf("New password of %s, shown only once; the user's tokens have ended:\n\n  %s\n", name, text))
 		}
-		return e.Print(fmt.Sprintf("Set the password of %s; the user's tokens have ended.\n", screen.Printable(c.Name)))
+		return e.Print(fmt.Sprintf("Set the password of %s; the user's tokens have ended.\n", name))
 	})
 }
 
@@ -67,13 +69,7 @@ func (f randomFlag) newPassword(e *command.Env, loginFile string) (text string, 
 	case loginFile == "-":
 		return "", command.UsageError{Text: "--password-file and the new password can't both come from standard input"}
 	case command.IsInteractive():
-		var again string
-		if text, err = e.AskSecret("New password: "); err == nil {
-			again, err = e.AskSecret("Again: ")
-		}
-		if err == nil && text != again {
-			err = errors.New("the passwords differ; nothing was changed")
-		}
+		text, err = askNewPassword(e)
 	default:
 		secret, readErr := command.ReadSecret("-", "password")
 		text, err = secret.Reveal(), readErr
@@ -82,4 +78,20 @@ func (f randomFlag) newPassword(e *command.Env, loginFile string) (text string, 
 		err = errors.New("a password needs 15 to 1,000 characters, or at least 8 with a lower-case letter, an upper-case letter, a digit and a symbol; nothing was changed")
 	}
 	return text, err
+}
+
+// askNewPassword reads a password twice from the terminal.
+func askNewPassword(e *command.Env) (string, error) {
+	text, err := e.AskSecret("New password: ")
+	if err != nil {
+		return "", err
+	}
+	again, err := e.AskSecret("Again: ")
+	if err != nil {
+		return "", err
+	}
+	if text != again {
+		return "", errors.New("the passwords differ; nothing was changed")
+	}
+	return text, nil
 }

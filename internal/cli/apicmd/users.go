@@ -113,25 +113,27 @@ func (c *usersShowCmd) Run(e *command.Env) error {
 		if r.Policies, err = d.Policies(e.Ctx, u); err != nil {
 			return err
 		}
-		rows := make([][]string, 0, len(r.Policies))
-		for _, p := range r.Policies {
-			rows = append(rows, []string{cmp.Or(p.Effect, "(hidden)"), screen.Printable(strings.Join(p.Actions, " ")), screen.Printable(strings.Join(p.Resources, " "))})
-		}
-		if c.JSON {
-			return command.WriteJSON(e.Out, r)
-		}
-		text := fmt.Sprintf("User %s, id %d\nRoles: %s\n", screen.Printable(r.User), r.ID, r.roles())
-		if r.RunAs {
-			text += "May log in on behalf of others (run_as).\n"
-		}
-		if err := e.Print(text); err != nil || len(rows) == 0 {
-			return err
-		}
-		if err := e.Print("\n"); err != nil {
-			return err
-		}
-		return e.PrintTable([]screen.Column{{Title: "effect"}, {Title: "actions"}, {Title: "resources"}}, rows)
+		return e.Show(c.JSON, r, r.text(e.Width()))
 	})
+}
+
+// text returns the output of "testudo users show".
+func (r userReport) text(width int) string {
+	text := fmt.Sprintf("User %s, id %d\nRoles: %s\n", screen.Printable(r.User), r.ID, r.roles())
+	if r.RunAs {
+		text += "May log in on behalf of others (run_as).\n"
+	}
+	if len(r.Policies) == 0 {
+		return text
+	}
+	rows := make([][]string, len(r.Policies))
+	for i, p := range r.Policies {
+		actions := screen.Printable(strings.Join(p.Actions, " "))
+		resources := screen.Printable(strings.Join(p.Resources, " "))
+		rows[i] = []string{cmp.Or(p.Effect, "(hidden)"), actions, resources}
+	}
+	columns := []screen.Column{{Title: "effect"}, {Title: "actions"}, {Title: "resources"}}
+	return text + "\n" + screen.Table(columns, rows, width)
 }
 
 type usersAddCmd struct {

@@ -45,6 +45,7 @@ func (c *Backup) Run(e *command.Env) error {
 		return err
 	}
 	defer source.Close()
+
 	var report *recovery.Archive
 	out := e.Out
 	switch {

@@ -65,11 +65,13 @@ func (c *Restore) source() string { return command.InputName(c.File) }
 func (c *Restore) Run(e *command.Env) error {
 	if c.File == "" {
 		fmt.Fprintln(e.Err, "testudo: give the archive to restore, or one of these daily backups of the agent database")
-		return errors.Join((&dbListCmd{c.HomeFlag, c.JSON}).Run(e), command.CodeError(command.ExitUsage))
+		list := dbListCmd{HomeFlag: c.HomeFlag, JSON: c.JSON}
+		return errors.Join(list.Run(e), command.CodeError(command.ExitUsage))
 	}
 	if c.List {
 		return c.list(e)
 	}
+
 	f, err := c.open(e)
 	name := filepath.Base(c.File)
 	if errors.Is(err, os.ErrNotExist) && name == c.File && agentdb.IsBackupName(name) { // the node's own file
@@ -84,6 +86,11 @@ func (c *Restore) Run(e *command.Env) error {
 	case form == backup.OfDatabase, agentdb.IsBackupName(name):
 		return c.restoreDatabase(e, f)
 	}
+	return c.useArchive(e, f)
+}
+
+// useArchive verifies the archive of a whole node, and then describes or restores it.
+func (c *Restore) useArchive(e *command.Env, f *os.File) error {
 	archive, err := recovery.Verify(e.Ctx, f)
 	if err != nil {
 		return fmt.Errorf("can't use %s, and nothing was changed: %w", c.source(), err)
@@ -118,13 +125,15 @@ func (c *Restore) restoreNode(e *command.Env, archive *recovery.Archive, content
 	if err := c.Confirm(e, explanation, "Restore it?"); err != nil {
 		return err
 	}
+
 	report, err := plan.Apply(e.Ctx, content)
 	if report == nil {
 		return err
 	}
 	if report.AwaitsLedger {
-		report.Next = append(report.Next, "The node gets the replicated state from the other master-eligible nodes. If none has survived, start it and run 'testudo restore "+
-			command.EscapeArg(c.File)+c.arguments()+" --cluster'.")
+		args := command.EscapeArg(c.File) + c.arguments()
+		report.Next = append(report.Next, "The node gets the replicated state from the other master-eligible nodes. "+
+			"If none has survived, start it and run 'testudo restore "+args+" --cluster'.")
 	}
 	return errors.Join(err, e.Show(c.JSON, report, restoredText(report)))
 }
@@ -175,6 +184,11 @@ func explain(p *recovery.Plan, archive *recovery.Archive) string {
 	case backup.Witness:
 		return text
 	}
+	return text + explainMaster(p) + explainAgents(p)
+}
+
+// explainMaster says which of a fixed master's data goes back.
+func explainMaster(p *recovery.Plan) (text string) {
 	if !p.IsRunning() {
 		text += "If this machine replaces another, that one must stay off, and no worker may have become the master.\n"
 	}
@@ -188,14 +202,21 @@ func explain(p *recovery.Plan, archive *recovery.Archive) string {
 	if p.MayReviveSenders() {
 		text += "Senders that were added since the backup are gone, and removed ones work until a worker connects. Check 'testudo senders list'.\n"
 	}
-	names, returning := p.ChangedAgents()
+	return text
+}
+
+// explainAgents says which agents lose their keys, and which get them back.
+func explainAgents(p *recovery.Plan) (text string) {
+	list := func(names []string) string { return screen.Printable(strings.Join(names, ", ")) }
+	lost, returning := p.ChangedAgents()
 	if len(returning) > 0 {
-		text += screen.Printable(fmt.Sprintf("The restore brings back %s: %.200s.", screen.Plural(len(returning), "removed agent"), strings.Join(returning, ", "))) + "\n"
-	} else if len(names) == 0 && !p.IsSameDisk() {
+		count := screen.Plural(len(returning), "removed agent")
+		text += fmt.Sprintf("The restore brings back %s: %.200s.\n", count, list(returning))
+	} else if len(lost) == 0 && !p.IsSameDisk() {
 		text += clustercmd.LaterChangesUnknown
 	}
-	if len(names) > 0 {
-		text += screen.Printable(fmt.Sprintf("%s must enrol again: %.200s.", screen.Plural(len(names), "newer agent"), strings.Join(names, ", "))) + "\n"
+	if len(lost) > 0 {
+		text += fmt.Sprintf("%s must enrol again: %.200s.\n", screen.Plural(len(lost), "newer agent"), list(lost))
 		return text + "To keep them, add --keys " + filepath.Join(p.Dir, layout.Keys) + ".\n"
 	} else if p.KeysFile == "" {
 		text += "Agents that have enrolled since then must enrol again. To keep them, give a worker's etc/client.keys with --keys.\n"
@@ -204,7 +225,8 @@ func explain(p *recovery.Plan, archive *recovery.Archive) string {
 }
 
 func restoredText(r *recovery.Restored) string {
-	lines := []string{fmt.Sprintf("Restored %s in %s: wrote and verified %s, and deleted %d.", r.Node, r.Home, screen.Plural(r.Written, "file"), r.Deleted)}
+	written := screen.Plural(r.Written, "file")
+	lines := []string{fmt.Sprintf("Restored %s in %s: wrote and verified %s, and deleted %d.", r.Node, r.Home, written, r.Deleted)}
 	if r.KeptIn != "" {
 		lines = append(lines, "The earlier files are in "+filepath.Join(r.Home, r.KeptIn)+"; delete them when all is well.")
 	}

@@ -21,7 +21,8 @@ func (c *Restore) restoreCluster(e *command.Env, archive *recovery.Archive, cont
 	if !archive.Ledger {
 		return fmt.Errorf("%s has no replicated state, because it is from %s; leave out --cluster", c.source(), origin(archive))
 	}
-	return c.restoreLedger(e, archive.Cluster, archive.Made, func(w io.Writer) error { return backup.CopyLedger(e.Ctx, content, w) })
+	write := func(w io.Writer) error { return backup.CopyLedger(e.Ctx, content, w) }
+	return c.restoreLedger(e, archive.Cluster, archive.Made, write)
 }
 
 // restoreLedger saves the present replicated state, and loads the one that write provides. cluster
@@ -31,9 +32,9 @@ func (c *Restore) restoreLedger(e *command.Env, cluster string, made time.Time, 
 	if err := recovery.CheckLedger(e.Ctx, dir, c.source(), cluster); err != nil {
 		return err
 	}
-	old := clustercmd.MastersRestore{YesFlag: c.YesFlag}
-	old.Home, old.JSON = c.Home, c.JSON
-	if err := old.ConfirmRestore(e, c.source(), made); err != nil {
+	masters := clustercmd.MastersRestore{YesFlag: c.YesFlag}
+	masters.Home, masters.JSON = c.Home, c.JSON
+	if err := masters.ConfirmRestore(e, c.source(), made); err != nil {
 		return err
 	}
 	report, kept, err := recovery.RestoreLedger(e.Ctx, dir, write)
@@ -78,8 +79,10 @@ func (c *Restore) restoreDatabase(e *command.Env, f *os.File) error {
 	if err != nil {
 		return err
 	}
-	if err := c.Confirm(e, "The agents' groups, labels and states become those in "+filepath.Base(c.source())+". Keys and files stay.\n", "Restore it?"); err != nil {
+	explanation := "The agents' groups, labels and states become those in " + filepath.Base(c.source()) + ". Keys and files stay.\n"
+	if err := c.Confirm(e, explanation, "Restore it?"); err != nil {
 		return err
 	}
-	return (&dbRestoreCmd{HomeFlag: c.HomeFlag, Name: c.File, Save: true, JSON: c.JSON}).restore(e, dir, f)
+	database := dbRestoreCmd{HomeFlag: c.HomeFlag, Name: c.File, Save: true, JSON: c.JSON}
+	return database.restore(e, dir, f)
 }

@@ -40,16 +40,11 @@ func (f StoreFlags) check(archive string) error {
 }
 
 // arguments returns the given flags for a suggested command, each after a space.
-func (f StoreFlags) arguments() (text string) {
-	add := func(flag, value string) {
-		if value != "" {
-			text += " " + flag + " " + command.EscapeArg(value)
-		}
-	}
-	add("--endpoint", f.Endpoint)
-	add("--region", f.Region)
-	add("--credentials-file", f.CredentialsFile)
-	add("--ca-file", f.CAFile)
+func (f StoreFlags) arguments() string {
+	text := command.FlagArg("--endpoint", f.Endpoint) +
+		command.FlagArg("--region", f.Region) +
+		command.FlagArg("--credentials-file", f.CredentialsFile) +
+		command.FlagArg("--ca-file", f.CAFile)
 	if f.CloudRole {
 		text += " --cloud-role"
 	}
@@ -115,7 +110,8 @@ func (c *Backup) upload(e *command.Env, source *recovery.Source) (*recovery.Arch
 }
 
 func (c *Restore) openShelf() (_ *recovery.Shelf, name string, err error) {
-	return recovery.OpenShelf(c.config(c.File, settingsOf(home.LocateNew(c.Home))))
+	settings := settingsOf(home.LocateNew(c.Home))
+	return recovery.OpenShelf(c.config(c.File, settings))
 }
 
 // list prints the backups at the URL.

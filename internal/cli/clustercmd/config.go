@@ -43,14 +43,14 @@ func (f *historyFlags) ask(e *command.Env, request history.Request) (history.Rep
 
 // run sends a request and prints its answer.
 func (f *historyFlags) run(e *command.Env, request history.Request, text func(history.Report) string) error {
-	switch report, err := f.ask(e, request); {
-	case err != nil:
+	report, err := f.ask(e, request)
+	if err != nil {
 		return err
-	case f.JSON:
-		return command.WriteJSON(e.Out, report)
-	default:
-		return e.Print(text(report))
 	}
+	if f.JSON {
+		return command.WriteJSON(e.Out, report)
+	}
+	return e.Print(text(report))
 }
 
 type configHistoryCmd struct {
@@ -103,11 +103,14 @@ func (c *configRollbackCmd) Run(e *command.Env) error {
 	}
 	if !c.Yes {
 		plan, err := c.ask(e, request)
-		if err == nil && len(plan.Files) > 0 {
-			err = c.Confirm(e, ctl.DiffText(plan), fmt.Sprintf("Roll back %s?", screen.Plural(len(plan.Files), "file")))
-		}
 		if err != nil {
 			return err
+		}
+		if len(plan.Files) > 0 {
+			question := fmt.Sprintf("Roll back %s?", screen.Plural(len(plan.Files), "file"))
+			if err := c.Confirm(e, ctl.DiffText(plan), question); err != nil {
+				return err
+			}
 		}
 		request.ID = cmp.Or(plan.Plan, "nothing")
 	}

@@ -60,25 +60,21 @@ type ctlNodesCmd struct {
 func (c *ctlNodesCmd) Run(e *command.Env) error {
 	var nodes []ctl.Node
 	var states rollout.Report
-	var loads balance.Report
 	var roles ctl.Roles
 	err := c.Read(e, c.Names, func(client *ctl.Client) error {
 		connected, err := client.Nodes(e.Ctx, c.Names)
-		var reports []why.Report
-		if err == nil {
-			reports, _ = client.Why(e.Ctx, "")                  // ignore the error: the reports are optional
-			loads, _ = client.Balance(e.Ctx, balance.Request{}) // ignore the error: the next request reports the same
-			roles = client.Roles(e.Ctx)
-			var unknown error
-			if states, unknown = client.Restart(e.Ctx, rollout.Request{}); unknown != nil && !errors.Is(unknown, ctl.ErrTooOld) && !fault.Has(unknown, fault.PermissionDenied) {
-				fmt.Fprintf(e.Err, "testudo: can't tell which nodes need a restart: %s\n", screen.Printable(unknown.Error()))
-			}
+		if err != nil {
+			return err
 		}
+		reports, _ := client.Why(e.Ctx, "")                  // ignore the error: the reports are optional
+		loads, _ := client.Balance(e.Ctx, balance.Request{}) // ignore the error: the next request reports the same
+		roles = client.Roles(e.Ctx)
+		states = restartStates(e, client)
 		nodes = ctl.WithLoads(ctl.WithReports(connected, reports), loads)
 		if len(c.Names) == 0 {
 			warnOfLost(e, reports)
 		}
-		return err
+		return nil
 	})
 	switch {
 	case err != nil:
@@ -90,6 +86,15 @@ func (c *ctlNodesCmd) Run(e *command.Env) error {
 		nodes[i].Type = roles.Word(n.Name, n.Type)
 	}
 	return e.Print(ctl.NodesTable(ctl.WithStates(nodes, states), e.Width()))
+}
+
+// restartStates asks which nodes need a restart. A failure is only a warning.
+func restartStates(e *command.Env, client *ctl.Client) rollout.Report {
+	states, err := client.Restart(e.Ctx, rollout.Request{})
+	if err != nil && !errors.Is(err, ctl.ErrTooOld) && !fault.Has(err, fault.PermissionDenied) {
+		e.Note("testudo: can't tell which nodes need a restart: %s", err.Error())
+	}
+	return states
 }
 
 type ctlAgentsCmd struct {

@@ -25,8 +25,8 @@ func (f *moveFlags) move(e *command.Env, run func(*ctl.Mover) error) error {
 	if screen.New(e.Out).Terminal() { // nobody would interrupt a script
 		m.Grace = 10 * time.Second
 	}
-	if err = command.WithRemedy(run(m), dir); err != nil {
-		err = printableError{err}
+	if err = run(m); err != nil {
+		err = printableError{command.WithRemedy(err, dir)}
 	}
 	e.Record.IsPartial = m.IsAccepted
 	if f.JSON && m.Report.Nodes != nil {

@@ -30,7 +30,8 @@ type Files struct {
 
 // Validate checks --state and --limit.
 func (c *Files) Validate() error {
-	if c.State = strings.ReplaceAll(c.State, "-", " "); c.State == inSync { // hyphens spare the quotes in a shell
+	c.State = strings.ReplaceAll(c.State, "-", " ") // hyphens spare the quotes in a shell
+	if c.State == inSync {
 		c.State = string(filestate.Synchronized)
 	}
 	if c.State != "" && !filestate.State(c.State).Valid() {
@@ -52,6 +53,7 @@ func (c *Files) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
+
 	filter := filestate.Filter{Node: c.Node, State: filestate.State(c.State), FilePrefix: c.Prefix, Limit: c.Limit}
 	if filter.Limit > 0 {
 		filter.Limit++ // to tell whether more files remain
@@ -68,8 +70,10 @@ func (c *Files) Run(e *command.Env) error {
 	case c.AcceptShrink:
 		return c.printAccepted(e, states, view)
 	case c.Node != "" && len(view.Nodes) == 0:
-		return command.WithNodeSuggestion(e.Ctx, fmt.Errorf("no node %s is known in %s", c.Node, node.Where), node.Client, c.Node)
+		err := fmt.Errorf("no node %s is known in %s", c.Node, node.Where)
+		return command.WithNodeSuggestion(e.Ctx, err, node.Client, c.Node)
 	}
+
 	if way != ctl.ByURL {
 		view.stream = func(ctx context.Context, each func(filestate.Row) error) error {
 			return filestate.Walk(ctx, path, filter, each)
@@ -79,7 +83,8 @@ func (c *Files) Run(e *command.Env) error {
 			fmt.Fprintf(e.Err, "testudo: no node is running in %s; showing the last recorded state\n", node.Where)
 		}
 	}
-	if view.roles = node.Roles(e.Ctx); view.roles.IsVacant() {
+	view.roles = node.Roles(e.Ctx)
+	if view.roles.IsVacant() {
 		view.markDisconnected()
 		fmt.Fprintln(e.Err, "testudo: there is no master; showing the last recorded state")
 	}
@@ -97,7 +102,8 @@ func (c *Files) printAccepted(e *command.Env, states remotectl.FileStates, v *fi
 		return command.WriteJSON(e.Out, map[string]any{"accepted_until": until.UTC().Truncate(time.Second), "held_back": v.Held, "emptied": command.OrEmpty(states.Emptied)})
 	}
 	if states.Emptied != nil && v.Held == nil {
-		return e.Print("Accepted the emptied " + screen.Printable(strings.Join(states.Emptied, ", ")) + ". 'testudo reload' applies the change.\n")
+		files := screen.Printable(strings.Join(states.Emptied, ", "))
+		return e.Print("Accepted the emptied " + files + ". 'testudo reload' applies the change.\n")
 	}
 	what := "No change is currently held back."
 	if v.Held != nil {
@@ -110,11 +116,13 @@ func (c *Files) printAccepted(e *command.Env, states remotectl.FileStates, v *fi
 // view returns the part of the states that the flags select.
 func (c *Files) view(s remotectl.FileStates) *fileView {
 	v := &fileView{limit: c.Limit, summary: c.Summary}
-	v.stream = func(_ context.Context, each func(filestate.Row) error) (err error) {
-		for i := 0; i < len(s.Rows) && err == nil; i++ {
-			err = each(s.Rows[i])
+	v.stream = func(_ context.Context, each func(filestate.Row) error) error {
+		for _, row := range s.Rows {
+			if err := each(row); err != nil {
+				return err
+			}
 		}
-		return err
+		return nil
 	}
 	if s.Held != nil {
 		v.Held = &heldBack{Since: s.Held.Since.UTC(), Detail: s.Held.Detail, Text: s.Held.Detail}

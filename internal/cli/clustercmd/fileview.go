@@ -160,7 +160,8 @@ func (v *fileView) writeText(ctx context.Context, w io.Writer) error {
 		page = page[:0]
 	}
 	more, err := v.walk(ctx, func(r filestate.Row) error {
-		page = append(page, []string{r.Node, r.File, strings.Replace(string(r.State), string(filestate.Synchronized), inSync, 1), screen.FormatTime(&r.Since), r.Reason})
+		state := strings.Replace(string(r.State), string(filestate.Synchronized), inSync, 1)
+		page = append(page, []string{r.Node, r.File, state, screen.FormatTime(&r.Since), r.Reason})
 		if len(page) == screen.PageRows {
 			flush()
 		}

@@ -71,7 +71,8 @@ func notForgotten(r why.ForgetResult) error {
 		if len(r.Absent) == 0 {
 			return fmt.Errorf("the master knows no node %s, and no worker is absent", name)
 		}
-		return fmt.Errorf("the master knows no node %s; absent workers: %s", name, screen.Printable(strings.Join(r.Absent, ", ")+spelling.SuggestAmong(r.Absent, r.Node)))
+		absent := strings.Join(r.Absent, ", ") + spelling.SuggestAmong(r.Absent, r.Node)
+		return fmt.Errorf("the master knows no node %s; absent workers: %s", name, screen.Printable(absent))
 	}
 	return fmt.Errorf("can't forget %s: this node or its master runs Wazuh or an older Testudo, which lack the command", name)
 }

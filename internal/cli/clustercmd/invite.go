@@ -119,7 +119,8 @@ func (c *ctlIdentitiesCmd) Run(e *command.Env) error {
 		if len(r.Nodes) == 0 {
 			return "No node has an identity; see 'testudo ctl invite --help' and 'testudo ctl migrate --help'.\n"
 		}
-		return ctl.IdentitiesTable(r.Nodes, time.Now(), e.Width()) + "Certificate authority: " + screen.Printable(string(r.Authority)) + "\n"
+		table := ctl.IdentitiesTable(r.Nodes, time.Now(), e.Width())
+		return table + "Certificate authority: " + screen.Printable(string(r.Authority)) + "\n"
 	})
 	return err
 }
@@ -158,9 +159,10 @@ func (*ctlMigrateCmd) Help() string {
 
 // Run gives each node that uses the shared key an identity.
 func (c *ctlMigrateCmd) Run(e *command.Env) error {
-	r, err := c.run(e, authority.Request{Op: authority.OpMigrate, ReplaceSettings: c.ReplaceSettings},
-		func(r authority.Report) string { return ctl.MigrationText(r.Migrated, c.ReplaceSettings) })
-	if err == nil && slices.ContainsFunc(r.Migrated, func(n authority.Migrated) bool { return n.Problem != "" && !n.Wazuh }) {
+	request := authority.Request{Op: authority.OpMigrate, ReplaceSettings: c.ReplaceSettings}
+	r, err := c.run(e, request, func(r authority.Report) string { return ctl.MigrationText(r.Migrated, c.ReplaceSettings) })
+	hasFailed := func(n authority.Migrated) bool { return n.Problem != "" && !n.Wazuh }
+	if err == nil && slices.ContainsFunc(r.Migrated, hasFailed) {
 		return errors.New("not all Testudo nodes have moved; remove the causes, and repeat the command")
 	}
 	return err

@@ -74,13 +74,16 @@ type mastersStatusCmd struct{ remoteMastersFlags }
 // Run shows the election as the node sees it.
 func (c *mastersStatusCmd) Run(e *command.Env) error {
 	report, err := c.masters().ask(e, failover.Request{Op: failover.OpStatus})
-	if err == nil {
-		err = c.masters().print(e, report)
+	if err != nil {
+		return err
 	}
-	if err == nil && !ctl.AreMastersHealthy(report) {
+	if err := c.masters().print(e, report); err != nil {
+		return err
+	}
+	if !ctl.AreMastersHealthy(report) {
 		return command.CodeError(command.ExitUnhealthy)
 	}
-	return err
+	return nil
 }
 
 type mastersAddCmd struct {
@@ -160,6 +163,7 @@ func (c *mastersPromoteCmd) Run(e *command.Env) error {
 	case s.Master != "" && s.Majority:
 		return fmt.Errorf("%s is the master and has a majority; to choose another master, use 'testudo ctl masters transfer NODE'", s.Master)
 	}
+
 	explanation := ctl.PromotionText(s, time.Now(), screen.New(e.Err).Width())
 	if !c.Force {
 		fmt.Fprint(e.Err, explanation)
@@ -168,6 +172,7 @@ func (c *mastersPromoteCmd) Run(e *command.Env) error {
 	if err := c.Confirm(e, explanation, "Promote "+screen.Printable(s.Name)+"?"); err != nil {
 		return err
 	}
+
 	request := failover.Request{Op: failover.OpPromote, Force: true}
 	for _, m := range s.Members {
 		if m.Reachable {

@@ -40,9 +40,10 @@ func (c *Rollout) Run(e *command.Env) error {
 	}
 	r := &ctl.Rollout{Client: client, Names: c.Names, All: c.All, Timeout: c.Timeout, Progress: c.Progress(e)}
 	warnIfAllListed(e, client, c.Names)
-	switch err = command.WithRemedy(r.Run(e.Ctx), dir); {
+	err = r.Run(e.Ctx)
+	switch {
 	case err != nil:
-		err = printableError{err}
+		err = printableError{command.WithRemedy(err, dir)}
 	case len(r.Skipped) > 0 && (c.All || len(c.Names) > 0):
 		err = fmt.Errorf("%s can't be restarted from here", screen.Plural(len(r.Skipped), "node"))
 	case len(r.Restarted) == 0 && len(r.Skipped) > 0:
@@ -52,7 +53,8 @@ func (c *Rollout) Run(e *command.Env) error {
 	}
 	e.Record.IsPartial = len(r.Restarted) > 0
 	if c.JSON {
-		return errors.Join(err, command.WriteJSON(e.Out, map[string]any{"restarted": command.OrEmpty(r.Restarted), "skipped": r.Skipped}))
+		report := map[string]any{"restarted": command.OrEmpty(r.Restarted), "skipped": r.Skipped}
+		return errors.Join(err, command.WriteJSON(e.Out, report))
 	}
 	return err
 }

@@ -23,9 +23,14 @@ const spareBytes = 16 << 20
 
 // IsPipe reports whether an argument is "-", or names a pipe or another stream.
 func IsPipe(name string) bool {
+	if isStdin(name) {
+		return true
+	}
 	info, err := os.Stat(name)
-	return name == "-" || name == os.Stdin.Name() || err == nil && !info.Mode().IsRegular() && !info.IsDir()
+	return err == nil && !info.Mode().IsRegular() && !info.IsDir()
 }
+
+func isStdin(name string) bool { return name == "-" || name == os.Stdin.Name() }
 
 // InputName returns the name of an argument's file for messages.
 func InputName(name string) string {
@@ -40,7 +45,7 @@ func OpenInput(e *Env, name string) (io.ReadCloser, error) {
 	if !IsPipe(name) {
 		return os.Open(name)
 	}
-	if name != "-" && name != os.Stdin.Name() {
+	if !isStdin(name) {
 		return e.pipeFrom(func(w io.Writer) error { return copyFile(w, name) }), nil // even opening a named pipe blocks
 	}
 	if IsInteractive() {

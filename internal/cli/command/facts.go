@@ -39,6 +39,7 @@ func (e *Env) WaitForFacts(call fleetapi.Caller) fleetapi.Caller {
 			if !c.IsPending || hasStalled {
 				return body, nil
 			}
+
 			line := fmt.Sprintf("The nodes have read %d of %s; waiting for the rest.", c.Covered, screen.Plural(c.Agents, "agent"))
 			status.Live(line)
 			if covered < 0 && !status.Terminal() {

@@ -52,13 +52,15 @@ func (e *Env) CompleteHints(run *kong.Context, modelFor func(words []string) *ko
 		return
 	}
 	dir, _ := home.Locate(given)
-	e.Hints = &Hints{modelFor: modelFor, remote: e.remoteArgs, program: programName(e.Args[0]), isWorker: sync.OnceValue(func() bool {
+	isWorker := sync.OnceValue(func() bool {
 		return e.remoteArgs != nil || run.Selected().Name == "join" || localnode.IsWitness(dir) || localnode.MayBeWorker(dir)
-	})}
+	})
+	e.Hints = &Hints{modelFor: modelFor, remote: e.remoteArgs, program: programName(e.Args[0]), isWorker: isWorker}
 	e.Hints.SetHome(dir)
-	e.Err = hintWriter{e.Err, e.Hints.Completer(false)}
+	e.Err = hintWriter{e.Err, e.Hints.Complete}
 	if !slices.Contains(verbatimVerbs, run.Selected().Path()) {
-		e.Out = hintWriter{e.Out, e.Hints.Completer(value("--json") == true)}
+		inJSON := value("--json") == true
+		e.Out = hintWriter{e.Out, e.Hints.Completer(inJSON)}
 	}
 }
 
@@ -93,6 +95,14 @@ var shellSpecial = lazyregexp.New(`[^\w/.+:@%,\x{80}-\x{10FFFF}-]`)
 // the suggested command is itself enclosed in quotes.
 func EscapeArg(word string) string { return shellSpecial.ReplaceAllString(word, `\$0`) }
 
+// FlagArg returns " FLAG VALUE" for a suggested command, or "" if value is empty.
+func FlagArg(flag, value string) string {
+	if value == "" {
+		return ""
+	}
+	return " " + flag + " " + EscapeArg(value)
+}
+
 // Complete adds the program path and --home to every testudo command that text
 // suggests.
 func (h *Hints) Complete(text string) string {
@@ -103,24 +113,35 @@ func (h *Hints) Complete(text string) string {
 	return hintPattern.ReplaceAllStringFunc(text, func(hint string) string {
 		parts := hintPattern.FindStringSubmatch(hint)
 		command, place := parts[1], parts[2]
-		if place != "" && (!strings.HasSuffix(place, "master") || h.isWorker()) {
+		isElsewhere := place != "" && (!strings.HasSuffix(place, "master") || h.isWorker())
+		if isElsewhere {
 			return hint
 		}
-		words := strings.Fields(command)
-		verb, rest := FindVerb(h.modelFor(words), words)
-		home := h.home
-		if verb.Name == "replay" { // it has no default home
-			home = h.dir
-		}
-		if h.remote != nil {
-			if FindFlag(verb, "--url") != nil && !slices.Contains(rest, "--help") {
-				command += *h.remote
-			}
-		} else if home != "" && FindFlag(verb, "--home") != nil && !slices.Contains(rest, "--home") && !slices.Contains(rest, "--help") {
-			command += " --home " + home
-		}
-		return "'" + h.program + " " + command + "'" + place
+		return "'" + h.program + " " + command + h.nodeFlags(command) + "'" + place
 	})
+}
+
+// nodeFlags returns the flags that make a suggested command select our node, each after a space.
+func (h *Hints) nodeFlags(command string) string {
+	words := strings.Fields(command)
+	verb, rest := FindVerb(h.modelFor(words), words)
+	if slices.Contains(rest, "--help") {
+		return ""
+	}
+	if h.remote != nil {
+		if FindFlag(verb, "--url") == nil {
+			return ""
+		}
+		return *h.remote
+	}
+	home := h.home
+	if verb.Name == "replay" { // it has no default home
+		home = h.dir
+	}
+	if home == "" || FindFlag(verb, "--home") == nil || slices.Contains(rest, "--home") {
+		return ""
+	}
+	return " --home " + home
 }
 
 // Completer returns [Hints.Complete] as a function. If inJSON is set, the inserted

@@ -34,7 +34,8 @@ func FlagsOf(verb *kong.Node) []*kong.Flag {
 func FindFlag(verb *kong.Node, word string) *kong.Flag {
 	name, long := strings.CutPrefix(word, "--")
 	for _, f := range FlagsOf(verb) {
-		if long && (name == f.Name || slices.Contains(f.Aliases, name)) || word == "-"+string(f.Short) {
+		hasLongName := long && (name == f.Name || slices.Contains(f.Aliases, name))
+		if hasLongName || word == "-"+string(f.Short) {
 			return f
 		}
 	}

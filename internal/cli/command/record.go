@@ -27,7 +27,9 @@ func (e *Env) Outcome(err error) (audit.Outcome, bool) {
 		return audit.Success, true
 	case e.Record.IsPartial, errors.Is(err, CodeError(ExitIncomplete)):
 		return audit.Partial, true
-	case e.Ctx.Err() != nil, errors.Is(err, ctl.ErrSilent), errors.Is(err, ctl.ErrClosed), errors.Is(err, syscall.ENOSPC): // even its output may have failed
+	case e.Ctx.Err() != nil, errors.Is(err, ctl.ErrSilent), errors.Is(err, ctl.ErrClosed):
+		return audit.Unknown, true
+	case errors.Is(err, syscall.ENOSPC): // perhaps only the command's output has failed
 		return audit.Unknown, true
 	}
 	return audit.Failure, true

@@ -50,23 +50,27 @@ func (e *Env) UseVariables(run *kong.Context) {
 		}
 		return
 	}
+
 	f := command.remote()
 	given := *f
-	if f.URL = cmp.Or(f.URL, os.Getenv(URLVariable)); f.URL == "" {
+	f.URL = cmp.Or(f.URL, os.Getenv(URLVariable))
+	if f.URL == "" {
 		return
 	}
 	f.User = cmp.Or(f.User, os.Getenv("TESTUDO_USER"))
 	if f.CA == "" && f.Fingerprint == "" {
 		f.CA, f.Fingerprint = os.Getenv("TESTUDO_CA"), os.Getenv("TESTUDO_FINGERPRINT")
 	}
-	e.remoteArgs = new("")
-	for _, flag := range [][2]string{
-		{"url", given.URL}, {"user", given.User}, {"password-file", given.PasswordFile}, {"ca", given.CA}, {"fingerprint", given.Fingerprint},
-	} {
-		if flag[1] != "" {
-			*e.remoteArgs += " --" + flag[0] + " " + EscapeArg(flag[1])
-		}
-	}
+	e.remoteArgs = new(given.arguments())
+}
+
+// arguments returns the flags that are set, for a suggested command.
+func (f *RemoteFlags) arguments() string {
+	return FlagArg("--url", f.URL) +
+		FlagArg("--user", f.User) +
+		FlagArg("--password-file", f.PasswordFile) +
+		FlagArg("--ca", f.CA) +
+		FlagArg("--fingerprint", f.Fingerprint)
 }
 
 // IsRemote reports whether any of the flags is set.
@@ -79,9 +83,10 @@ func (f *RemoteFlags) ClientConfig(e *Env) (client.Config, error) {
 		return cfg, UsageError{Text: "--user, --password-file, --ca and --fingerprint need --url"}
 	}
 	_, err := client.New(cfg) // report wrong flags before asking for the password
-	if err == nil {
-		cfg.Password, err = f.password(e, cfg.User)
+	if err != nil {
+		return cfg, err
 	}
+	cfg.Password, err = f.password(e, cfg.User)
 	return cfg, err
 }
 
@@ -165,7 +170,8 @@ func (f *RemoteFlags) Target(e *Env, h HomeFlag) (ctl.Target, error) {
 func (e *Env) LocalTarget(dir string) ctl.Target { return target(ctl.New(dir), dir, e.Err) }
 
 func target(node *ctl.Client, where string, notes io.Writer) ctl.Target {
-	return ctl.Target{Client: node, Where: where, Notes: notes, Advise: func(err error) error { return WithRemedy(err, where) }}
+	advise := func(err error) error { return WithRemedy(err, where) }
+	return ctl.Target{Client: node, Where: where, Notes: notes, Advise: advise}
 }
 
 // RefuseIf returns a usage error with the given text if the command's other flags need a home, but

@@ -11,7 +11,8 @@ func SparseTable(columns []screen.Column, rows [][]string, width int) string {
 	kept := make([]screen.Column, 0, len(columns))
 	cells := make([][]string, len(rows))
 	for i, column := range columns {
-		if i > 0 && len(rows) > 0 && !slices.ContainsFunc(rows, func(row []string) bool { return row[i] != "" }) {
+		hasCell := func(row []string) bool { return row[i] != "" }
+		if i > 0 && len(rows) > 0 && !slices.ContainsFunc(rows, hasCell) {
 			continue
 		}
 		kept = append(kept, column)

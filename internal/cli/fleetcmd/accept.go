@@ -63,6 +63,7 @@ func (c *acceptCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
+
 	args := map[string]string{"reason": c.Reason, "expires": expires.UTC().Format(time.RFC3339)}
 	if c.CVE != "" {
 		args["cve"] = strings.ToUpper(c.CVE)
@@ -94,7 +95,8 @@ func withAuthor(node ctl.Target, args map[string]string) map[string]string {
 
 func (c *acceptCmd) confirm(e *command.Env, node ctl.Target, a *accepted.Acceptance) error {
 	say := c.Progress(e)
-	say(fmt.Sprintf("Accepted until %s UTC. 'testudo vulnerabilities revoke %s' undoes that.", a.Expires.UTC().Format(time.DateTime), a.ID))
+	until := a.Expires.UTC().Format(time.DateTime)
+	say(fmt.Sprintf("Accepted until %s UTC. 'testudo vulnerabilities revoke %s' undoes that.", until, a.ID))
 	matches, coverage, err := countMatches(e.Ctx, e.WaitForFacts(node.Fleet), a)
 	if err != nil {
 		e.Note("testudo: can't count its findings: %s", screen.OneLine(node.Advise(err).Error()))
@@ -113,7 +115,11 @@ func countMatches(ctx context.Context, call fleetapi.Caller, a *accepted.Accepta
 	terms := []struct {
 		name, update string
 		sign         int
-	}{{a.Package, "", 1}, {"", a.Package, 1}, {a.Package, a.Package, -1}}
+	}{
+		{name: a.Package, sign: 1},
+		{update: a.Package, sign: 1},
+		{name: a.Package, update: a.Package, sign: -1},
+	}
 	if a.Package == "" {
 		terms = terms[:1]
 	}

@@ -87,7 +87,8 @@ func (f *questionFlags) ask(e *command.Env, query fleetapi.Query, show func(*rep
 	query.Agents = ids
 	query.Group = f.Group
 	query.Match = f.Match
-	return node.Advise(newReport(e, f, e.WaitForFacts(node.Fleet), query).write(show))
+	r := newReport(e, f, e.WaitForFacts(node.Fleet), query)
+	return node.Advise(r.write(show))
 }
 
 // systemFlag is the --system flag.

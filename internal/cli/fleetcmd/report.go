@@ -62,7 +62,8 @@ func (r *report) closeObject() error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintln(r.out, screen.Escape(string(text[len("{"):])))
+	members := strings.TrimPrefix(string(text), "{") // they continue the open object
+	_, err = fmt.Fprintln(r.out, screen.Escape(members))
 	return err
 }
 
@@ -220,7 +221,8 @@ func (l list[R]) printTable(r *report) error {
 	r.rows += shown
 	switch covered := r.coverage.Covered; {
 	case shown > 0:
-		_, err = fmt.Fprintf(r.out, "%s%s\n%s", command.SparseTable(l.columns, rows, r.width), l.count(shown, total), &footnotes)
+		table := command.SparseTable(l.columns, rows, r.width)
+		_, err = fmt.Fprintf(r.out, "%s%s\n%s", table, l.count(shown, total), &footnotes)
 	case covered > 0:
 		_, err = fmt.Fprintf(r.out, "No matching %ss for the %s that the answer covers.\n", l.noun, screen.Plural(covered, "agent"))
 	}

@@ -22,10 +22,12 @@ type benchBucketCmd struct {
 
 // Validate checks the ranges of the flags.
 func (c *benchBucketCmd) Validate() error {
-	if c.Days < 1 || c.Alerts != 0 && c.Alerts < c.Days || c.Alerts > maxBenchAlerts {
+	hasTooFewAlerts := c.Alerts != 0 && c.Alerts < c.Days
+	if c.Days < 1 || hasTooFewAlerts || c.Alerts > maxBenchAlerts {
 		return fmt.Errorf("--days must be positive, and --alerts 0 or from that number to %d", maxBenchAlerts)
 	}
-	if c.Latency < 0 || c.Duration != 0 && c.Duration < 100*time.Millisecond || c.Duration > 10*time.Minute {
+	isTooShort := c.Duration != 0 && c.Duration < 100*time.Millisecond
+	if c.Latency < 0 || isTooShort || c.Duration > 10*time.Minute {
 		return errors.New("--latency can't be negative, and --duration must be 0 or from 100ms to 10m")
 	}
 	return nil

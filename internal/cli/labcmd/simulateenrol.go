@@ -96,7 +96,8 @@ func (c *simulateEnrolCmd) cleanup(e *command.Env, display *simulationScreen) er
 		return err
 	}
 	defer keys.Close()
-	removed, err := simulate.CleanupEnrolled(e.Ctx, keys, c.Mark, func(done, total int) { display.progress("Agents removed", done, total) })
+	progress := func(done, total int) { display.progress("Agents removed", done, total) }
+	removed, err := simulate.CleanupEnrolled(e.Ctx, keys, c.Mark, progress)
 	display.end()
 	if err != nil {
 		return err

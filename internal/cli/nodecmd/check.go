@@ -3,7 +3,6 @@ package nodecmd
 import (
 	"fmt"
 	"io"
-	"slices"
 
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/config"
@@ -30,37 +29,35 @@ type checkProblem struct {
 	Text     string `json:"text"`
 }
 
-// checkNode prints the configuration problems and, if settings is true, every setting. The
-// exit code is 1 if any problem is an error.
-func checkNode(e *command.Env, cfg *config.Config, problems []config.Problem, settings, asJSON bool) error {
-	bad := config.HasErrors(problems)
-	var err error
-	if asJSON {
-		err = checkJSON(e, cfg, problems, settings)
+// printCheck prints the configuration's problems and, with -v, every setting. The exit code is 1
+// if any problem is an error.
+func (c *Node) printCheck(e *command.Env, cfg *config.Config, problems []config.Problem) (err error) {
+	if c.JSON {
+		err = c.checkJSON(e, cfg, problems)
 	} else {
-		err = checkText(e, cfg, problems, settings)
+		err = c.checkText(e, cfg, problems)
 	}
-	if err == nil && bad {
+	if err == nil && config.HasErrors(problems) {
 		return command.CodeError(command.ExitFailed)
 	}
 	return err
 }
 
-func checkJSON(e *command.Env, cfg *config.Config, problems []config.Problem, settings bool) error {
+func (c *Node) checkJSON(e *command.Env, cfg *config.Config, problems []config.Problem) error {
 	report := checkReport{OK: !config.HasErrors(problems), Home: cfg.Home, Problems: []checkProblem{}, Note: ctl.EditNote(e.Ctx, cfg.Home)}
 	for _, p := range problems {
 		report.Problems = append(report.Problems, checkProblem{
 			Severity: p.Severity.String(), File: p.File, Line: p.Line, Setting: p.Path, Code: int(p.Code), Text: p.Text,
 		})
 	}
-	if settings {
+	if c.Verbose {
 		report.Settings = localnode.Settings(cfg)
 	}
 	return command.WriteJSON(e.Out, report)
 }
 
-func checkText(e *command.Env, cfg *config.Config, problems []config.Problem, settings bool) error {
-	if settings {
+func (c *Node) checkText(e *command.Env, cfg *config.Config, problems []config.Problem) error {
+	if c.Verbose {
 		explained := localnode.Settings(cfg)
 		rows := make([][]string, 0, len(explained))
 		for _, s := range explained {
@@ -74,11 +71,15 @@ func checkText(e *command.Env, cfg *config.Config, problems []config.Problem, se
 			return fmt.Errorf("write the settings: %w", err)
 		}
 	}
+
+	count := 0
 	for _, p := range problems {
 		fmt.Fprintln(e.Err, p)
+		if p.Severity == config.SeverityError {
+			count++
+		}
 	}
-	if config.HasErrors(problems) {
-		count := len(slices.DeleteFunc(slices.Clone(problems), func(p config.Problem) bool { return p.Severity != config.SeverityError }))
+	if count > 0 {
 		fmt.Fprintf(e.Err, "testudo: the configuration of %s has %s\n", cfg.Home, screen.Plural(count, "error"))
 		return nil
 	}

@@ -49,16 +49,26 @@ func RunClusterd(e *command.Env, name string, c Clusterd) error {
 	if err != nil {
 		return err
 	}
-	warnings, err := localnode.Recover(config.LoadOptions{Home: dir, External: config.MainServices(), AsClusterd: true}, (c.Foreground || e.Daemon != nil) && !c.Test && conf == "")
+
+	// As a replacement for wazuh-clusterd, assume by default that Wazuh's other
+	// daemons, such as wazuh-db, still provide their services.
+	options := config.LoadOptions{Home: dir, External: config.MainServices(), AsClusterd: true}
+	startsNode := (c.Foreground || e.Daemon != nil) && !c.Test
+	warnings, err := localnode.Recover(options, startsNode && conf == "")
 	if err != nil {
 		return err
 	}
-	// As a replacement for wazuh-clusterd, assume by default that Wazuh's other
-	// daemons, such as wazuh-db, still provide their services.
-	cfg, problems := config.Load(config.LoadOptions{Home: dir, ConfFile: conf, External: config.MainServices(), AsClusterd: true})
+	options.ConfFile = conf
+	cfg, problems := config.Load(options)
+
 	service, ok := config.ServiceOf(name)
 	isMinor := ok && !service.IsMain()
-	replaced := isMinor && cfg.Runs(service) || !isMinor && slices.Contains(services.NewPlan(cfg).Daemons(), name)
+	var replaced bool
+	if isMinor {
+		replaced = cfg.Runs(service)
+	} else {
+		replaced = slices.Contains(services.NewPlan(cfg).Daemons(), name)
+	}
 	_, running := home.LockHolder(dir)
 	n := &serve.Node{
 		Console: console{e}, IsDaemon: e.Daemon != nil, Config: cfg, Problems: slices.Concat(warnings, problems),

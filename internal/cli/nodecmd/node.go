@@ -71,6 +71,7 @@ func (c *Node) Run(e *command.Env) error {
 	if c.Daemon && e.Daemon == nil {
 		return e.BecomeDaemon()
 	}
+
 	warnings, err := localnode.Recover(config.LoadOptions{Home: dir}, !c.Test && conf == "")
 	if err != nil {
 		return err
@@ -79,8 +80,10 @@ func (c *Node) Run(e *command.Env) error {
 	cfg, problems = preflight.ReadAgain(e.Ctx, cfg, problems)
 	if c.Test {
 		problems = append(lastgood.Check(cfg), problems...)
-		return checkNode(e, cfg, append(warnings, preflight.StartProblems(e.Ctx, cfg, problems, c.Root)...), c.Verbose, c.JSON)
+		problems = preflight.StartProblems(e.Ctx, cfg, problems, c.Root)
+		return c.printCheck(e, cfg, append(warnings, problems...))
 	}
+
 	n := &serve.Node{
 		Console: console{e}, IsDaemon: e.Daemon != nil, Config: cfg, Problems: slices.Concat(warnings, problems),
 		Debug: c.Debug, StayRoot: c.Root, Mounted: dirs, Standing: standing, LogToStderr: !c.Quiet && e.Daemon == nil,
@@ -99,11 +102,14 @@ func (c *Node) Run(e *command.Env) error {
 
 // prepare returns the mounted directories. With --peers, it also creates a missing home.
 func (c *Node) prepare(e *command.Env) (dirs mounted.Dirs, standing []*identity.Standing, err error) {
-	if dirs.Settings, err = command.AbsolutePath(c.Settings); err == nil {
-		dirs.Secrets, err = command.AbsolutePath(c.Secrets)
+	if dirs.Settings, err = command.AbsolutePath(c.Settings); err != nil {
+		return dirs, nil, err
 	}
-	dir, _ := home.Locate(c.Home)
-	if err == nil && len(c.Peers) > 0 {
+	if dirs.Secrets, err = command.AbsolutePath(c.Secrets); err != nil {
+		return dirs, nil, err
+	}
+	if len(c.Peers) > 0 {
+		dir, _ := home.Locate(c.Home)
 		standing, err = c.PrepareHome(e, dir, dirs)
 	}
 	return dirs, standing, err

@@ -39,7 +39,8 @@ func (c *rulesetCheckCmd) Run(e *command.Env) error {
 func findingsText(r *authoring.CheckReport) string {
 	var b strings.Builder
 	for _, f := range slices.Concat(r.Notes, r.Findings) {
-		b.WriteString(authoring.FileMessage(f.File, f.Line, fmt.Sprintf("%s: %s [%s]", f.Severity, f.Text, f.Name)))
+		text := fmt.Sprintf("%s: %s [%s]", f.Severity, f.Text, f.Name)
+		b.WriteString(authoring.FileMessage(f.File, f.Line, text))
 		fmt.Fprintf(&b, "    %s\n", screen.Printable(f.Advice))
 	}
 	fmt.Fprintf(&b, "%s checked: %s, %s.\n", screen.Plural(r.Files, "file"), screen.Plural(r.Errors, "error"), screen.Plural(r.Warnings, "warning"))

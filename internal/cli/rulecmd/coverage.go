@@ -35,7 +35,8 @@ func (c *rulesetCoverageCmd) Run(e *command.Env) error {
 func coverageText(c *authoring.CoverageReport) string {
 	var b strings.Builder
 	for _, r := range c.Untested {
-		b.WriteString(authoring.FileMessage(r.File, r.Line, fmt.Sprintf("rule %d has no test (level %d: %s)", r.Rule, r.Level, r.Description)))
+		text := fmt.Sprintf("rule %d has no test (level %d: %s)", r.Rule, r.Level, r.Description)
+		b.WriteString(authoring.FileMessage(r.File, r.Line, text))
 	}
 	for _, m := range c.Errors {
 		b.WriteString(authoring.FileMessage(m.File, m.Line, m.Text))

@@ -74,7 +74,11 @@ func (s *logtestSession) tryAll(inputs ...io.Reader) (result error) {
 			prefix = s.File[i] + ": "
 		}
 		if prefix != "" && !s.JSON {
-			if err := s.Print(strings.Repeat("\n", min(i, 1)) + "file     " + screen.Printable(s.File[i]) + "\n"); err != nil {
+			heading := "file     " + screen.Printable(s.File[i]) + "\n"
+			if i > 0 {
+				heading = "\n" + heading
+			}
+			if err := s.Print(heading); err != nil {
 				return err
 			}
 		}
@@ -92,7 +96,9 @@ func (s *logtestSession) tryAll(inputs ...io.Reader) (result error) {
 func (s *logtestSession) tryLines(in io.Reader, prefix string) (isWhole bool, err error) {
 	input := s.Interruptible(in)
 	defer input.Close()
-	number, first, isWhole := 0, 0, true
+	isWhole = true
+	number := 0
+	first := 0 // the number of the line at which the present event begins
 	for line, err := range textfile.Lines(input, logtest.MaxLine+1) {
 		if err = errors.Join(err, s.Ctx.Err()); err != nil {
 			return false, err
@@ -101,7 +107,8 @@ func (s *logtestSession) tryLines(in io.Reader, prefix string) (isWhole bool, er
 		if s.partial == "" {
 			first = number
 		}
-		if line = s.gather(line); strings.TrimSpace(line) == "" {
+		line = s.gather(line)
+		if strings.TrimSpace(line) == "" {
 			continue
 		}
 		if err := s.try(line, first); errors.Is(err, errLineRefused) {
@@ -127,7 +134,8 @@ func (s *logtestSession) gather(line string) string {
 	text := s.partial + line
 	s.partial = ""
 	if !strings.Contains(line, "</Event>") && len(text) <= logtest.MaxLine {
-		s.partial, text = text+"\n", ""
+		s.partial = text + "\n"
+		return ""
 	}
 	return text
 }

@@ -31,7 +31,8 @@ type logtestSession struct {
 // open starts a session with the ruleset that the flags select.
 func (c *Logtest) open(e *command.Env) (*logtestSession, error) {
 	source := linetest.Source(c.Source)
-	if err := c.RefuseIf(source == linetest.OnlyFiles, "--source files reads a home, so it doesn't work with --url or $"+command.URLVariable); err != nil {
+	const refusal = "--source files reads a home, so it doesn't work with --url or $" + command.URLVariable
+	if err := c.RefuseIf(source == linetest.OnlyFiles, refusal); err != nil {
 		return nil, err
 	}
 	node, err := c.Target(e, c.HomeFlag)
@@ -61,7 +62,8 @@ func (s *logtestSession) finish() error {
 	case s.JSON:
 		return s.Print(a.JSON + "\n")
 	}
-	return s.Print(screen.PrintableLines(append([]string{"", "end of the input"}, s.sigmaLines(a)...)))
+	lines := append([]string{"", "end of the input"}, s.sigmaLines(a)...)
+	return s.Print(screen.PrintableLines(lines))
 }
 
 // try analyses a log line and prints the result. number is the line number in the input

@@ -51,22 +51,29 @@ func (*Replay) Help() string {
 // Validate rejects invalid flag values, and flags that don't apply.
 func (c *Replay) Validate() error {
 	isLevel := func(level *int) bool { return level == nil || *level >= 1 && *level <= maxLevel }
-	isChange := func(change string) bool { return change == string(replay.Added) || change == string(replay.Removed) }
+	isUnknownChange := func(change string) bool { return change != string(replay.Added) && change != string(replay.Removed) }
+	afterStdin := c.Files[slices.Index(c.Files, "-")+1:]
 	switch {
 	case !isLevel(c.Level) || !isLevel(c.FailLevel):
 		return fmt.Errorf("--level and --fail-level must be from 1 to %d", maxLevel)
 	case c.Top < 0:
 		return errors.New("--top must be 0 or more")
-	case slices.ContainsFunc(c.FailOn, func(change string) bool { return !isChange(change) }):
+	case slices.ContainsFunc(c.FailOn, isUnknownChange):
 		return errors.New("--fail-on takes added, removed or both")
 	case c.FailOn != nil && c.Rules == nil:
 		return errors.New("--fail-on needs a draft; name it with --rules")
-	case slices.Contains(c.Files[slices.Index(c.Files, "-")+1:], "-"):
+	case slices.Contains(afterStdin, "-"):
 		return errors.New("standard input can be read only once")
-	case new(event.Event).Parse("1:"+event.EscapeLocation(c.Location)+":text", time.Time{}, "") != nil:
+	case !isValidLocation(c.Location):
 		return errors.New("an agent's --location has the form '[007] (web-01) any->/var/log/auth.log'")
 	}
 	return nil
+}
+
+// isValidLocation reports whether the analysis accepts an event from this location.
+func isValidLocation(location string) bool {
+	var probe event.Event
+	return probe.Parse("1:"+event.EscapeLocation(location)+":text", time.Time{}, "") == nil
 }
 
 // Run replays the files and prints the summary.
@@ -87,6 +94,7 @@ func (c *Replay) Run(e *command.Env) error {
 	if err := c.load(e, &o); err != nil {
 		return err
 	}
+
 	progress := screen.New(e.Err).Progress("Replaying", size, screen.Bytes)
 	summaryTo := e.Out
 	alerts := bufio.NewWriterSize(e.Out, 64<<10)
@@ -102,7 +110,9 @@ func (c *Replay) Run(e *command.Env) error {
 	if err = cmp.Or(err, alerts.Flush()); err != nil {
 		return err
 	}
-	if _, err := fmt.Fprint(summaryTo, c.summary(report, screen.New(summaryTo).Width())); err != nil {
+
+	summary := c.summary(report, screen.New(summaryTo).Width())
+	if _, err := fmt.Fprint(summaryTo, summary); err != nil {
 		return fmt.Errorf("write the summary: %w", err)
 	}
 	return c.verdict(report)
@@ -121,7 +131,10 @@ func (c *Replay) readTimes(o *replay.Options) (err error) {
 	if c.Year == "" {
 		return nil
 	}
-	if o.Start, err = time.Parse("2006-01"[:min(len(c.Year), len("2006-01"))], c.Year); err != nil || o.Start.Year() < 1971 || o.Start.Year() > 2199 {
+	const month = "2006-01"
+	form := month[:min(len(c.Year), len(month))] // a year alone matches its start
+	o.Start, err = time.Parse(form, c.Year)
+	if err != nil || o.Start.Year() < 1971 || o.Start.Year() > 2199 {
 		return command.UsageError{Text: fmt.Sprintf("--year: %q isn't a year such as 2025, or a month such as 2025-12", c.Year)}
 	}
 	return nil

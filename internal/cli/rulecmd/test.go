@@ -38,7 +38,8 @@ func (c *rulesetTestCmd) text(r *authoring.TestReport) string {
 			b.WriteString(authoring.FileMessage(result.File, result.Line, "["+result.Name+"] "+result.Status))
 		}
 		for _, f := range result.Failures {
-			b.WriteString(authoring.FileMessage(result.File, f.Line, fmt.Sprintf("[%s] expected %s, got %s", result.Name, f.Expected, f.Got)))
+			text := fmt.Sprintf("[%s] expected %s, got %s", result.Name, f.Expected, f.Got)
+			b.WriteString(authoring.FileMessage(result.File, f.Line, text))
 		}
 	}
 	for _, m := range r.Errors {

@@ -66,8 +66,10 @@ func (c *addCmd) Run(e *command.Env) error {
 		r.Op = senders.OpRenew
 	}
 	return send(e, &c.ClusterFlags, r, func(report senders.Report, where string) string {
-		return fmt.Sprintf("The token of sender %s, shown only once:\n\n  %s\n\n", c.Name, report.Token) + c.example(report.Token, where) +
-			note("These nodes didn't answer, and ask the sender to retry until they have the token", report.Unreached) + noteUnable(report)
+		return fmt.Sprintf("The token of sender %s, shown only once:\n\n  %s\n\n", c.Name, report.Token) +
+			c.example(report.Token, where) +
+			note("These nodes didn't answer, and ask the sender to retry until they have the token", report.Unreached) +
+			noteUnable(report)
 	})
 }
 
@@ -123,8 +125,10 @@ type listCmd struct{ command.ClusterFlags }
 // Run prints the senders.
 func (c *listCmd) Run(e *command.Env) error {
 	return send(e, &c.ClusterFlags, senders.Request{Op: senders.OpList}, func(r senders.Report, _ string) string {
-		return table(r.Senders, e.Width()) + lastRefusal("Unknown and removed senders", r.Strangers) +
-			note("The counts lack these nodes, which didn't answer", r.Unreached) + noteUnable(r)
+		return table(r.Senders, e.Width()) +
+			lastRefusal("Unknown and removed senders", r.Strangers) +
+			note("The counts lack these nodes, which didn't answer", r.Unreached) +
+			noteUnable(r)
 	})
 }
 

@@ -62,10 +62,12 @@ func (c *Init) Validate() error {
 	if c.Unattended && (c.Force || c.JSON) {
 		return errors.New("--unattended can't be used with --force or --json")
 	}
-	if r, err := release.Parse(c.Version); c.Version != release.Auto && (err != nil || !r.IsSupported()) {
+	r, err := release.Parse(c.Version)
+	isSupported := err == nil && r.IsSupported()
+	if c.Version != release.Auto && !isSupported {
 		return fmt.Errorf("--version: give auto or a version such as %s; Testudo supports %s", release.Newest, release.SupportedRange)
 	}
-	_, err := c.list()
+	_, err = c.list()
 	return cmp.Or(c.checkSecrets(), c.checkPorts(), err)
 }
 
@@ -91,6 +93,7 @@ func (c *Init) Run(e *command.Env) error {
 		Role: c.Role, Name: c.Name, Cluster: c.Cluster, Master: c.Master, Version: c.Version, Logs: c.Logs, Force: c.Force, Retention: retention,
 		Masters: masters, MastersKeyFile: c.MastersKeyFile, Ports: setup.Ports(c.initPortFlags), Secrets: setup.Secrets(c.initSecretFlags),
 	}
+
 	dir, _ := home.Locate(c.Home)
 	if c.Unattended {
 		return runUnattended(e, &o, dir)

@@ -28,12 +28,11 @@ type madeHome struct {
 // verbose is set.
 func (m madeHome) summary(verbose bool) string {
 	title := fmt.Sprintf("Home of %s %s: %s", ctl.ConfiguredRole(m.Config), m.Config.Cluster.NodeName, m.Config.Home)
-	paragraphs := []string{
-		lines(title, m.files(verbose)) + m.ports() + lines(m.localLogs(), strings.TrimSpace(mastersSummary(m.Config)+" "+m.retention())),
-		m.secrets(),
-		m.next(),
-	}
-	return strings.Join(slices.DeleteFunc(paragraphs, func(text string) bool { return text == "" }), "\n")
+	remarks := strings.TrimSpace(mastersSummary(m.Config) + " " + m.retention())
+	facts := lines(title, m.files(verbose)) + m.ports() + lines(m.localLogs(), remarks)
+	paragraphs := []string{facts, m.secrets(), m.next()}
+	paragraphs = slices.DeleteFunc(paragraphs, func(text string) bool { return text == "" })
+	return strings.Join(paragraphs, "\n")
 }
 
 // unattendedSummary returns the output of "testudo init --unattended".
@@ -76,15 +75,19 @@ func (m madeHome) files(verbose bool) string {
 	const most = 5
 	switch {
 	case verbose:
+		return m.fileList()
 	case m.IsNew:
 		return ""
 	case len(m.Created) == 0:
 		return "Nothing was missing."
 	case len(m.Created) > most:
 		return fmt.Sprintf("Added %s and %d more.", strings.Join(m.Created[:most], ", "), len(m.Created)-most)
-	default:
-		return "Added " + strings.Join(m.Created, ", ") + "."
 	}
+	return "Added " + strings.Join(m.Created, ", ") + "."
+}
+
+// fileList returns a line for each created or kept file, and one for the whole shipped ruleset.
+func (m madeHome) fileList() string {
 	var list []string
 	shipped := 0
 	for _, name := range m.Created {
@@ -217,8 +220,9 @@ func (m madeHome) next() string {
 	if m.Config.Remote.Secure != nil && m.enrolment() != "" {
 		second = "  testudo agents setup" + flag + "     # show how to connect an agent"
 	}
-	return lines("Next:", "  testudo node"+flag+" --daemon    # start the node", second, invite,
-		"  tail -F "+command.QuoteArg(filepath.Join(m.Config.Home, layout.AlertsLog)))
+	start := "  testudo node" + flag + " --daemon    # start the node"
+	follow := "  tail -F " + command.QuoteArg(filepath.Join(m.Config.Home, layout.AlertsLog))
+	return lines("Next:", start, second, invite, follow)
 }
 
 // mastersSummary returns the line of init's output about the election, or "".

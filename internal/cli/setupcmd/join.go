@@ -3,7 +3,6 @@ package setupcmd
 import (
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 
 	"testudo/internal/cli/command"
@@ -59,7 +58,8 @@ func (c *Join) Validate() error {
 // error would repeat it.
 func RefuseTokenArgument(args []string) error {
 	for _, arg := range args {
-		if _, err := identity.ParseToken(arg[strings.IndexByte(arg, '=')+1:]); err == nil {
+		value := arg[strings.IndexByte(arg, '=')+1:] // all of arg, unless it has the form --flag=value
+		if _, err := identity.ParseToken(value); err == nil {
 			return command.UsageError{Command: "join", Text: "other users can see a token on the command line; give it in --token-file or $" + tokenVariable}
 		}
 	}
@@ -114,12 +114,19 @@ func (c *Join) reportJoined(e *command.Env, dir string) error {
 	return command.WriteJSON(e.Out, joinReport{Home: dir, Peer: self})
 }
 
+var roleNames = map[identity.Role]string{
+	identity.Worker:   "worker",
+	identity.Eligible: "master-eligible node",
+	identity.Witness:  "witness",
+}
+
 // report prints the summary, and warns about anything that keeps the node from starting.
 func (c *Join) report(e *command.Env, dir string, j *setup.Joined) error {
 	e.Hints.SetHome(dir)
-	kind := map[identity.Role]string{identity.Worker: "worker", identity.Eligible: "master-eligible node", identity.Witness: "witness"}[j.Self.Role]
-	text := fmt.Sprintf("Joined cluster %s, whose master is %s, through %s.\nHome of %s %s: %s\n",
-		screen.Printable(j.Identity.Cluster), screen.Printable(j.Master), screen.Printable(j.Via), kind, screen.Printable(j.Self.Name), dir)
+
+	text := fmt.Sprintf("Joined cluster %s, whose master is %s, through %s.\n",
+		screen.Printable(j.Identity.Cluster), screen.Printable(j.Master), screen.Printable(j.Via))
+	text += fmt.Sprintf("Home of %s %s: %s\n", roleNames[j.Self.Role], screen.Printable(j.Self.Name), dir)
 	report, next := joinReport{Home: dir, Peer: j.Self, Master: j.Master}, "# start the witness"
 	if j.Self.Role != identity.Witness {
 		cfg, problems := config.Load(config.LoadOptions{Home: dir})
@@ -132,15 +139,13 @@ func (c *Join) report(e *command.Env, dir string, j *setup.Joined) error {
 			text += "Its previous settings are in " + j.SavedIn + ".\n"
 		}
 		report.API, next = apiURL(cfg), "# start the node"
-		problems = slices.DeleteFunc(preflight.StartProblems(e.Ctx, cfg, problems, false), func(p config.Problem) bool { return p.Severity != config.SeverityError })
-		for _, p := range append(problems, preflight.LocalLogs(cfg, false)...) {
-			fmt.Fprintln(e.Err, p)
-		}
+		warnOfProblems(e, cfg, problems)
 	}
 	if len(j.Secrets) > 0 {
 		fmt.Fprintf(e.Err, "This plain worker still has a master's secrets, in %s.\nDelete them once you are sure that the cluster has all its data. "+
 			"If others may have read them, run 'testudo ctl rotate authority' on the master, and revoke all tokens.\n", strings.Join(j.Secrets, ", "))
 	}
+
 	flag := homeArgument(dir)
 	switch {
 	case c.JSON:
@@ -149,4 +154,16 @@ func (c *Join) report(e *command.Env, dir string, j *setup.Joined) error {
 		text += lines("\nNext:", "  testudo node"+flag+" --daemon    "+next, "  testudo status"+flag+"           # check it")
 	}
 	return e.Print(text)
+}
+
+// warnOfProblems prints the errors that would prevent the node's start, and the logs that it can't read.
+func warnOfProblems(e *command.Env, cfg *config.Config, problems []config.Problem) {
+	for _, p := range preflight.StartProblems(e.Ctx, cfg, problems, false) {
+		if p.Severity == config.SeverityError {
+			fmt.Fprintln(e.Err, p)
+		}
+	}
+	for _, p := range preflight.LocalLogs(cfg, false) {
+		fmt.Fprintln(e.Err, p)
+	}
 }

@@ -33,7 +33,8 @@ func (f *PeerFlags) CheckPeers() error {
 			return fmt.Errorf("--peers: %.80q isn't a host name without a port", host)
 		}
 		name, _, _ := strings.Cut(host, ".")
-		if slices.ContainsFunc(f.Peers[:i], func(other string) bool { return strings.HasPrefix(other+".", name+".") }) {
+		hasSameName := func(other string) bool { return strings.HasPrefix(other+".", name+".") }
+		if slices.ContainsFunc(f.Peers[:i], hasSameName) {
 			return fmt.Errorf("--peers: two nodes would be named %s; the host names must differ before the first dot", name)
 		}
 	}

@@ -55,14 +55,14 @@ func (c *Doctor) Run(e *command.Env) error {
 }
 
 // examine checks the home, or has a remote node check its own.
-func (c *Doctor) examine(e *command.Env) (report doctor.Report, err error) {
+func (c *Doctor) examine(e *command.Env) (doctor.Report, error) {
 	if c.IsRemote() {
 		client, where, err := c.Connect(e)
-		if err == nil {
-			report, err = ctl.Send(e.Ctx, client, doctor.Command, remotectl.DoctorQuery{})
-			err = command.WithRemedy(err, where)
+		if err != nil {
+			return doctor.Report{}, err
 		}
-		return report, err
+		report, err := ctl.Send(e.Ctx, client, doctor.Command, remotectl.DoctorQuery{})
+		return report, command.WithRemedy(err, where)
 	}
 	dir, _ := home.Locate(c.Home)
 	if localnode.IsWitness(dir) {

@@ -42,7 +42,8 @@ func (c *sourcesListCmd) Validate() error {
 
 // Run prints the sources.
 func (c *sourcesListCmd) Run(e *command.Env) error {
-	list, err := askSources(e, &c.ClusterFlags, sourcewatch.Request{Query: sourcewatch.Query{Search: c.Search, Limit: c.Limit}})
+	query := sourcewatch.Query{Search: c.Search, Limit: c.Limit}
+	list, err := askSources(e, &c.ClusterFlags, sourcewatch.Request{Query: query})
 	if err != nil {
 		return err
 	}
@@ -95,7 +96,8 @@ func sourceTable(items []source.Item, width int) string {
 		if item.Events == 0 {
 			rate, last = "-", last+" or later"
 		}
-		for _, cell := range []string{item.Title(), string(item.Kind), rate, last, item.Share(), string(item.State), item.Node, item.ID} {
+		cells := []string{item.Title(), string(item.Kind), rate, last, item.Share(), string(item.State), item.Node, item.ID}
+		for _, cell := range cells {
 			rows[i] = append(rows[i], screen.OrDash(screen.Printable(cell)))
 		}
 	}
@@ -118,7 +120,8 @@ func (c *sourcesAcceptCmd) Validate() error {
 
 // Run accepts the sources, and prints them.
 func (c *sourcesAcceptCmd) Run(e *command.Env) error {
-	list, err := askSources(e, &c.ClusterFlags, sourcewatch.Request{Acceptance: sourcewatch.Acceptance{Source: c.Source, Undo: c.Undo}})
+	acceptance := sourcewatch.Acceptance{Source: c.Source, Undo: c.Undo}
+	list, err := askSources(e, &c.ClusterFlags, sourcewatch.Request{Acceptance: acceptance})
 	switch {
 	case err != nil:
 		return err

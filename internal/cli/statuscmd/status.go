@@ -177,11 +177,7 @@ func readStatus(ctx context.Context, dir string) (r statusReport, err error) {
 		r.State = "running"
 	}
 	if localnode.IsWitness(dir) {
-		w := localnode.Witness{Dir: dir}
-		if err = w.UseIdentity(); err == nil {
-			r.witness, err = replica.WitnessState(dir)
-		}
-		r.Status = ctl.Status{Node: w.Name, Role: string(identity.Witness), Ready: new(r.Running && r.witness == replica.StateWitness)}
+		err := r.addWitness()
 		return r, err
 	}
 	if r.Running {
@@ -200,6 +196,18 @@ func readStatus(ctx context.Context, dir string) (r statusReport, err error) {
 		r.Role = ctl.RoleEligible
 	}
 	return r, nil
+}
+
+// addWitness reads the name and state of a witness from its directory.
+func (r *statusReport) addWitness() error {
+	w := localnode.Witness{Dir: r.Home}
+	err := w.UseIdentity()
+	if err == nil {
+		r.witness, err = replica.WitnessState(r.Home)
+	}
+	isReady := r.Running && r.witness == replica.StateWitness
+	r.Status = ctl.Status{Node: w.Name, Role: string(identity.Witness), Ready: &isReady}
+	return err
 }
 
 func (r *statusReport) summary() string {

@@ -59,17 +59,22 @@ func (c *Watch) Run(e *command.Env) error {
 // snapshotCluster queries the node once. A failure is recorded in the Error field.
 func snapshotCluster(ctx context.Context, client *ctl.Client, dir string) clusterSnapshot {
 	p := clusterSnapshot{Time: time.Now().UTC().Truncate(time.Millisecond)}
-	var err error
-	if p.States, err = client.Why(ctx, ""); err == nil {
-		p.Lost = why.Lost(p.States)
-		if p.health, err = client.Health(ctx, nil); err == nil {
-			p.Health = p.health.AppendJSON(nil)
-		}
-	}
-	if err != nil {
+	if err := p.read(ctx, client); err != nil {
 		p.Error = screen.OneLine(command.WithRemedy(err, dir).Error())
 	}
 	return p
+}
+
+func (p *clusterSnapshot) read(ctx context.Context, client *ctl.Client) (err error) {
+	if p.States, err = client.Why(ctx, ""); err != nil {
+		return err
+	}
+	p.Lost = why.Lost(p.States)
+	if p.health, err = client.Health(ctx, nil); err != nil {
+		return err
+	}
+	p.Health = p.health.AppendJSON(nil)
+	return nil
 }
 
 func (c *Watch) show(e *command.Env, out *screen.Screen, p clusterSnapshot) error {

@@ -46,16 +46,18 @@ func (c *Why) explain(e *command.Env) ([]why.Report, error) {
 	name := c.Node
 	if name == "" && client.IsRemote() {
 		own, err := client.Status(e.Ctx)
-		name = own.Node
 		if err != nil {
 			return nil, command.WithRemedy(err, dir)
 		}
+		name = own.Node
 	}
-	cfg, problems := &config.Config{}, []config.Problem(nil)
+	cfg := &config.Config{}
+	var problems []config.Problem
 	if !client.IsRemote() {
 		cfg, problems = home.ReadConfig(dir, home.StartedAs(dir))
 		name = cmp.Or(name, cfg.Cluster.NodeName)
 	}
+
 	reports, err := client.Why(e.Ctx, name)
 	others := ""
 	switch {
@@ -66,7 +68,8 @@ func (c *Why) explain(e *command.Env) ([]why.Report, error) {
 		reports, err = ctl.StoppedReport(dir, name), nil
 		if name == cfg.Cluster.NodeName {
 			cfg, problems = preflight.ReadAgain(e.Ctx, cfg, problems)
-			reports[0].Findings = append(reports[0].Findings, ctl.StartErrors(preflight.StartProblems(e.Ctx, cfg, problems, false))...)
+			problems = preflight.StartProblems(e.Ctx, cfg, problems, false)
+			reports[0].Findings = append(reports[0].Findings, ctl.StartErrors(problems)...)
 		}
 	case errors.Is(err, ctl.ErrSilent):
 		reports, err = ctl.SilentReport(dir, name), nil
@@ -74,21 +77,29 @@ func (c *Why) explain(e *command.Env) ([]why.Report, error) {
 	if err != nil {
 		return nil, command.WithRemedy(err, dir)
 	}
+
 	for i := range reports {
-		if reports[i].State == why.Unknown && err == nil && !describeWitness(e.Ctx, client, &reports[i]) {
-			err = addStoredFindings(e.Ctx, client, &reports[i])
+		if err := c.complete(e.Ctx, client, &reports[i]); err != nil {
+			return nil, err
 		}
-		if c.problemsOnly {
-			reports[i].Findings = slices.DeleteFunc(reports[i].Findings, func(f why.Finding) bool { return f.Severity == why.Note })
-		}
-	}
-	if err != nil {
-		return nil, err
 	}
 	if c.JSON {
 		return reports, command.WriteJSON(e.Out, map[string]any{"reports": command.OrEmpty(reports)})
 	}
 	return reports, e.Print(ctl.WhyText(reports, time.Now()) + others)
+}
+
+// complete looks elsewhere for a node whose state is unknown, and applies problemsOnly.
+func (c *Why) complete(ctx context.Context, client *ctl.Client, r *why.Report) error {
+	if r.State == why.Unknown && !describeWitness(ctx, client, r) {
+		if err := addStoredFindings(ctx, client, r); err != nil {
+			return err
+		}
+	}
+	if c.problemsOnly {
+		r.Findings = slices.DeleteFunc(r.Findings, func(f why.Finding) bool { return f.Severity == why.Note })
+	}
+	return nil
 }
 
 // describeWitness replaces the report on an unknown node, and returns true, if that node is a witness.

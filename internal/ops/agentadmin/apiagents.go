@@ -30,7 +30,8 @@ func (s *apiAgents) Find(ctx context.Context, word string, by keyadmin.By) (agen
 	if s.listErr != nil {
 		return agent.Key{}, s.node.Advise(s.listErr)
 	}
-	wanted, notID := agent.ParseID(word)
+
+	wanted, idErr := agent.ParseID(word)
 	names := make([]string, 0, len(s.listed))
 	var matches []string
 	var found agent.Key
@@ -40,11 +41,14 @@ func (s *apiAgents) Find(ctx context.Context, word string, by keyadmin.By) (agen
 			continue
 		}
 		names = append(names, a.Name)
-		if by != keyadmin.ByName && notID == nil && id == wanted || by != keyadmin.ByID && a.Name == word {
+		hasID := by != keyadmin.ByName && idErr == nil && id == wanted
+		hasName := by != keyadmin.ByID && a.Name == word
+		if hasID || hasName {
 			found = agent.Key{ID: id, Text: a.ID, Name: a.Name, Address: a.RegisterIP}
 			matches = append(matches, fmt.Sprintf("%s (%s)", a.ID, a.Name))
 		}
 	}
+
 	if len(matches) > 1 {
 		return found, fmt.Errorf("%w %s: %s; choose one with its id and --by id", keyadmin.ErrAmbiguous, word, strings.Join(matches, ", "))
 	}

@@ -45,7 +45,8 @@ func (s *apiGroups) list(ctx context.Context) (GroupList, error) {
 		if len(all) > maxCountedGroups {
 			continue
 		}
-		files, err := s.node.Call(ctx, "listGroupFiles", ctl.Args{"group_list": []string{g.Name}, "q": "filename!=merged.mg;filename!=ar.conf", "limit": 1})
+		args := ctl.Args{"group_list": []string{g.Name}, "q": "filename!=merged.mg;filename!=ar.conf", "limit": 1}
+		files, err := s.node.Call(ctx, "listGroupFiles", args)
 		if err != nil {
 			return GroupList{}, fmt.Errorf("count the files of group %s: %w", g.Name, s.node.Advise(err))
 		}

@@ -118,7 +118,8 @@ func (a *Admin) Data(ctx context.Context, id string, q DataQuery) (rows Rows, er
 	for {
 		if q.Offset > 0 || !hasOneRow {
 			args["offset"] = q.Offset + len(rows.Items)
-			args["limit"] = min(cmp.Or(q.Limit, math.MaxInt)-len(rows.Items), ctl.MaxPage)
+			missing := cmp.Or(q.Limit, math.MaxInt) - len(rows.Items)
+			args["limit"] = min(missing, ctl.MaxPage)
 		}
 		outcome, err := a.node.Call(ctx, q.kind().operation, args)
 		if hasNoDatabase(err) {

@@ -1,7 +1,6 @@
 package agentadmin
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -61,8 +60,11 @@ const maxPolicies = 500
 // Details returns the master's facts about an agent. AddReports completes them.
 func (a *Admin) Details(ctx context.Context, id string) (*Details, error) {
 	items, err := ctl.Items[json.RawMessage](a.node.Call(ctx, "listAgents", ctl.Args{"agent_list": []string{id}}))
-	if err != nil || len(items) == 0 {
-		return nil, cmp.Or(a.node.Advise(err), fmt.Errorf("agent %s isn't in the master's database yet; try again in a few seconds", id))
+	if err != nil {
+		return nil, a.node.Advise(err)
+	}
+	if len(items) == 0 {
+		return nil, fmt.Errorf("agent %s isn't in the master's database yet; try again in a few seconds", id)
 	}
 	var row struct {
 		Name, IP, Status, Version string
@@ -75,6 +77,7 @@ func (a *Admin) Details(ctx context.Context, id string) (*Details, error) {
 	if err := json.Unmarshal(items[0], &row); err != nil {
 		return nil, fmt.Errorf("read agent %s: %w", id, err)
 	}
+
 	d := &Details{
 		ID: id, Name: row.Name, Address: row.IP, State: row.Status, Version: row.Version, Groups: append([]string{}, row.Group...),
 		System: System{row.OS.Name, row.OS.Version, row.OS.Arch},
@@ -93,7 +96,8 @@ func (a *Admin) Details(ctx context.Context, id string) (*Details, error) {
 	return d, nil
 }
 
-func (d *Details) addStanding(name string, rows Rows) {
+// addAge records how old and how reliable one part of the details is.
+func (d *Details) addAge(name string, rows Rows) {
 	if rows.InDoubt {
 		d.InDoubt = append(d.InDoubt, name)
 	}
@@ -104,40 +108,54 @@ func (d *Details) addStanding(name string, rows Rows) {
 
 // AddReports adds the counts and the policies. It returns the reasons for those that it can't read.
 func (a *Admin) AddReports(ctx context.Context, d *Details) error {
-	var unread, reasons []string
-	isRead := func(kind string, err error) bool {
-		if err == nil {
-			return true
-		}
-		reason := err.Error()
-		if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Code == int(fault.PermissionDenied) {
-			reason = "you lack " + contract.ByID(dataKinds[kind].operation).Actions[0] + " for it"
-		}
-		unread = append(unread, strings.Replace(kind, "sca", "policies", 1))
-		if !slices.Contains(reasons, reason) {
-			reasons = append(reasons, reason)
-		}
-		return false
-	}
+	var unread unreadParts
 	count := func(kind string) *int {
-		if rows, err := a.Data(ctx, d.ID, DataQuery{Kind: kind, Limit: 1}); isRead(kind, err) {
-			d.addStanding(kind, rows)
-			return &rows.Total
+		rows, err := a.Data(ctx, d.ID, DataQuery{Kind: kind, Limit: 1})
+		if err != nil {
+			unread.add(kind, dataKinds[kind], err)
+			return nil
 		}
+		d.addAge(kind, rows)
+		return &rows.Total
+	}
+	d.Packages = count("packages")
+	d.Ports = count("ports")
+	d.Files = count("files")
+	if err := a.addPolicies(ctx, d); err != nil {
+		unread.add("policies", dataKinds["sca"], err)
+	}
+	if unread.names == nil {
 		return nil
 	}
-	d.Packages, d.Ports, d.Files = count("packages"), count("ports"), count("files")
+	return fmt.Errorf("can't read the agent's %s: %s", strings.Join(unread.names, ", "), strings.Join(unread.reasons, "; "))
+}
+
+func (a *Admin) addPolicies(ctx context.Context, d *Details) error {
 	rows, err := a.Data(ctx, d.ID, DataQuery{Kind: "sca", Limit: maxPolicies})
+	if err != nil {
+		return err
+	}
 	policies := make([]PolicySummary, len(rows.Items))
-	for i := 0; i < len(policies) && err == nil; i++ {
-		err = json.Unmarshal(rows.Items[i].JSON(), &policies[i])
+	for i, item := range rows.Items {
+		if err := json.Unmarshal(item.JSON(), &policies[i]); err != nil {
+			return err
+		}
 	}
-	if isRead("sca", err) {
-		d.Policies = policies
-		d.addStanding("policies", rows)
+	d.Policies = policies
+	d.addAge("policies", rows)
+	return nil
+}
+
+// unreadParts lists the parts of Details that can't be read, and each reason once.
+type unreadParts struct{ names, reasons []string }
+
+func (u *unreadParts) add(name string, kind dataKind, err error) {
+	reason := err.Error()
+	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Code == int(fault.PermissionDenied) {
+		reason = "you lack " + contract.ByID(kind.operation).Actions[0] + " for it"
 	}
-	if unread == nil {
-		return nil
+	u.names = append(u.names, name)
+	if !slices.Contains(u.reasons, reason) {
+		u.reasons = append(u.reasons, reason)
 	}
-	return fmt.Errorf("can't read the agent's %s: %s", strings.Join(unread, ", "), strings.Join(reasons, "; "))
 }

@@ -57,7 +57,8 @@ func (a *Admin) SuggestGroup(ctx context.Context, names ...string) string {
 }
 
 func (a *Admin) unknownGroup(ctx context.Context, name string) error {
-	return fmt.Errorf("there is no group %s%s", name, cmp.Or(a.SuggestGroup(ctx, name), "; 'testudo groups list' shows the groups"))
+	advice := cmp.Or(a.SuggestGroup(ctx, name), "; 'testudo groups list' shows the groups")
+	return fmt.Errorf("there is no group %s%s", name, advice)
 }
 
 // AddGroup adds a group. It returns the group's directory if it has created that itself, and "" if

@@ -110,7 +110,8 @@ func countMembers(ctx context.Context, dir string, list []Group) error {
 	}
 	defer reader.Close()
 	for i := range list {
-		total, err := reader.List(ctx, agentreader.Filter{Group: list[i].Name, Limit: 1}, func(agentreader.Agent) error { return nil })
+		filter := agentreader.Filter{Group: list[i].Name, Limit: 1}
+		total, err := reader.List(ctx, filter, func(agentreader.Agent) error { return nil })
 		if err != nil {
 			return err
 		}

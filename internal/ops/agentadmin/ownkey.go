@@ -18,7 +18,8 @@ import (
 // name.
 func NameFromHost(host string) string {
 	return strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_.", r) {
+		isAlphanumeric := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9'
+		if isAlphanumeric || strings.ContainsRune("-_.", r) {
 			return r
 		}
 		return -1
@@ -34,9 +35,10 @@ func KeyFileHash(path string) (string, error) {
 	}
 	defer file.Close()
 	hash := ""
-	if _, err := agent.ReadKeys(file, agent.KeyLimits{Keys: 1}, func(k agent.Key) {
+	_, err = agent.ReadKeys(file, agent.KeyLimits{Keys: 1}, func(k agent.Key) {
 		hash = enrolment.KeyHash(k.Text, k.Name, k.Secret)
-	}); err != nil {
+	})
+	if err != nil {
 		return "", err
 	}
 	if hash == "" {

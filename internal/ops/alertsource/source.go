@@ -82,7 +82,8 @@ func (s *Source) fromFiles(ctx context.Context, r alertsearch.Request, whyAlone 
 			return nil, err
 		}
 	}
-	return alertsearch.OfStore(s.store, cluster.NodeName, whyAlone, losses...).Run(ctx, alertsearch.Operator(), r)
+	search := alertsearch.OfStore(s.store, cluster.NodeName, whyAlone, losses...)
+	return search.Run(ctx, alertsearch.Operator(), r)
 }
 
 // RefusalStatus returns the HTTP status with which a source has refused a request, or else 0.
@@ -101,7 +102,10 @@ func homeStore(dir string, cfg *config.Config, bucket *alertapi.Bucket) *alertap
 	return alertapi.NewStore(alertapi.StoreConfig{
 		Home: dir, Node: cfg.Cluster.NodeName, Agents: homeAgents(dir), Bucket: bucket,
 		IsOff: func(archives bool) bool {
-			return archives && !cfg.Analysis.JSONArchives || !archives && !cfg.Analysis.JSONAlerts
+			if archives {
+				return !cfg.Analysis.JSONArchives
+			}
+			return !cfg.Analysis.JSONAlerts
 		},
 		Pending: func(_, _ time.Time, _ func(agent.ID) bool) (isBehind, isUnwritten bool) {
 			return spool.IsLeftWaiting(dir), false

@@ -26,10 +26,13 @@ type GroupID struct {
 	name, owner string // checksums
 }
 
-var (
-	idForm      = lazyregexp.New(`^(\d{1,10})\.(\d{3,8})\.([oca])(\d{1,9})\.([0-9a-z]{1,9})\.([0-9a-z]{1,9})\.([0-9a-f]{4})([0-9a-f]{2})?$`)
-	stateLetter = map[string]inbox.State{"o": inbox.Open, "c": inbox.Closed, "a": inbox.All}
-)
+// idForm matches the result of GroupID.String.
+var idForm = lazyregexp.New(`^(\d{1,10})\.(\d{3,8})\.` + // rule and agent
+	`([oca])(\d{1,9})\.` + // state and count
+	`([0-9a-z]{1,9})\.([0-9a-z]{1,9})\.` + // start and length of the period
+	`([0-9a-f]{4})([0-9a-f]{2})?$`) // checksums of the agent's name and of the owner
+
+var stateLetter = map[string]inbox.State{"o": inbox.Open, "c": inbox.Closed, "a": inbox.All}
 
 // IDOf returns the ID of a group in a list of some state.
 func IDOf(g *alertsearch.Group, state inbox.State) GroupID {
@@ -37,7 +40,15 @@ func IDOf(g *alertsearch.Group, state inbox.State) GroupID {
 		state = inbox.Open
 	}
 	sum := func(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
-	id := GroupID{strconv.Itoa(g.Rule), g.AgentID, state, g.First.UnixMilli(), g.Last.UnixMilli(), g.Count, sum(g.AgentName)[:4], ""}
+	id := GroupID{
+		rule:  strconv.Itoa(g.Rule),
+		agent: g.AgentID,
+		state: state,
+		first: g.First.UnixMilli(),
+		last:  g.Last.UnixMilli(),
+		count: g.Count,
+		name:  sum(g.AgentName)[:4],
+	}
 	if g.Inbox != nil && g.Inbox.TakenBy != "" {
 		id.owner = sum(g.Inbox.TakenBy)[:2]
 	}
@@ -57,7 +68,16 @@ func parseID(text string) (GroupID, error) {
 	count, _ := strconv.Atoi(m[4]) // the pattern admits only numbers
 	first, _ := strconv.ParseInt(m[5], 36, 64)
 	length, _ := strconv.ParseInt(m[6], 36, 64)
-	return GroupID{m[1], m[2], stateLetter[m[3]], first, first + length, count, m[7], m[8]}, nil
+	return GroupID{
+		rule:  m[1],
+		agent: m[2],
+		state: stateLetter[m[3]],
+		first: first,
+		last:  first + length,
+		count: count,
+		name:  m[7],
+		owner: m[8],
+	}, nil
 }
 
 // AddGroup adds a group to a request, by its GroupID or its ticket. query is that of the list.
@@ -81,6 +101,7 @@ func (s *Source) AddGroup(ctx context.Context, r *inbox.Request, text, query str
 	if err != nil {
 		return err
 	}
+
 	hasOtherAlerts := r.Action == inbox.Close && g.Inbox.Open > 0 && g.Count != id.count
 	switch {
 	case hasOtherAlerts && len(gaps) > 0:
@@ -114,7 +135,8 @@ func (s *Source) findGroup(ctx context.Context, id GroupID, query string) (_ *al
 	if i >= 0 && a.Groups[i].Inbox != nil && a.Groups[i].Inbox.Ticket != "" {
 		return &a.Groups[i], gaps, nil
 	}
-	if _, err := s.node.InboxHistory(ctx, inbox.HistoryQuery{Limit: 1}); err != nil { // it says best why there is no inbox
+
+	if _, err := s.node.InboxHistory(ctx, inbox.HistoryQuery{Limit: 1}); err != nil { // its error explains a missing inbox
 		return nil, nil, s.node.Advise(err)
 	}
 	reasons := slices.Concat(a.Notes, gaps)

@@ -28,9 +28,15 @@ func (c Cluster) Call(ctx context.Context, op *contract.Operation, args ctl.Args
 		return ctl.Outcome{}, err
 	}
 	text, err := r.send(ctx, c.API, op)
-	if err != nil || op.Calls[0].Module == fleetapi.Module || op.Calls[0].Module == inbox.Module {
+	module := op.Calls[0].Module
+	if err != nil || module == fleetapi.Module || module == inbox.Module {
 		return ctl.Outcome{Body: text}, err
 	}
+	return decodeOutcome(op, text)
+}
+
+// decodeOutcome reads an answer in Wazuh's format. If items have failed, it also returns an error.
+func decodeOutcome(op *contract.Operation, text []byte) (ctl.Outcome, error) {
 	var answer struct {
 		Data struct {
 			Items  []json.RawMessage    `json:"affected_items"`

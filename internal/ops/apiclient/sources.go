@@ -18,7 +18,8 @@ import (
 // Sources does the work of sourcewatch.Command with the user's permissions.
 func (c Cluster) Sources(ctx context.Context, r sourcewatch.Request) (source.List, error) {
 	if r.Source != "" {
-		items, err := ctl.Items[source.Item](c.Call(ctx, contract.ByID("acceptSource"), ctl.Args{"source": r.Source, "undo": r.Undo}))
+		args := ctl.Args{"source": r.Source, "undo": r.Undo}
+		items, err := ctl.Items[source.Item](c.Call(ctx, contract.ByID("acceptSource"), args))
 		return source.List{Sources: items}, err
 	}
 	query := url.Values{"limit": {strconv.Itoa(cmp.Or(r.Limit, ctl.MaxPage))}}

@@ -36,7 +36,8 @@ func (s *Ruleset) Check(o CheckOptions) *CheckReport {
 			report.Files++
 		}
 	}
-	for _, f := range rulecheck.Check(w.Source, rulecheck.Options{RemoteSyslog: len(s.cfg.Remote.Syslog) > 0, Notes: true, Overrides: w.Overrides}) {
+	options := rulecheck.Options{RemoteSyslog: len(s.cfg.Remote.Syslog) > 0, Notes: true, Overrides: w.Overrides}
+	for _, f := range rulecheck.Check(w.Source, options) {
 		switch {
 		case slices.Contains(o.Ignore, f.Name) && !f.Fatal:
 		case f.Severity == rulecheck.Note:

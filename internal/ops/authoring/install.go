@@ -62,12 +62,16 @@ func ImportSigma(ctx context.Context, dir string, o ImportOptions) (*sigmaimport
 		return nil, err
 	}
 	report.DryRun = o.DryRun
-	if !o.DryRun {
-		if err := report.Apply(ctx, ctl.New(dir).Writing); errors.Is(err, os.ErrPermission) {
-			return nil, fmt.Errorf("install the rules: %w; run this as root or as the node's user", err)
-		} else if err != nil {
-			return nil, fmt.Errorf("install the rules: %w", err)
-		}
+	if o.DryRun {
+		return report, nil
+	}
+
+	err = report.Apply(ctx, ctl.New(dir).Writing)
+	if errors.Is(err, os.ErrPermission) {
+		return nil, fmt.Errorf("install the rules: %w; run this as root or as the node's user", err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("install the rules: %w", err)
 	}
 	return report, nil
 }
@@ -115,7 +119,8 @@ func InstallMitre(ctx context.Context, dir, file string, bundle io.Reader) (map[
 	defer done(layout.SharedMitreDB)
 	// The data is public, and the node must be able to read it whoever runs this command.
 	options := atomicfile.Options{Mode: 0o644, Sync: true}
-	if err := errors.Join(atomicfile.Write(root, layout.SharedMitreDB, content, options), root.Close()); err != nil {
+	err = atomicfile.Write(root, layout.SharedMitreDB, content, options)
+	if err := errors.Join(err, root.Close()); err != nil {
 		return nil, fmt.Errorf("write %s: %w", layout.SharedMitreDB, err)
 	}
 	return counts, nil

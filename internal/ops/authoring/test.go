@@ -27,7 +27,8 @@ func (r *TestReport) IsLoaded() bool { return r.rules != nil }
 
 // Test runs the test files that the paths select, or all test files if no path was given.
 func (s *Ruleset) Test(ctx context.Context) (*TestReport, error) {
-	files := slices.DeleteFunc(slices.Clone(s.files.Tests), func(name string) bool { return s.hasPaths && !s.files.Selected(name) })
+	isLeftOut := func(name string) bool { return s.hasPaths && !s.files.Selected(name) }
+	files := slices.DeleteFunc(slices.Clone(s.files.Tests), isLeftOut)
 	report, err := s.runTests(ctx, files)
 	if err != nil {
 		return nil, err
@@ -59,6 +60,7 @@ func (s *Ruleset) runTests(ctx context.Context, files []string) (*TestReport, er
 			report.Errors = append(report.Errors, ruletest.Mistake{File: o.File, Line: o.Line, Text: o.Error()})
 		}
 	}
+
 	cases, mistakes := ruletest.ReadFiles(files)
 	report.Errors = append(report.Errors, mistakes...)
 	options := ruletest.Options{Settings: &s.cfg.Analysis, NewDatabase: func() ruletest.Database { return new(agenttable.Memory) }}

@@ -114,7 +114,9 @@ func eachMember(ctx context.Context, r io.Reader, visit func(name string, h *tar
 			return err
 		}
 		name := strings.TrimSuffix(h.Name, "/")
-		if !filepath.IsLocal(name) || name != path.Clean(name) || h.Typeflag != tar.TypeReg && h.Typeflag != tar.TypeDir {
+		isInside := filepath.IsLocal(name) && name == path.Clean(name)
+		isPlain := h.Typeflag == tar.TypeReg || h.Typeflag == tar.TypeDir
+		if !isInside || !isPlain {
 			return fmt.Errorf("%q isn't a plain file or directory inside the home, so %w", h.Name, errForeign)
 		}
 		if err := visit(name, h, archive); err != nil {
@@ -143,6 +145,7 @@ func Verify(ctx context.Context, r io.Reader) (*Contents, error) {
 			c.entries[name] = entry{isDir: true}
 			return nil
 		}
+
 		hash := sha256.New()
 		var text bytes.Buffer
 		if isStateToCompare(name) {
@@ -159,6 +162,7 @@ func Verify(ctx context.Context, r io.Reader) (*Contents, error) {
 		sums = appendSum(sums, name, hash.Sum(nil))
 		return nil
 	})
+
 	_, hasEnded := c.entries[sumsName]
 	_, hasConf := c.entries[config.ConfPath]
 	_, isCorrupt := errors.AsType[flate.CorruptInputError](err)
@@ -176,7 +180,11 @@ func Verify(ctx context.Context, r io.Reader) (*Contents, error) {
 }
 
 func isStateToCompare(name string) bool {
-	return name == layout.KeysMark || name == layout.Senders || name == ledger.StorePath(ledger.Identity) || daymerge.NeedsText(name)
+	switch name {
+	case layout.KeysMark, layout.Senders, ledger.StorePath(ledger.Identity):
+		return true
+	}
+	return daymerge.NeedsText(name)
 }
 
 // Text returns the content of a small file that a restore doesn't take back as it is: the highest

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 
-	"testudo/internal/installation/home"
 	"testudo/internal/ops/daymerge"
 )
 
@@ -14,11 +13,13 @@ import (
 func (r *restorer) planDays() (err error) {
 	files := map[string]daymerge.File{}
 	for name, e := range r.archive.entries {
-		if !e.isDir && r.archive.Kind.isContent(name) && (isAlertFile(name) || daymerge.NeedsText(name)) {
+		isForMerge := isAlertFile(name) || daymerge.NeedsText(name)
+		if !e.isDir && r.archive.Kind.isContent(name) && isForMerge {
 			files[name] = daymerge.File{Size: e.size, Sum: e.sum, Text: e.text}
 		}
 	}
-	r.days, err = daymerge.Plan(home.ForNode(r.root), daymerge.Backup{Files: files, Made: r.archive.Made, IsSameDisk: r.IsSameDisk})
+	source := daymerge.Backup{Files: files, Made: r.archive.Made, IsSameDisk: r.IsSameDisk}
+	r.days, err = daymerge.Plan(r.forNode, source)
 	return err
 }
 

@@ -38,14 +38,22 @@ func (o Omitted) has(name string) bool {
 // without keys or databases would be useless, so those remain errors.
 func (w *writer) skips(name string) bool {
 	isVital := name == layout.Keys || name == layout.Identity || isDatabase(name)
-	if !w.SkipsUnreadable || isVital || !errors.Is(unix.Access(filepath.Join(w.Dir, name), unix.R_OK), fs.ErrPermission) {
+	if !w.SkipsUnreadable || isVital {
 		return false
 	}
-	isUnwanted := !w.Manifest.Alerts && w.Manifest.Kind.classOf(name) == layout.History || backupName.MatchString(filepath.Base(name))
+	if err := unix.Access(filepath.Join(w.Dir, name), unix.R_OK); !errors.Is(err, fs.ErrPermission) {
+		return false
+	}
+	isUnwanted := w.isExcludedHistory(name) || backupName.MatchString(filepath.Base(name))
 	if !isUnwanted {
 		w.omitted.Unreadable = append(w.omitted.Unreadable, name)
 	}
 	return true
+}
+
+// isExcludedHistory reports whether a path holds alerts or logs, and the archive is to have none.
+func (w *writer) isExcludedHistory(name string) bool {
+	return !w.Manifest.Alerts && w.Manifest.Kind.classOf(name) == layout.History
 }
 
 func (w *writer) addOmitted() error {

@@ -48,7 +48,8 @@ var journalSuffixes = []string{"-wal", "-shm", "-journal"}
 
 // isDatabase reports whether a node may write a file with SQLite.
 func isDatabase(name string) bool {
-	return strings.HasSuffix(name, ".db") && slices.Contains([]string{layout.DatabaseDir, "queue/tasks", layout.SecurityDir}, path.Dir(name))
+	dirs := []string{layout.DatabaseDir, "queue/tasks", layout.SecurityDir}
+	return strings.HasSuffix(name, ".db") && slices.Contains(dirs, path.Dir(name))
 }
 
 func isAlertFile(name string) bool {
@@ -80,42 +81,56 @@ func (w walker) walk(dir string) error {
 	seen := map[string]bool{}
 	for again := true; again; {
 		again = false
-		f, err := w.root.Open(dir)
+		names, err := w.list(dir)
 		if err != nil {
 			return err
 		}
-		names, err := f.Readdirnames(0)
-		if err = errors.Join(err, f.Close()); err != nil {
-			return err
-		}
-		slices.Sort(names)
 		for _, base := range names {
 			name := path.Join(dir, base)
 			if seen[base] || !w.wants(name) {
 				continue
 			}
-			if err := w.enter(name); err == nil {
+			err := w.enter(name)
+			if err == nil {
 				seen[base] = true
-			} else if _, gone := w.root.Lstat(name); errors.Is(gone, fs.ErrNotExist) {
-				again = true // a running node has deleted the file, and may have replaced it with a compressed one
-			} else {
+				continue
+			}
+			if _, statErr := w.root.Lstat(name); !errors.Is(statErr, fs.ErrNotExist) {
 				return err
 			}
+			again = true // a running node has deleted the file, and may have replaced it with a compressed one
 		}
 	}
 	return nil
 }
 
+// list returns the sorted names in a directory.
+func (w walker) list(dir string) ([]string, error) {
+	f, err := w.root.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	names, err := f.Readdirnames(0)
+	slices.Sort(names)
+	return names, errors.Join(err, f.Close())
+}
+
+// enter visits a file, or a directory and its content.
 func (w walker) enter(name string) error {
 	info, err := w.root.Lstat(name)
 	if err == nil && info.Mode().Type() == fs.ModeSymlink {
-		if target, err := os.Stat(filepath.Join(w.root.Name(), name)); err == nil && target.IsDir() && strings.Count(name, "/") > 1 {
+		target, statErr := os.Stat(filepath.Join(w.root.Name(), name))
+		if statErr == nil && target.IsDir() && strings.Count(name, "/") > 1 {
 			return w.visit(name, info)
 		}
 		info, err = w.root.Stat(name)
 	}
-	if err != nil || !info.IsDir() && !info.Mode().IsRegular() || isBackup(w.root, name, info) {
+	if err != nil {
 		return err
+	}
+	isPlain := info.IsDir() || info.Mode().IsRegular()
+	if !isPlain || isBackup(w.root, name, info) {
+		return nil
 	}
 	if err := w.visit(name, info); err != nil || !info.IsDir() {
 		return err

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"math"
 	"path"
+	"slices"
 
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
@@ -74,10 +75,5 @@ func isBackup(root confine.Dir, name string, info fs.FileInfo) bool {
 }
 
 func isHomeDirectory(name string) bool {
-	for _, d := range home.Directories() {
-		if d.Path == name {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(home.Directories(), func(d home.Directory) bool { return d.Path == name })
 }

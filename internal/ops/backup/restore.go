@@ -114,20 +114,10 @@ func (c *Contents) Restore(ctx context.Context, archive io.ReadSeeker, t Target)
 	if err := r.prepare(ctx, archive); err != nil {
 		return Result{}, fmt.Errorf("%w; no file was replaced", errors.Join(err, r.discard()))
 	}
-	err = errors.Join(r.apply(ctx, archive), r.sync())
-	if err == nil && c.Kind != Witness {
-		err = grace.AddAll(t.Dir)
+	if err := r.commit(ctx, archive); err != nil {
+		return r.Result, fmt.Errorf("%w; %w", err, ErrPartial)
 	}
-	if err == nil {
-		err = r.root.Remove(unfinishedMark)
-	}
-	if err == nil {
-		err = openfile.Sync(r.root.OpenFile, layout.DatabaseBackupDir)
-	}
-	if err != nil {
-		err = fmt.Errorf("%w; %w", err, ErrPartial)
-	}
-	return r.Result, err
+	return r.Result, nil
 }
 
 func (c *Contents) newRestorer(t Target) (*restorer, error) {
@@ -162,6 +152,23 @@ func (r *restorer) prepare(ctx context.Context, archive io.ReadSeeker) error {
 		return err
 	}
 	return r.mark()
+}
+
+// commit changes the home, and removes unfinishedMark once the changes are on disk.
+func (r *restorer) commit(ctx context.Context, archive io.Reader) error {
+	applyErr := r.apply(ctx, archive)
+	if err := errors.Join(applyErr, r.sync()); err != nil {
+		return err
+	}
+	if r.archive.Kind != Witness {
+		if err := grace.AddAll(r.Dir); err != nil {
+			return err
+		}
+	}
+	if err := r.root.Remove(unfinishedMark); err != nil {
+		return err
+	}
+	return openfile.Sync(r.root.OpenFile, layout.DatabaseBackupDir)
 }
 
 // Preview returns the home's files that Restore would replace and delete, sorted. It fails if the
@@ -210,47 +217,76 @@ func (r *restorer) plan() error {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.archive.entries)) {
-		class, e := r.archive.Kind.classOf(name), r.archive.entries[name]
-		_, isExtra := r.Extra[name]
-		if isExtra || e.isDir || r.days.Takes(name) || slices.Contains(r.Drop, name) || !r.archive.Kind.isContent(name) {
-			continue
-		}
-		info, err := r.root.Stat(name)
-		isMissing := errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ENOTDIR)
-		switch {
-		case err != nil && !isMissing:
+		if err := r.planFile(name); err != nil {
 			return err
-		case !isMissing && class == layout.History && (info.Size() > 0 || e.size == 0):
-		case !isMissing && isBackup(r.root, name, info):
-		case !isMissing && slices.Contains(r.Keep, name):
-		case !isMissing && info.Size() == e.size && !isDatabase(name) && name != senderCounter && r.beginsWith(name, e):
-		case r.isReadOnly(name):
-			r.ReadOnly = append(r.ReadOnly, name)
-		case isMissing:
-			r.pending[name] = true
-		default:
-			r.pending[name] = true
-			r.replaced = append(r.replaced, name)
 		}
 	}
 	r.replaced = slices.AppendSeq(r.replaced, maps.Keys(r.Extra))
-	return walker{
-		root: r.root,
-		wants: func(name string) bool { // other directories hold nothing that a node would mistake for its state
-			class := r.archive.Kind.classOf(name)
-			stays := slices.Contains(r.Keep, name) || r.archive.Omitted.has(name) && !slices.Contains(r.Drop, name)
-			return isBelow(name, "api", "etc", "queue", "ruleset", "var") && class == layout.Archived && !stays
-		},
-		visit: func(name string, info fs.FileInfo) error {
-			e, isArchived := r.archive.entries[name]
-			_, isExtra := r.Extra[name]
-			isWanted := isArchived && e.isDir == info.IsDir() && !slices.Contains(r.Drop, name)
-			if !isWanted && !isExtra && name != senderCounter && (info.Mode().IsRegular() || info.IsDir() && strings.Count(name, "/") > 1) {
-				r.surplus = append(r.surplus, name)
-			}
-			return nil
-		},
-	}.walk(".")
+	files := walker{root: r.root, wants: r.mayDelete, visit: r.noteSurplus}
+	return files.walk(".")
+}
+
+// planFile decides whether to write one member of the archive.
+func (r *restorer) planFile(name string) error {
+	_, isExtra := r.Extra[name]
+	isFile := !r.archive.entries[name].isDir && r.archive.Kind.isContent(name)
+	if !isFile || isExtra || r.days.Takes(name) || slices.Contains(r.Drop, name) {
+		return nil
+	}
+	info, err := r.root.Stat(name)
+	isMissing := errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ENOTDIR)
+	switch {
+	case err != nil && !isMissing:
+		return err
+	case !isMissing && r.keepsOwn(name, info):
+	case r.isReadOnly(name):
+		r.ReadOnly = append(r.ReadOnly, name)
+	case isMissing:
+		r.pending[name] = true
+	default:
+		r.pending[name] = true
+		r.replaced = append(r.replaced, name)
+	}
+	return nil
+}
+
+// keepsOwn reports whether a file of the home stays, although the archive has it too.
+func (r *restorer) keepsOwn(name string, info fs.FileInfo) bool {
+	e := r.archive.entries[name]
+	isHistory := r.archive.Kind.classOf(name) == layout.History
+	wasEmptied := info.Size() == 0 && e.size > 0
+	switch {
+	case isHistory && !wasEmptied, isBackup(r.root, name, info), slices.Contains(r.Keep, name):
+		return true
+	case isDatabase(name), name == senderCounter:
+		return false
+	}
+	return info.Size() == e.size && r.beginsWith(name, e)
+}
+
+// mayDelete reports whether the restore deletes a path that the archive lacks. It looks only in the
+// directories whose files a node could mistake for its state.
+func (r *restorer) mayDelete(name string) bool {
+	wasOmitted := r.archive.Omitted.has(name) && !slices.Contains(r.Drop, name)
+	if wasOmitted || slices.Contains(r.Keep, name) {
+		return false
+	}
+	return isBelow(name, "api", "etc", "queue", "ruleset", "var") && r.archive.Kind.classOf(name) == layout.Archived
+}
+
+// noteSurplus adds a path to r.surplus, unless the restored home has it.
+func (r *restorer) noteSurplus(name string, info fs.FileInfo) error {
+	e, isArchived := r.archive.entries[name]
+	_, isExtra := r.Extra[name]
+	isWanted := isArchived && e.isDir == info.IsDir() && !slices.Contains(r.Drop, name)
+	if isWanted || isExtra || name == senderCounter {
+		return nil
+	}
+	isDeepDir := info.IsDir() && strings.Count(name, "/") > 1
+	if info.Mode().IsRegular() || isDeepDir {
+		r.surplus = append(r.surplus, name)
+	}
+	return nil
 }
 
 // checkLinks keeps root from changing files through a linked directory that the node's account has
@@ -260,16 +296,22 @@ func (r *restorer) checkLinks() error {
 		return nil
 	}
 	checked := map[string]bool{".": true}
-	for _, name := range slices.Concat(slices.Collect(maps.Keys(r.pending)), r.days.Paths(), r.replaced, r.surplus, []string{unfinishedMark}) {
+	pending := slices.Collect(maps.Keys(r.pending))
+	for _, name := range slices.Concat(pending, r.days.Paths(), r.replaced, r.surplus, []string{unfinishedMark}) {
 		for dir := path.Dir(name); !checked[dir]; dir = path.Dir(dir) {
 			checked[dir] = true
-			var s unix.Stat_t
-			if link := filepath.Join(r.Dir, dir); unix.Lstat(link, &s) == nil && s.Mode&unix.S_IFMT == unix.S_IFLNK && s.Uid != 0 {
+			if link := filepath.Join(r.Dir, dir); isUsersLink(link) {
 				return fmt.Errorf("the link %s doesn't belong to root; remove it, or check where it leads and run chown -h root on it", link)
 			}
 		}
 	}
 	return nil
+}
+
+// isUsersLink reports whether a file is a symbolic link that doesn't belong to root.
+func isUsersLink(file string) bool {
+	info, err := os.Lstat(file)
+	return err == nil && info.Mode().Type() == fs.ModeSymlink && !owned.Of(info).IsRoot()
 }
 
 func (r *restorer) exists(name string) bool {
@@ -310,9 +352,7 @@ func (r *restorer) keepOld(ctx context.Context) error {
 			return err
 		}
 		r.KeptIn = dir
-		if err = r.forRoot.MkdirAll(path.Dir(path.Join(dir, name)), 0o700); err == nil {
-			_, err = atomicfile.WriteFrom(r.forRoot, path.Join(dir, name), contextReader{ctx, old}, atomicfile.Options{Mode: 0o600})
-		}
+		err = r.writeCopy(path.Join(dir, name), contextReader{ctx, old})
 		if err = errors.Join(err, old.Close()); err != nil {
 			return fmt.Errorf("keep a copy of %s: %w", name, err)
 		}
@@ -320,21 +360,20 @@ func (r *restorer) keepOld(ctx context.Context) error {
 	return r.sync()
 }
 
+func (r *restorer) writeCopy(name string, content io.Reader) error {
+	if err := r.forRoot.MkdirAll(path.Dir(name), 0o700); err != nil {
+		return err
+	}
+	_, err := atomicfile.WriteFrom(r.forRoot, name, content, atomicfile.Options{Mode: 0o600})
+	return err
+}
+
 func (r *restorer) apply(ctx context.Context, archive io.Reader) error {
 	if err := r.days.Commit(); err != nil {
 		return err
 	}
-	for _, name := range slices.Backward(r.surplus) {
-		isCounted := r.isReported(name)
-		if err := r.root.Remove(name); err == nil {
-			if isCounted {
-				r.Deleted++
-			}
-		} else if errors.Is(err, unix.EROFS) || errors.Is(err, unix.EBUSY) { // EBUSY: the file is mounted on its own
-			r.ReadOnly = append(r.ReadOnly, name)
-		} else if !errors.Is(err, unix.ENOTEMPTY) {
-			return err
-		}
+	if err := r.deleteSurplus(); err != nil {
+		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Extra)) {
 		h := &tar.Header{Mode: cmp.Or(r.archive.entries[name].mode, 0o640), Uid: -1}
@@ -342,14 +381,37 @@ func (r *restorer) apply(ctx context.Context, archive io.Reader) error {
 			return err
 		}
 	}
+	return r.writePending(ctx, archive)
+}
+
+func (r *restorer) deleteSurplus() error {
+	for _, name := range slices.Backward(r.surplus) {
+		isCounted := r.isReported(name)
+		switch err := r.root.Remove(name); {
+		case errors.Is(err, unix.EROFS), errors.Is(err, unix.EBUSY): // EBUSY: the file is mounted on its own
+			r.ReadOnly = append(r.ReadOnly, name)
+		case errors.Is(err, unix.ENOTEMPTY): // it holds a file that stays
+		case err != nil:
+			return err
+		case isCounted:
+			r.Deleted++
+		}
+	}
+	return nil
+}
+
+// writePending creates the archive's directories, and writes the files in r.pending.
+func (r *restorer) writePending(ctx context.Context, archive io.Reader) error {
 	err := eachMember(ctx, archive, func(name string, h *tar.Header, data io.Reader) error {
 		wanted := r.pending[name]
 		delete(r.pending, name)
+		isWantedDir := h.Typeflag == tar.TypeDir && r.archive.Kind.classOf(name) != layout.LeftOut
 		switch {
-		case h.Typeflag == tar.TypeDir && r.archive.Kind.classOf(name) != layout.LeftOut && !r.exists(name) && !r.isReadOnly(name):
+		case isWantedDir && !r.exists(name) && !r.isReadOnly(name):
 			return atomicfile.MakeDirs(r.viewFor(name, h), name, fs.FileMode(h.Mode).Perm())
 		case name == senderCounter && wanted:
-			return r.writeText(name, h, []byte(r.nextCounter(data).String()))
+			counter := r.nextCounter(data)
+			return r.writeText(name, h, []byte(counter.String()))
 		case wanted:
 			return r.write(name, h, data, r.archive.entries[name])
 		}

@@ -60,7 +60,8 @@ func Write(ctx context.Context, to io.Writer, s Source) (_ Omitted, err error) {
 		return Omitted{}, err
 	}
 	zipped, _ := gzip.NewWriterLevel(to, gzip.BestSpeed) // the level is valid
-	w := &writer{Source: s, archive: tar.NewWriter(&pacedWriter{ctx, zipped, s.Pacer, time.Now()})}
+	paced := &pacedWriter{ctx: ctx, to: zipped, pacer: s.Pacer, since: time.Now()}
+	w := &writer{Source: s, archive: tar.NewWriter(paced)}
 	if w.root, err = confine.Open(s.Dir); err != nil {
 		return Omitted{}, err
 	}
@@ -72,18 +73,38 @@ func Write(ctx context.Context, to io.Writer, s Source) (_ Omitted, err error) {
 	if err := w.addAll(ctx); err != nil {
 		return Omitted{}, err
 	}
-	return w.omitted, errors.Join(w.archive.Close(), zipped.Close())
+	if err := w.archive.Close(); err != nil {
+		return w.omitted, err
+	}
+	return w.omitted, zipped.Close()
 }
 
 func (w *writer) addAll(ctx context.Context) error {
 	w.Manifest.Format = format
 	manifest, err := json.MarshalIndent(w.Manifest, "", "  ")
-	if err == nil {
-		err = w.addText(manifestName, append(manifest, '\n'))
+	if err != nil {
+		return err
 	}
-	if err == nil && w.Ledger != "" {
-		err = w.addFile(ctx, &tar.Header{Name: ledgerName, Mode: 0o600, ModTime: w.Manifest.Made}, w.root.OpenFile, w.Ledger)
+	if err := w.addText(manifestName, append(manifest, '\n')); err != nil {
+		return err
 	}
+	if w.Ledger != "" {
+		h := &tar.Header{Name: ledgerName, Mode: 0o600, ModTime: w.Manifest.Made}
+		if err := w.addFile(ctx, h, w.root.OpenFile, w.Ledger); err != nil {
+			return err
+		}
+	}
+	if err := w.addHome(ctx); err != nil {
+		return err
+	}
+	if err := w.addOmitted(); err != nil {
+		return err
+	}
+	return w.addText(sumsName, w.sums)
+}
+
+// addHome adds the files and directories of the home.
+func (w *writer) addHome(ctx context.Context) error {
 	// The logs follow the positions, so that no position lies beyond its file's end. The bucket's
 	// states follow the logs, so that a restored node uploads no alert again. ossec.conf
 	// comes last, so that an interrupted restore into an empty directory leaves no home.
@@ -95,24 +116,21 @@ func (w *writer) addAll(ctx context.Context) error {
 			return !slices.Contains(last, name) && w.Manifest.Kind.isContent(name) && !w.skips(name)
 		},
 	}
-	if err == nil {
-		err = files.walk(".")
+	if err := files.walk("."); err != nil {
+		return err
 	}
 	for _, name := range last {
-		if _, missing := w.root.Lstat(name); err == nil && !errors.Is(missing, fs.ErrNotExist) {
-			if name == layout.BucketStates && w.Manifest.Alerts && w.Flush != nil {
-				w.Flush(ctx, w.Dir)
-			}
-			err = files.enter(name)
+		if _, err := w.root.Lstat(name); errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if name == layout.BucketStates && w.Manifest.Alerts && w.Flush != nil {
+			w.Flush(ctx, w.Dir)
+		}
+		if err := files.enter(name); err != nil {
+			return err
 		}
 	}
-	if err != nil {
-		return err
-	}
-	if err := w.addOmitted(); err != nil {
-		return err
-	}
-	return w.addText(sumsName, w.sums)
+	return nil
 }
 
 func (w *writer) addEntry(ctx context.Context, name string, info fs.FileInfo) error {
@@ -121,7 +139,7 @@ func (w *writer) addEntry(ctx context.Context, name string, info fs.FileInfo) er
 		h.Uid, h.Gid = int(stat.Uid), int(stat.Gid)
 	}
 	switch {
-	case !w.Manifest.Alerts && w.Manifest.Kind.classOf(name) == layout.History:
+	case w.isExcludedHistory(name):
 		if isAlertFile(name) && info.Mode().IsRegular() {
 			w.omitted.AlertBytes += info.Size()
 		}
@@ -167,7 +185,8 @@ func (w *writer) addFile(ctx context.Context, h *tar.Header, open openfile.Opene
 	}
 	defer f.Close()
 	var data io.Reader = contextReader{ctx, f}
-	if h.Size = info.Size(); h.Size <= wholeFile {
+	h.Size = info.Size()
+	if h.Size <= wholeFile {
 		text, err := io.ReadAll(data)
 		if err != nil {
 			return err
@@ -178,7 +197,8 @@ func (w *writer) addFile(ctx context.Context, h *tar.Header, open openfile.Opene
 }
 
 func (w *writer) addText(name string, text []byte) error {
-	return w.add(&tar.Header{Name: name, Size: int64(len(text)), Mode: 0o600, ModTime: w.Manifest.Made}, bytes.NewReader(text))
+	h := &tar.Header{Name: name, Size: int64(len(text)), Mode: 0o600, ModTime: w.Manifest.Made}
+	return w.add(h, bytes.NewReader(text))
 }
 
 func (w *writer) add(h *tar.Header, data io.Reader) error {

@@ -70,7 +70,8 @@ func (c *Client) filterAgents(ctx context.Context, nodes, states []string) (foun
 
 // Groups returns an agent's groups from the master's database, lowest priority first.
 func (c *Client) Groups(ctx context.Context, id string) ([]string, error) {
-	agents, err := Items[ListedAgent](c.Call(ctx, "listAgents", Args{"agent_list": []string{id}, "select": []string{"group"}}))
+	args := Args{"agent_list": []string{id}, "select": []string{"group"}}
+	agents, err := Items[ListedAgent](c.Call(ctx, "listAgents", args))
 	if err != nil {
 		return nil, err
 	}

@@ -122,17 +122,22 @@ func (m *Mover) setDrained(ctx context.Context, request balance.Request) (err er
 // don't come, it says so, but doesn't fail: the nodes work, and the cluster has its agents.
 func (m *Mover) AwaitReturn(ctx context.Context) (err error) {
 	isOwed := func(s balance.State) bool { return s.IsOpen() && s.Had > 0 }
-	if m.Report, err = m.Client.Balance(ctx, balance.Request{}); errors.Is(err, ErrTooOld) || err == nil && !slices.ContainsFunc(m.Report.Nodes, isOwed) {
+	m.Report, err = m.Client.Balance(ctx, balance.Request{})
+	if errors.Is(err, ErrTooOld) {
 		return nil
 	}
 	if err != nil {
 		m.Progress("Can't tell whether agents are returning: " + err.Error() + ".")
 		return ctx.Err()
 	}
+	if !slices.ContainsFunc(m.Report.Nodes, isOwed) {
+		return nil
+	}
 	if m.Report.NoRecall != "" {
 		m.Progress("This command doesn't bring agents back, because " + m.Report.NoRecall + ".")
 		return nil
 	}
+
 	m.Progress("Waiting for agents to return. Ctrl-C ends only the wait.")
 	before := m.Report.Nodes
 	err = m.await(ctx, func() string {
@@ -170,6 +175,7 @@ func (m *Mover) Rebalance(ctx context.Context) (err error) {
 	m.IsAccepted = true
 	m.Progress("Agents: " + m.counts() + ".")
 	m.sayUncounted()
+
 	master := m.reporter() // another master's progress is that of its own rebalancing
 	err = m.await(ctx, func() string {
 		if m.Report.Progress.Running && m.reporter() == master {
@@ -232,8 +238,10 @@ func (m *Mover) await(ctx context.Context, obstacle func() string) error {
 	}
 }
 
-// sayInterval is the time between two lines about one wait, and repeatInterval between equal ones.
-const sayInterval, repeatInterval = 2 * time.Second, 30 * time.Second
+const (
+	sayInterval    = 2 * time.Second  // between two lines about one wait
+	repeatInterval = 30 * time.Second // between equal lines
+)
 
 func (m *Mover) sayProgress(wait string) {
 	p := m.Report.Progress

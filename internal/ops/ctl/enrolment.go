@@ -21,7 +21,8 @@ func (EnrolmentSettings) Format(f fmt.State, _ rune) { fmt.Fprint(f, "(enrolment
 // EnrolmentSettings returns the settings with which a connected node enrols agents.
 func (c *Client) EnrolmentSettings(ctx context.Context, node string) (EnrolmentSettings, error) {
 	args := Args{"node_id": node, "component": "auth", "config": "auth"}
-	affected, err := c.callOverSocket(ctx, contract.Call{Module: "wazuh.manager", Function: "get_config", RequestType: "distributed_master"}, args)
+	call := contract.Call{Module: "wazuh.manager", Function: "get_config", RequestType: "distributed_master"}
+	affected, err := c.callOverSocket(ctx, call, args)
 	if err != nil {
 		return EnrolmentSettings{}, err
 	}

@@ -19,6 +19,6 @@ func (c *Client) InboxHistory(ctx context.Context, q inbox.HistoryQuery) (*inbox
 		"since": q.Since, "until": q.Until, "group": q.Group, "action": string(q.Action), "user": q.User,
 		"rule_id": q.Rule, "agent": q.Agent, "offset": q.Offset, "limit": q.Limit,
 	}
-	maps.DeleteFunc(args, func(name string, _ any) bool { return args[name] == "" || args[name] == 0 })
+	maps.DeleteFunc(args, func(_ string, value any) bool { return value == "" || value == 0 })
 	return Data[inbox.History](c.Call(ctx, "listInboxHistory", args))
 }

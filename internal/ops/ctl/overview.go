@@ -45,7 +45,7 @@ func (c *Client) Overview(ctx context.Context, own Status) (Overview, error) {
 		return Overview{}, err
 	}
 	verdict := why.Assess(reports)
-	o := Overview{Nodes: []NodeState{{Node: own.Node, Role: own.Role}}, Problems: lines(verdict.Problems), Notes: verdict.Notes, Unchecked: verdict.Unchecked}
+	o := Overview{Nodes: []NodeState{{Node: own.Node, Role: own.Role}}, Problems: asFindings(verdict.Problems), Notes: verdict.Notes, Unchecked: verdict.Unchecked}
 	for name, standing := range verdict.Nodes {
 		o.node(name).State = standing
 	}
@@ -57,7 +57,14 @@ func (c *Client) Overview(ctx context.Context, own Status) (Overview, error) {
 			o.addNotes(r)
 		}
 	}
-	// The next requests only fill the table. Ignore their errors: the reports already say that there is no master.
+	o.addDetails(ctx, c)
+	slices.SortFunc(o.Nodes, compareNodes)
+	return o, nil
+}
+
+// addDetails fills the table of nodes. It ignores errors, because the reports already say that there
+// is no master.
+func (o *Overview) addDetails(ctx context.Context, c *Client) {
 	health, _ := c.Health(ctx, nil)
 	for _, h := range health.Nodes {
 		n := o.node(h.Name)
@@ -71,10 +78,6 @@ func (c *Client) Overview(ctx context.Context, own Status) (Overview, error) {
 	}
 	election, _ := c.Masters(ctx, failover.Request{Op: failover.OpStatus})
 	o.addMembers(election)
-	slices.SortFunc(o.Nodes, func(a, b NodeState) int {
-		return cmp.Or(cmp.Compare(rank(b.Role == "master"), rank(a.Role == "master")), cmp.Compare(a.Node, b.Node))
-	})
-	return o, nil
 }
 
 // addNotes adds the notes of the asked node. One with a name deserves attention, so it stands below the table.
@@ -90,8 +93,8 @@ func (o *Overview) addNotes(own why.Report) {
 	}
 }
 
-// lines returns problems as findings whose texts name their nodes.
-func lines(problems []why.Problem) []why.Finding {
+// asFindings returns problems as findings whose texts name their nodes.
+func asFindings(problems []why.Problem) []why.Finding {
 	findings := make([]why.Finding, len(problems))
 	for i, p := range problems {
 		findings[i] = p.Finding
@@ -100,11 +103,15 @@ func lines(problems []why.Problem) []why.Finding {
 	return findings
 }
 
-func rank(isFirst bool) int {
-	if isFirst {
+// compareNodes puts the master first, and orders the other nodes by name.
+func compareNodes(a, b NodeState) int {
+	switch {
+	case a.Role == "master" && b.Role != "master":
+		return -1
+	case a.Role != "master" && b.Role == "master":
 		return 1
 	}
-	return 0
+	return cmp.Compare(a.Node, b.Node)
 }
 
 // node returns the row of a node, and adds it if it is missing.
@@ -166,9 +173,10 @@ func (o Overview) NodesText(width int) string {
 			rows = append(rows, []string{n.Node, cmp.Or(n.Role, "-"), string(cmp.Or(n.State, why.IsUnknown)), cmp.Or(n.Address, "-"), cmp.Or(n.Version, "-"), agents})
 		}
 	}
-	b.WriteString("\n" + screen.Table([]screen.Column{
+	columns := []screen.Column{
 		{Title: "node"}, {Title: "role"}, {Title: "state"}, {Title: "address", Optional: true}, {Title: "version", Optional: true}, {Title: "active agents", Right: true},
-	}, rows, width))
+	}
+	b.WriteString("\n" + screen.Table(columns, rows, width))
 	if hidden := len(o.Nodes) - len(rows); hidden > 0 {
 		fmt.Fprintf(&b, "Further workers that are well: %d; 'testudo ctl nodes' lists them.\n", hidden)
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"slices"
 	"time"
 
 	"testudo/api/client"
@@ -73,15 +72,17 @@ func (c *Client) pause(ctx context.Context) bool {
 // isDenied reports whether the API has refused the user, so that asking again is pointless.
 func isDenied(err error) bool {
 	refusal, ok := errors.AsType[*client.Error](err)
-	return fault.Has(err, fault.PermissionDenied) || ok && (refusal.Status == http.StatusUnauthorized || refusal.Status == http.StatusForbidden)
+	isRefused := ok && (refusal.Status == http.StatusUnauthorized || refusal.Status == http.StatusForbidden)
+	return isRefused || fault.Has(err, fault.PermissionDenied)
 }
 
 // isCutOff reports whether a remote request has lost its way to the master, or its way back.
 func isCutOff(err error) bool {
 	_, broken := errors.AsType[*url.Error](err)
 	refusal, ok := errors.AsType[*client.Error](err)
-	return broken || ok && refusal.Status >= http.StatusInternalServerError ||
-		slices.ContainsFunc([]fault.Code{fault.MasterChanged, fault.NotConnected, fault.APITimeout}, func(code fault.Code) bool { return fault.Has(err, code) })
+	isServerError := ok && refusal.Status >= http.StatusInternalServerError
+	lostMaster := fault.Has(err, fault.MasterChanged) || fault.Has(err, fault.NotConnected) || fault.Has(err, fault.APITimeout)
+	return broken || isServerError || lostMaster
 }
 
 // outcomeRequests is how often changeMasters asks for a lost outcome. That takes at least a minute.

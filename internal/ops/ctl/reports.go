@@ -31,7 +31,7 @@ func WhyText(reports []why.Report, now time.Time) string {
 
 // OthersText lists the problems of the connected nodes other than self, or returns "".
 func OthersText(reports []why.Report, self string) string {
-	problems := slices.DeleteFunc(lines(why.Assess(reports).Problems), func(f why.Finding) bool { return f.Node == self || f.Kind != "" || f.Election })
+	problems := slices.DeleteFunc(asFindings(why.Assess(reports).Problems), func(f why.Finding) bool { return f.Node == self || f.Kind != "" || f.Election })
 	if len(problems) == 0 {
 		return ""
 	}

@@ -51,7 +51,7 @@ func TestProblemsText(t *testing.T) {
 		{Node: "full", ToldBy: "m", State: why.Behind, Findings: []why.Finding{{Severity: why.Critical, Text: "On full: No space."}}},
 		{Node: "frozen", ToldBy: "m", State: why.Well, Silent: true},
 	}
-	problems := lines(why.Assess(reports).Problems)
+	problems := asFindings(why.Assess(reports).Problems)
 	want := "!! full: No space.\n ! Worker gone is absent.\n ! frozen is connected, but doesn't answer the master in time.\n"
 	if got := ProblemsText(problems); got != want {
 		t.Errorf("got\n%s", got)

@@ -38,9 +38,11 @@ func SavedMasters(dir string) []findmaster.Master {
 // HasJoined reports whether a node has joined an election. A former master that has lost
 // its state still counts, because it joins again when it starts.
 func HasJoined(cfg *config.Config) bool {
+	if replica.HasState(filepath.Join(cfg.Home, layout.MastersDir)) {
+		return true
+	}
 	isOwn := func(m findmaster.Master) bool { return m.Name == cfg.Cluster.NodeName }
-	return replica.HasState(filepath.Join(cfg.Home, layout.MastersDir)) ||
-		cfg.Cluster.Role == config.Master && slices.ContainsFunc(SavedMasters(cfg.Home), isOwn)
+	return cfg.Cluster.Role == config.Master && slices.ContainsFunc(SavedMasters(cfg.Home), isOwn)
 }
 
 // IsEligible reports whether an election, and not ossec.conf, decides a node's role.

@@ -11,10 +11,11 @@ import (
 // StoppedReport returns the report to show for the named node when the local node in dir
 // isn't running.
 func StoppedReport(dir, name string) []why.Report {
-	return []why.Report{localReport(name, fmt.Sprintf("No node is running in %s, so the state of %s is unknown.", dir, name), why.Finding{
+	summary := fmt.Sprintf("No node is running in %s, so the state of %s is unknown.", dir, name)
+	return localReport(name, summary, why.Finding{
 		Severity: why.Critical, Text: "The local node isn't running.", Code: fault.NotRunning,
 		Remedy: "Start it. 'testudo doctor' checks for problems that would prevent that; logs/cluster.log shows why it stopped.",
-	})}
+	})
 }
 
 // maxStartErrors is the maximum number of configuration errors in a report.
@@ -37,13 +38,14 @@ func StartErrors(problems []config.Problem) (findings []why.Finding) {
 // SilentReport returns the report to show for the named node when the local node in dir
 // accepts our request but doesn't answer it.
 func SilentReport(dir, name string) []why.Report {
-	return []why.Report{localReport(name, fmt.Sprintf("The node in %s doesn't answer, so the state of %s is unknown.", dir, name), why.Finding{
+	summary := fmt.Sprintf("The node in %s doesn't answer, so the state of %s is unknown.", dir, name)
+	return localReport(name, summary, why.Finding{
 		Severity: why.Critical, Text: "The local node accepts requests but doesn't answer them.", Code: fault.RequestTimeout,
 		Remedy: "'testudo doctor' shows whether it is suspended; also check the machine's load and logs/cluster.log.",
-	})}
+	})
 }
 
 // localReport builds a report with a single finding, for use when no node has answered.
-func localReport(name, summary string, f why.Finding) why.Report {
-	return why.Report{Node: name, ToldBy: "this program", State: why.Unknown, Summary: summary, Findings: []why.Finding{f}}
+func localReport(name, summary string, f why.Finding) []why.Report {
+	return []why.Report{{Node: name, ToldBy: "this program", State: why.Unknown, Summary: summary, Findings: []why.Finding{f}}}
 }

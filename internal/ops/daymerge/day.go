@@ -83,6 +83,7 @@ func (m *Merge) mergeDay(ctx context.Context, d *day) error {
 	if err != nil {
 		return err
 	}
+
 	isOwnSeal := d.ownSeal != "" && !d.hasAside() // an earlier release has copied the backup's
 	d.isAltered = isOwnSeal && d.seal.Covers(archived) && !d.seal.Covers(own)
 	isBackupAltered := d.archivedSeal != "" && !d.hasAside() && !d.archivedSeal.Covers(archived)
@@ -98,16 +99,20 @@ func (m *Merge) mergeDay(ctx context.Context, d *day) error {
 			return err
 		}
 	}
+
 	merged, err := m.digest(ctx, d, d.parts)
+	if err != nil {
+		return err
+	}
 	switch {
-	case err != nil, d.seal.Covers(merged):
+	case d.seal.Covers(merged): // it is still right
 	case d.archivedSeal.Covers(merged):
 		d.seal = d.archivedSeal
-	case isBackupAltered:
+	case isBackupAltered: // a new checksum would cover that up
 	case d.seal.Covers(own), d.seal.Covers(archived) && !isOwnSeal:
 		d.seal = d.seal.Renewed(merged)
 	}
-	return err
+	return nil
 }
 
 // digest returns the checksums of some files of a day. It reads nothing if the day has no checksum file.
@@ -117,7 +122,8 @@ func (m *Merge) digest(ctx context.Context, d *day, parts []*part) (daily.Digest
 		return digest, nil
 	}
 	parts = slices.SortedFunc(slices.Values(parts), compareParts)
-	for _, p := range slices.CompactFunc(parts, func(a, b *part) bool { return a.id == b.id }) {
+	parts = slices.CompactFunc(parts, func(a, b *part) bool { return a.id == b.id })
+	for _, p := range parts {
 		err := p.read(m.home, func(text io.Reader) error {
 			_, err := io.Copy(digest, text)
 			return cmp.Or(err, ctx.Err())

@@ -113,7 +113,9 @@ func HasSetAside(home confine.Dir) bool {
 // list returns the paths of the files in the months' directories. Searches report unreadable directories.
 func list(home confine.Dir) (names []string) {
 	for _, dir := range []string{layout.AlertsDir, layout.ArchivesDir, layout.FirewallDir} {
-		dayfile.Walk(filepath.Join(home.Name(), dir), func(name string, _ fs.DirEntry) { names = append(names, path.Join(dir, name)) })
+		dayfile.Walk(filepath.Join(home.Name(), dir), func(name string, _ fs.DirEntry) {
+			names = append(names, path.Join(dir, name))
+		})
 	}
 	return names
 }

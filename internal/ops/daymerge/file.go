@@ -51,6 +51,7 @@ func (f *fileMerge) run(ctx context.Context) error {
 	if !f.source.isAside {
 		f.arrival.From = f.source.dayName()
 	}
+
 	missing := f.records.left
 	switch {
 	case f.source.isBroken && twin.shared > 0 && twin.isCompressed() && !twin.isDamaged():
@@ -60,6 +61,7 @@ func (f *fileMerge) run(ctx context.Context) error {
 	case f.hasZeros && twin.shared > 0 && twin.fillsZerosOf(f.home, f.source, f.size):
 		missing = 0
 	}
+
 	isAltered := f.day.isAltered && twin.own > 0 && twin.own <= missing
 	switch {
 	case twin.part == nil && missing == 0:
@@ -106,7 +108,8 @@ func (f *fileMerge) candidates() (parts []*part) {
 			parts = append(parts, p)
 		}
 	}
-	first := max(slices.IndexFunc(parts, func(p *part) bool { return p.id == f.source.id }), 0)
+	namesake := slices.IndexFunc(parts, func(p *part) bool { return p.id == f.source.id })
+	first := max(namesake, 0)
 	return slices.Concat(parts[first:], parts[:first])
 }
 
@@ -121,7 +124,8 @@ func (f *fileMerge) findTwin(ctx context.Context) (twin overlap, err error) {
 		if err != nil {
 			return twin, err
 		}
-		if o.shared > twin.shared || twin.part == nil && p.id == f.source.id && !o.diverges {
+		isFallback := twin.part == nil && p.id == f.source.id && !o.diverges
+		if o.shared > twin.shared || isFallback {
 			twin = o
 		}
 	}
@@ -188,6 +192,7 @@ func (f *fileMerge) repair(ctx context.Context, twin overlap, isAltered bool) er
 			return err
 		}
 	}
+
 	if twin.isDamaged() || isAltered {
 		f.Repaired = append(f.Repaired, twin.name)
 		f.Replaced = append(f.Replaced, twin.name)
@@ -198,6 +203,7 @@ func (f *fileMerge) repair(ctx context.Context, twin overlap, isAltered bool) er
 	if twin.shared == 0 && !twin.isDamaged() { // it is empty
 		kind = forward.Added
 	}
+
 	err := f.stagePart(twin.part, func(w io.Writer) error {
 		if err := f.copySource(ctx, w); err != nil || isAltered {
 			return err

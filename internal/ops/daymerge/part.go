@@ -210,5 +210,8 @@ func isTorn(record []byte) bool { return record[len(record)-1] != '\n' && len(re
 
 // isSound reports whether a record looks as the analysis would have written it.
 func (p *part) isSound(record []byte) bool {
-	return !isTorn(record) && bytes.IndexByte(record, 0) < 0 && (p.series.Ext != "json" || json.Valid(record))
+	if isTorn(record) || bytes.IndexByte(record, 0) >= 0 {
+		return false
+	}
+	return p.series.Ext != "json" || json.Valid(record)
 }

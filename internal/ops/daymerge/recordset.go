@@ -18,7 +18,7 @@ type recordSet struct {
 
 func newRecordSet(hashes []uint64) *recordSet {
 	slices.Sort(hashes)
-	return &recordSet{hashes, make([]uint32, len(hashes)), len(hashes)}
+	return &recordSet{hashes: hashes, taken: make([]uint32, len(hashes)), left: len(hashes)}
 }
 
 // take removes a record once, and reports whether the set had it.

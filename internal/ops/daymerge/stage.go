@@ -90,11 +90,13 @@ func settle(home confine.Dir, temporary string, isCommitted bool) error {
 	dir := path.Dir(temporary)
 	name := path.Join(dir, strings.TrimPrefix(path.Base(temporary), stagedPrefix))
 	p, isOfDay := parse(name)
-	if !isCommitted || !isOfDay && !forward.IsPosition(name) {
+	isStaged := isOfDay || forward.IsPosition(name)
+	if !isCommitted || !isStaged {
 		return home.Remove(temporary)
 	}
 	if isOfDay && p.series.Ext == "json" && p.suffix != ".sum" {
-		for _, index := range (alertindex.Dir{Archives: p.series.Dir == layout.ArchivesDir}).IndexNames(p.id) {
+		indexes := alertindex.Dir{Archives: p.series.Dir == layout.ArchivesDir}
+		for _, index := range indexes.IndexNames(p.id) {
 			if err := home.Remove(index); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}

@@ -70,6 +70,7 @@ func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, er
 			return nil, fmt.Errorf("nothing was sent, because %s could be added twice: %s. To send them anyway, add --force", noun, sign)
 		}
 	}
+
 	got, err := forward.Resend(ctx, forward.Options{Home: s.home, Log: o.Log}, *d, o.Since, o.Until)
 	if stop, ok := errors.AsType[*forward.StoppedError](err); ok {
 		givenUp := ""
@@ -93,7 +94,8 @@ func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, er
 func (s *Sender) notesOn(o ResendOptions) (notes []string) {
 	pruned := alertindex.Dir{Home: s.cfg.Home, Archives: o.Archives}.Pruned()
 	if o.Since.Before(pruned.Until) {
-		notes = append(notes, fmt.Sprintf("This node has deleted %s from before %s, so those weren't sent.", o.Noun(), pruned.Until.UTC().Format(time.RFC3339)))
+		until := pruned.Until.UTC().Format(time.RFC3339)
+		notes = append(notes, fmt.Sprintf("This node has deleted %s from before %s, so those weren't sent.", o.Noun(), until))
 	}
 	if s.cfg.Bucket.IsUsed() {
 		notes = append(notes, "Only this node's files were read, not the bucket.")

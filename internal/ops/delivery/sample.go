@@ -46,14 +46,9 @@ func (s *Sender) SendSample(ctx context.Context, asked string, level int) (*Samp
 		report.addIndexer(cfg, s.problems, asked != "")
 	}
 	if len(chosen) == 0 && (asked != "" || report.Off == nil) {
-		lines := slices.Concat(report.Off, report.Notes) // the causes come first
-		if len(names) > 0 {
-			lines = append(lines, fmt.Sprintf("no destination is named %q; the names are: %s", asked, strings.Join(names, ", ")))
-		} else if report.Off == nil {
-			lines = append(lines, "the node has no destination of alerts; add one to "+config.ConfPath+", or an indexer to "+layout.Settings)
-		}
-		return nil, errors.New(strings.ReplaceAll(strings.Join(lines, "\n"), ".\n", "\n")) // the lines are printed as one
+		return nil, report.noDestinationError(asked, names)
 	}
+
 	report.Notes = append(report.Notes, s.notes...)
 	sample, err := sampleAlert(cfg, level)
 	if err != nil {
@@ -67,6 +62,18 @@ func (s *Sender) SendSample(ctx context.Context, asked string, level int) (*Samp
 	return report, nil
 }
 
+// noDestinationError explains why no destination gets the sample. names are those of all destinations.
+func (r *SampleReport) noDestinationError(asked string, names []string) error {
+	lines := slices.Concat(r.Off, r.Notes) // the causes come first
+	if len(names) > 0 {
+		lines = append(lines, fmt.Sprintf("no destination is named %q; the names are: %s", asked, strings.Join(names, ", ")))
+	} else if r.Off == nil {
+		lines = append(lines, "the node has no destination of alerts; add one to "+config.ConfPath+", or an indexer to "+layout.Settings)
+	}
+	text := strings.Join(lines, "\n")
+	return errors.New(strings.ReplaceAll(text, ".\n", "\n")) // the lines are printed as one
+}
+
 // choose returns the destination with the given name, or else those whose names have all the
 // given words. It also returns the names of all.
 func choose(asked string, all []forward.Destination) (chosen []forward.Destination, names []string) {
@@ -77,7 +84,8 @@ func choose(asked string, all []forward.Destination) (chosen []forward.Destinati
 			return []forward.Destination{d}, nil
 		}
 		names = append(names, d.Name)
-		if !slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(own, word) }) {
+		isMissing := func(word string) bool { return !slices.Contains(own, word) }
+		if !slices.ContainsFunc(words, isMissing) {
 			chosen = append(chosen, d)
 		}
 	}
@@ -96,7 +104,8 @@ func forEachHost(cfg *config.Config, chosen []forward.Destination) (all []forwar
 			set := cfg.Indexer
 			set.Client.Hosts, set.Alerts, set.Archives = []string{host}, d.Name == indexer.AlertsName, d.Name == indexer.ArchivesName
 			// With the host as Node, each sample has its own id and isn't taken for a repetition.
-			one := indexer.Destinations(indexer.Options{Settings: &set, Node: host, Log: slog.New(slog.DiscardHandler)})[0]
+			options := indexer.Options{Settings: &set, Node: host, Log: slog.New(slog.DiscardHandler)}
+			one := indexer.Destinations(options)[0]
 			answer := one.Answer
 			one.Answer = func() string { return host + ": " + answer() }
 			all = append(all, one)
@@ -114,7 +123,8 @@ func (r *SampleReport) addIndexer(cfg *config.Config, problems []config.Problem,
 			r.Notes = append(r.Notes, p.String())
 		}
 	}
-	if set := &cfg.Indexer; !set.Alerts && (cfg.UsesIndexer() || isAsked && len(set.Client.Hosts) == 0) {
+	isExpected := cfg.UsesIndexer() || isAsked && len(cfg.Indexer.Client.Hosts) == 0
+	if isExpected && !cfg.Indexer.Alerts {
 		r.Notes = append(r.Notes, "The node sends no alerts to the indexer, because indexer.alerts isn't true in "+layout.Settings+".")
 	}
 }

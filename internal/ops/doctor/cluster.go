@@ -37,7 +37,8 @@ func (x *exam) standbysRefuseKey(ctx context.Context, states []rollout.State) {
 		return
 	}
 	for _, s := range states {
-		if s.Own && !s.RefusesKey && slices.ContainsFunc(report.Replica.Members, func(m replica.Member) bool { return m.Name == s.Node }) {
+		isMember := slices.ContainsFunc(report.Replica.Members, func(m replica.Member) bool { return m.Name == s.Node })
+		if s.Own && !s.RefusesKey && isMember {
 			x.warn("Set "+config.RefuseKeySetting+": true in its "+layout.Settings+", and reload it.",
 				"Node %s keeps its own settings, and would accept the shared key again if it became the master.", logging.Quote(s.Node))
 		}

@@ -106,8 +106,8 @@ func Glance(ctx context.Context, dir string) Report {
 	return x.done()
 }
 
-func examine(ctx context.Context, dir string, patience time.Duration) Report {
-	x := &exam{Report: Report{Home: dir}, client: ctl.New(dir), timeout: patience}
+func examine(ctx context.Context, dir string, timeout time.Duration) Report {
+	x := &exam{Report: Report{Home: dir}, client: ctl.New(dir), timeout: timeout}
 	info, err := os.Stat(dir)
 	if err == nil {
 		_, err = os.Stat(filepath.Join(dir, config.ConfPath))
@@ -120,31 +120,50 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 		x.add("home", Error, fmt.Sprintf("There is no home in %s.", dir), "Create one with 'testudo init', or give its path with --home.")
 		return x.done()
 	}
+	x.load(ctx)
+	skipped := x.runChecks(ctx)
+	x.start(ctx)
+	x.verdict(ctx)
+	firstError := slices.IndexFunc(x.Findings, func(f Finding) bool { return f.Severity == Error })
+	if firstError >= 0 && len(skipped) > 0 {
+		names := strings.Join(skipped, ", ")
+		x.Findings[firstError].Remedy += " Then run doctor again, which has skipped these checks: " + names + "."
+	}
+	return x.done()
+}
+
+// load finds the node's account, configuration and role, and whether the node runs.
+func (x *exam) load(ctx context.Context) {
 	var isKnown bool
-	if x.uid, x.gid, isKnown = home.NodeIdentity(dir); !isKnown {
+	if x.uid, x.gid, isKnown = home.NodeIdentity(x.Home); !isKnown {
 		x.uid, x.gid = os.Geteuid(), os.Getegid()
 	}
-	asking, cancel := context.WithTimeout(ctx, patience)
+	asking, cancel := context.WithTimeout(ctx, x.timeout)
 	x.Running = x.client.Running(asking) == nil
 	cancel()
+
 	as := ""
 	if x.Running {
-		as = home.StartedAs(dir)
+		as = home.StartedAs(x.Home)
 	}
-	x.cfg, x.problems = home.ReadConfig(dir, as)
+	x.cfg, x.problems = home.ReadConfig(x.Home, as)
 	x.problems = append(lastgood.Check(x.cfg), x.problems...)
 	x.cfg, x.problems = preflight.ReadAgain(ctx, x.cfg, x.problems)
 	x.Node, x.Role = x.cfg.Cluster.NodeName, string(x.cfg.Cluster.Role)
-	if x.eligible = ctl.IsEligible(x.cfg); x.eligible {
+	x.eligible = ctl.IsEligible(x.cfg)
+	if x.eligible {
 		x.Role = ctl.RoleEligible // until the node reports its role
 	}
-	var left []string
+}
+
+// runChecks runs all checks. It returns the names of those that a broken configuration prevents.
+func (x *exam) runChecks(ctx context.Context) (skipped []string) {
 	for _, c := range checks {
 		if ctx.Err() != nil {
 			break
 		}
 		if c.needsConfig && config.HasErrors(x.problems) {
-			left = append(left, c.name)
+			skipped = append(skipped, c.name)
 			continue
 		}
 		before := len(x.Findings)
@@ -153,12 +172,7 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 			x.Findings[i].Check = c.name
 		}
 	}
-	x.start(ctx)
-	x.verdict(ctx)
-	if i := slices.IndexFunc(x.Findings, func(f Finding) bool { return f.Severity == Error }); i >= 0 && len(left) > 0 {
-		x.Findings[i].Remedy += " Then run doctor again, which has skipped these checks: " + strings.Join(left, ", ") + "."
-	}
-	return x.done()
+	return skipped
 }
 
 // done orders the findings, sets Worst and returns the report.
@@ -189,23 +203,7 @@ func (x *exam) configuration(context.Context) {
 			hasOpenMetrics = true
 			continue
 		}
-		text := strings.TrimSuffix(p.String(), ".") + "."
-		switch {
-		case checkup.IsMissingKey(p) && !identity.Exists(x.Home):
-			x.fail("If the node joined with a token, restore "+identity.Path+" from a backup. Otherwise correct "+p.File+"; 'testudo node -t' checks it again.", "%s", text).
-				quoting(p.Text).about(thisNode, checkup.SettingsInvalid.Name, "settings-held", checkup.StartBlocked.Name)
-		case p.Severity == config.SeverityError:
-			remedy := "Correct " + p.File
-			if _, err := os.Stat(p.File); errors.Is(err, fs.ErrNotExist) {
-				remedy = "Put " + p.File + " back, or create a new home with 'testudo init'"
-			}
-			x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text).about(thisNode, checkup.SettingsInvalid.Name, "settings-held")
-		case p.Severity == config.SeverityWarning:
-			warning := x.warn("Correct it; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text)
-			if x.cfg.APIError != nil && strings.HasSuffix(p.File, config.APIConfPath) {
-				warning.about(thisNode, "settings-held")
-			}
-		}
+		x.addConfigProblem(p)
 	}
 	if x.cfg.Cluster.Disabled && !config.HasErrors(x.problems) {
 		x.fail("Edit etc/ossec.conf; "+preflight.EnableHint(x.cfg)+".", "The cluster is disabled: no node runs with this configuration.").
@@ -216,6 +214,29 @@ func (x *exam) configuration(context.Context) {
 	}
 	if hasOpenMetrics {
 		x.fine("The metrics at %s have no password; a firewall should limit who reaches them.", x.cfg.Testudo.Metrics.Address)
+	}
+}
+
+// addConfigProblem adds the finding for an error or a warning of the configuration.
+func (x *exam) addConfigProblem(p config.Problem) {
+	text := strings.TrimSuffix(p.String(), ".") + "."
+	switch {
+	case checkup.IsMissingKey(p) && !identity.Exists(x.Home):
+		remedy := "If the node joined with a token, restore " + identity.Path + " from a backup. Otherwise correct " + p.File + "; 'testudo node -t' checks it again."
+		x.fail(remedy, "%s", text).
+			quoting(p.Text).about(thisNode, checkup.SettingsInvalid.Name, "settings-held", checkup.StartBlocked.Name)
+	case p.Severity == config.SeverityError:
+		remedy := "Correct " + p.File
+		if _, err := os.Stat(p.File); errors.Is(err, fs.ErrNotExist) {
+			remedy = "Put " + p.File + " back, or create a new home with 'testudo init'"
+		}
+		x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text).
+			quoting(p.Text).about(thisNode, checkup.SettingsInvalid.Name, "settings-held")
+	case p.Severity == config.SeverityWarning:
+		warning := x.warn("Correct it; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text)
+		if x.cfg.APIError != nil && strings.HasSuffix(p.File, config.APIConfPath) {
+			warning.about(thisNode, "settings-held")
+		}
 	}
 }
 
@@ -255,7 +276,9 @@ func badKey(key string) string {
 		return fmt.Sprintf("it has %d characters, not 32", len(key))
 	}
 	for _, c := range key {
-		if letter, digit := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z', c >= '0' && c <= '9'; !letter && !digit && c != '_' {
+		isLetter := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
+		isDigit := c >= '0' && c <= '9'
+		if !isLetter && !isDigit && c != '_' {
 			return "it has characters other than letters and digits"
 		}
 	}
@@ -297,8 +320,14 @@ func (x *exam) process(ctx context.Context) {
 	default:
 		x.warn("Start it with 'testudo node' or the installation's control script.", "No node is running in this home.")
 	}
+	if x.answers() {
+		x.compareRunning(cfg, err)
+	}
+}
+
+// compareRunning compares the running node's answer about its configuration with the one on disk.
+func (x *exam) compareRunning(cfg ctl.Config, err error) {
 	switch {
-	case !x.Running, x.stuck:
 	case err != nil:
 		x.fail("See logs/cluster.log.", "The node answers with an error: %s.", err)
 	case x.isUnusable(): // such a configuration may have only default names

@@ -182,7 +182,8 @@ func (x *exam) anyMaster(ctx context.Context, list []findmaster.Master) {
 	case 0:
 		x.fine("The ports of all %d masters answer.", len(list))
 	case len(list):
-		x.fail(remedy+" "+member.MovedRemedy, "None of the masters can be reached: %s.", strings.Join(silent, ", ")).about(thisNode, why.NoMaster.Name)
+		x.fail(remedy+" "+member.MovedRemedy, "None of the masters can be reached: %s.", strings.Join(silent, ", ")).
+			about(thisNode, why.NoMaster.Name)
 	default:
 		f := x.warn(remedy, "Some of the masters can't be reached: %s.", strings.Join(silent, ", "))
 		for _, name := range names {

@@ -14,7 +14,8 @@ import (
 // Problems with its files are reported by exam.start.
 func (x *exam) signOn(ctx context.Context) {
 	settings := x.cfg.SSO
-	if !settings.IsUsed() || x.isWorker() && !x.eligible || auth.CheckProviderFiles(settings) != nil {
+	isPlainWorker := x.isWorker() && !x.eligible
+	if !settings.IsUsed() || isPlainWorker || auth.CheckProviderFiles(settings) != nil {
 		return
 	}
 	if err := auth.CheckProvider(ctx, settings); err != nil {

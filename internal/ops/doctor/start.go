@@ -56,14 +56,17 @@ func (x *exam) start(ctx context.Context) {
 		} else if p.Path == "indexer" { // p.File only holds the setting
 			subject = cmp.Or(pathOrAddress.FindString(p.Text), p.Text)
 		}
+
 		covers := func(f Finding) bool {
 			return f.Check == check && f.Severity >= severity && strings.Contains(f.Text, subject)
 		}
 		isKnown := slices.ContainsFunc(own, covers)
 		if isKnown && severity == Error {
-			x.Findings[slices.IndexFunc(x.Findings, covers)].about(thisNode, checkup.StartBlocked.Name)
+			i := slices.IndexFunc(x.Findings, covers)
+			x.Findings[i].about(thisNode, checkup.StartBlocked.Name)
 		}
-		if isKnown || p.Severity == config.SeverityInfo || word == "version" || isMainService(p.Path) { // other checks report on these settings
+		hasOwnCheck := word == "version" || isMainService(p.Path)
+		if isKnown || hasOwnCheck || p.Severity == config.SeverityInfo {
 			continue
 		}
 		x.Findings = slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Check == check && f.Severity == Fine })

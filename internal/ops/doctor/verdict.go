@@ -20,7 +20,8 @@ func (x *exam) verdict(ctx context.Context) {
 	}
 	reports, err := x.client.Why(ctx, "")
 	if err != nil {
-		x.add(nodeCheck, Error, fmt.Sprintf("The node doesn't report its state: %s.", err), cmp.Or(fault.From(err).Code.Advice(), "See logs/cluster.log."))
+		remedy := cmp.Or(fault.From(err).Code.Advice(), "See logs/cluster.log.")
+		x.add(nodeCheck, Error, fmt.Sprintf("The node doesn't report its state: %s.", err), remedy)
 		return
 	}
 	verdict := why.Assess(reports)
@@ -57,7 +58,8 @@ func (x *exam) addProblem(p why.Problem) {
 	case p.Kind == "" && slices.Contains(p.Nodes, x.Node):
 		check = nodeCheck
 	}
-	x.add(check, Severity(p.Severity), p.Line(), remedy).Name = p.Name
+	added := x.add(check, Severity(p.Severity), p.Line(), remedy)
+	added.Name = p.Name
 }
 
 // seeDetails returns the remedy of a finding that has no better one.

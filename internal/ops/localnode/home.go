@@ -68,7 +68,8 @@ func Describe(dir string) backup.Manifest {
 	}
 	cfg, problems := home.ReadConfig(dir, home.StartedAs(dir))
 	text, _ := os.ReadFile(filepath.Join(dir, config.ConfPath))
-	if _, line := cfg.Source("cluster.node_name"); line == 0 && (config.HasErrors(problems) || !strings.Contains(string(text), "<ossec_config")) {
+	isDamaged := config.HasErrors(problems) || !strings.Contains(string(text), "<ossec_config")
+	if _, line := cfg.Source("cluster.node_name"); line == 0 && isDamaged {
 		return m
 	}
 	m.Kind, m.Node, m.Cluster = backup.Master, cfg.Cluster.NodeName, cfg.Cluster.Name

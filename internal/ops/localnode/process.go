@@ -56,15 +56,25 @@ func FindProcess(ctx context.Context, dir string, caller Caller) (*Process, erro
 	line, _ := os.ReadFile(proc + "/cmdline")
 	groups, _ := os.ReadFile(proc + "/cgroup")
 	args := strings.Split(string(line), "\x00")
-	hasOwnFlags := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-") && !plainNodeFlag.MatchString(arg) })
+	isOwnFlag := func(arg string) bool { return strings.HasPrefix(arg, "-") && !plainNodeFlag.MatchString(arg) }
 	p.isStale = strings.HasSuffix(program, " (deleted)")
-	p.isDaemon = slices.Contains(args, "--daemon") && !hasOwnFlags
-	if unit := path.Base(strings.TrimSpace(string(groups))); strings.HasSuffix(unit, ".service") {
-		if main, _ := systemctl(ctx, "show", "--property=MainPID", "--", unit); main == "MainPID="+strconv.Itoa(pid) {
-			p.unit = unit
-		}
-	}
+	p.isDaemon = slices.Contains(args, "--daemon") && !slices.ContainsFunc(args, isOwnFlag)
+	p.unit = unitOf(ctx, pid, string(groups))
 	return p, nil
+}
+
+// unitOf returns the systemd service whose main process has this pid, or "". groups is the content of
+// the process's file cgroup.
+func unitOf(ctx context.Context, pid int, groups string) string {
+	unit := path.Base(strings.TrimSpace(groups))
+	if !strings.HasSuffix(unit, ".service") {
+		return ""
+	}
+	main, _ := systemctl(ctx, "show", "--property=MainPID", "--", unit)
+	if main != "MainPID="+strconv.Itoa(pid) {
+		return ""
+	}
+	return unit
 }
 
 func systemctl(ctx context.Context, args ...string) (string, error) {
@@ -112,10 +122,11 @@ func (p *Process) Start(ctx context.Context) error {
 	if p.IsRoot() {
 		cmd.Args = append(cmd.Args, "--root")
 	} else if os.Geteuid() == 0 && home.Owner(p.dir).UID != p.owner.UID { // a node switches only to its home's owner by itself
-		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(p.owner.UID), Gid: uint32(p.owner.GID)}}
+		account := &syscall.Credential{Uid: uint32(p.owner.UID), Gid: uint32(p.owner.GID)}
 		for _, group := range home.Groups(p.owner.UID, p.owner.GID) {
-			cmd.SysProcAttr.Credential.Groups = append(cmd.SysProcAttr.Credential.Groups, uint32(group))
+			account.Groups = append(account.Groups, uint32(group))
 		}
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: account}
 	}
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("the node in %s hasn't started again (%w); remove the cause, and run 'testudo node --daemon'", p.dir, err)

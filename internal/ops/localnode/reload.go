@@ -38,11 +38,13 @@ func Reload(ctx context.Context, dir string) error {
 	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil {
 		return fmt.Errorf("signal process %d: %w", pid, err)
 	}
+
 	var state rollout.State
-	if !await(ctx, reloadTimeout, func() bool {
+	hasRead := func() bool {
 		state, err = ownState(ctx, dir, "")
 		return err == nil && len(state.Unread) == 0
-	}) {
+	}
+	if !await(ctx, reloadTimeout, hasRead) {
 		return errors.Join(ctx.Err(), errors.New("the node hasn't read its settings; see 'testudo doctor'"))
 	}
 	if len(state.NeedsRestart) > 0 {

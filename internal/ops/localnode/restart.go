@@ -38,12 +38,12 @@ func (p *Process) Restart(ctx context.Context, timeout time.Duration, progress f
 func (p *Process) restartAndWait(ctx context.Context, timeout time.Duration, progress func(string)) error {
 	began := time.Now()
 	name := Describe(p.dir).Node
-	_, lost := ctl.New(p.dir).Nodes(ctx, nil)
+	_, nodesErr := ctl.New(p.dir).Nodes(ctx, nil)
 	if err := p.RestartOnly(ctx, timeout, progress); err != nil {
 		return err
 	}
 	wait := timeout
-	hasNoMaster := fault.Has(lost, fault.NotConnected)
+	hasNoMaster := fault.Has(nodesErr, fault.NotConnected)
 	if hasNoMaster {
 		wait = min(wait, masterlessWait)
 	}
@@ -68,7 +68,8 @@ func (p *Process) RestartOnly(ctx context.Context, timeout time.Duration, progre
 			problems = preflight.StartProblems(ctx, cfg, problems, p.IsRoot())
 		}
 		if err := config.Error(problems); err != nil {
-			return fmt.Errorf("the node goes on running, because it couldn't start again: %s", strings.TrimPrefix(err.Error(), config.ErrInvalid.Error()+":\n"))
+			cause := strings.TrimPrefix(err.Error(), config.ErrInvalid.Error()+":\n")
+			return fmt.Errorf("the node goes on running, because it couldn't start again: %s", cause)
 		}
 	}
 	switch {
@@ -108,21 +109,23 @@ func (p *Process) replace(ctx context.Context, progress func(string)) error {
 // restartInPlace makes the node rebuild itself in its process.
 func restartInPlace(ctx context.Context, dir string, timeout time.Duration) error {
 	before, err := ownState(ctx, dir, "")
-	if err == nil && before.Unsupported != "" {
-		err = errors.New("the node can't restart, because " + before.Unsupported)
-	}
-	if err == nil {
-		_, err = ownState(ctx, dir, before.Node)
-	}
 	if err != nil {
 		return ctl.WithRemedy(err, dir)
 	}
+	if before.Unsupported != "" {
+		return errors.New("the node can't restart, because " + before.Unsupported)
+	}
+	if _, err := ownState(ctx, dir, before.Node); err != nil {
+		return ctl.WithRemedy(err, dir)
+	}
+
 	var after rollout.State
-	switch back := await(ctx, timeout, func() bool {
+	isBack := await(ctx, timeout, func() bool {
 		after, err = ownState(ctx, dir, "")
 		return err == nil && !after.Restarting && (after.Run != before.Run || after.Failure != "")
-	}); {
-	case !back:
+	})
+	switch {
+	case !isBack:
 		return errors.Join(ctx.Err(), fmt.Errorf("the node hasn't come back; see %s", filepath.Join(dir, layout.ClusterLog)))
 	case after.Failure != "":
 		return fmt.Errorf("the node can't start with its new settings, and runs with its last good ones: %s", strings.TrimSuffix(after.Failure, "."))
@@ -137,16 +140,20 @@ func (p *Process) restartWitness(ctx context.Context, timeout time.Duration) err
 	}
 	lock := filepath.Join(p.dir, layout.Lock)
 	before, err := os.Stat(lock)
-	if err == nil {
-		err = syscall.Kill(p.pid, RestartSignal)
+	if err != nil {
+		return err
 	}
-	if err == nil && !await(ctx, timeout, func() bool {
+	if err := syscall.Kill(p.pid, RestartSignal); err != nil {
+		return err
+	}
+	isBack := await(ctx, timeout, func() bool {
 		after, err := os.Stat(lock)
 		return err == nil && !after.ModTime().Equal(before.ModTime())
-	}) {
-		err = errors.Join(ctx.Err(), fmt.Errorf("the witness hasn't come back; see %s", filepath.Join(p.dir, layout.ClusterLog)))
+	})
+	if !isBack {
+		return errors.Join(ctx.Err(), fmt.Errorf("the witness hasn't come back; see %s", filepath.Join(p.dir, layout.ClusterLog)))
 	}
-	return err
+	return nil
 }
 
 // ownState asks the node in dir for its state, without its master. If restart is the node's name,

@@ -39,8 +39,14 @@ func (a *Archive) CountAgents() int { return len(agentsIn(a.Keys)) }
 func agentsIn(keys []byte) map[string]bool {
 	agents := map[string]bool{}
 	for line := range strings.Lines(string(keys)) {
-		if f := strings.Fields(line); len(f) >= 4 && !strings.ContainsAny(f[0][:1]+f[1][:1], "#!") {
-			agents[f[0]+" "+f[1]] = true
+		fields := strings.Fields(line)
+		if len(fields) < 4 {
+			continue
+		}
+		id, name := fields[0], fields[1]
+		isRemoved := strings.ContainsAny(id[:1]+name[:1], "#!")
+		if !isRemoved {
+			agents[id+" "+name] = true
 		}
 	}
 	return agents

@@ -47,7 +47,8 @@ func writeForNode(dir, name string, write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	if err = errors.Join(write(f), f.Close()); err != nil {
+	err = write(f)
+	if err = errors.Join(err, f.Close()); err != nil {
 		return errors.Join(err, root.Remove(name))
 	}
 	return nil

@@ -51,7 +51,8 @@ func keepUsedIDs(t *backup.Target, b *backup.Contents) {
 		return // a new machine has no traces
 	}
 	defer root.Close()
-	highest := max(keystore.RecordedHighest(root), keytable.Open(keytable.File{Home: root}).Text().Summary().Highest)
+	keys := keytable.Open(keytable.File{Home: root}).Text()
+	highest := max(keystore.RecordedHighest(root), keys.Summary().Highest)
 	note := func(id int) {
 		if id <= keystore.MaxReserved {
 			highest = max(highest, id)

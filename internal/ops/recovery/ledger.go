@@ -27,9 +27,11 @@ func ledgerTemp() string {
 func saveLedger(ctx context.Context, s backup.Source, isDaily bool) error {
 	_, running, err := ctl.FindProcess(ctx, s.Dir)
 	if running {
-		_, err = ctl.New(s.Dir).Masters(ctx, failover.Request{Op: failover.OpBackup, File: filepath.Join(s.Dir, s.Ledger), Daily: isDaily})
+		request := failover.Request{Op: failover.OpBackup, File: filepath.Join(s.Dir, s.Ledger), Daily: isDaily}
+		_, err := ctl.New(s.Dir).Masters(ctx, request)
+		return err
 	}
-	if running || err != nil {
+	if err != nil {
 		return err
 	}
 	release, err := localnode.Reserve(s.Dir)
@@ -37,9 +39,8 @@ func saveLedger(ctx context.Context, s backup.Source, isDaily bool) error {
 		return err
 	}
 	defer release()
-	return writeForNode(s.Dir, s.Ledger, func(w io.Writer) error {
-		return replica.BackupStopped(replica.Config{Dir: filepath.Join(s.Dir, layout.MastersDir), Cluster: s.Manifest.Cluster, Name: s.Manifest.Node}, w)
-	})
+	stopped := replica.Config{Dir: filepath.Join(s.Dir, layout.MastersDir), Cluster: s.Manifest.Cluster, Name: s.Manifest.Node}
+	return writeForNode(s.Dir, s.Ledger, func(w io.Writer) error { return replica.BackupStopped(stopped, w) })
 }
 
 // CheckLedger returns an error unless a node of the given cluster runs in dir. cluster is "" if

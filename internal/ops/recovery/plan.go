@@ -108,62 +108,106 @@ func (p *Plan) renewTarget() (err error) {
 	return nil
 }
 
-// targetFor checks that the archive fits the home, and decides which of the home's files stay.
-func targetFor(o Options, b *backup.Contents) (t backup.Target, err error) {
-	dir := o.Dir
-	t = backup.Target{Dir: dir, Extra: map[string][]byte{}}
-	now, hasElection := localnode.Describe(dir), replica.HasState(filepath.Join(dir, layout.MastersDir))
-	isSame := now.Node == b.Node && (now.Kind == "" || now.Cluster == b.Cluster && (now.Kind == backup.Witness) == (b.Kind == backup.Witness))
-	isUsed := now.Key != "" || hasElection || len(agentadmin.AgentNames(dir)) > 0 // more than a new installation
-	switch {
-	case home.IsAgent(dir):
-		err = fmt.Errorf("%s holds a Wazuh agent; give another --home, such as %s", dir, home.BesideAgent)
-	case !home.CanCreate(dir):
-		err = fmt.Errorf("can't write to %s; run this as root or as its owner, or give another --home", dir)
-	case now.Node != "" && !isSame && (isUsed || b.Kind == backup.Witness):
-		err = fmt.Errorf("%s holds another node, %s of cluster %s; give an empty directory with --home", dir, now.Node, now.Cluster)
-	case b.Kind == backup.Master && (hasElection || isSame && now.Kind != backup.Master && now.Kind != ""):
-		err = errors.New("it was a fixed master then and isn't now, so it would start as a second master; if the whole cluster is lost, give an empty directory with --home")
-	case b.Kind != backup.Master && now.Kind == backup.Master && isUsed:
-		err = fmt.Errorf("it was a %s then and is a fixed master now, so its cluster would lose its master and the newer keys; "+
-			"use a backup that it made as a fixed master, or, to rebuild the earlier cluster, stop it and give an empty directory with --home", b.Kind)
-	case o.KeysFile != "" && b.Kind != backup.Master:
-		err = errors.New("--keys is only for a fixed master")
-	case o.KeysFile != "":
-		t.Extra[layout.Keys], err = o.readKeys()
+// presentHome describes a directory before a restore.
+type presentHome struct {
+	backup.Manifest
+	dir         string
+	hasElection bool
+}
+
+func describePresent(dir string) presentHome {
+	return presentHome{
+		Manifest:    localnode.Describe(dir),
+		dir:         dir,
+		hasElection: replica.HasState(filepath.Join(dir, layout.MastersDir)),
 	}
-	if err == nil && !localnode.IsHome(dir) {
-		err = b.CheckEmpty(dir)
+}
+
+// holds reports whether the home has the node of a backup.
+func (h presentHome) holds(b *backup.Contents) bool {
+	if h.Kind == "" { // its settings are missing or damaged
+		return h.Node == b.Node
 	}
+	hasSameForm := (h.Kind == backup.Witness) == (b.Kind == backup.Witness)
+	return h.Node == b.Node && h.Cluster == b.Cluster && hasSameForm
+}
+
+// filesToKeep returns the files about identities and masters that don't go back to the backup.
+func (h presentHome) filesToKeep(b *backup.Contents) (keep []string) {
 	// The node may have joined again, or got a new certificate. Only a master with another
 	// certificate authority needs the old identity.
-	if now.Key != "" && (now.Key == b.Key || b.Key == "" || now.Kind != backup.Master) {
-		t.Keep = append(t.Keep, identity.Path)
-		if register, _ := os.ReadFile(filepath.Join(dir, ledger.StorePath(ledger.Identity))); json.Valid(register) {
-			t.Keep = append(t.Keep, ledger.StorePath(ledger.Identity))
+	needsOldIdentity := h.Kind == backup.Master && b.Key != "" && b.Key != h.Key
+	if h.Key != "" && !needsOldIdentity {
+		keep = append(keep, identity.Path)
+		register := ledger.StorePath(ledger.Identity)
+		if text, _ := os.ReadFile(filepath.Join(h.dir, register)); json.Valid(text) {
+			keep = append(keep, register)
 		}
 	}
-	if isSame && now.Kind != backup.Master || hasElection {
-		t.Keep = append(t.Keep, layout.KnownMasters)
+	if h.holds(b) && h.Kind != backup.Master || h.hasElection {
+		keep = append(keep, layout.KnownMasters)
 	}
-	if b.Address != "" && !hasElection {
-		name, text := replica.EmptyState(b.Cluster, b.Node)
-		t.Extra[path.Join(layout.MastersDir, name)], t.Extra[failover.AddressPath] = text, []byte(b.Address+"\n")
+	return keep
+}
+
+// checkFit returns an error if the backup must not replace the present home.
+func checkFit(o Options, now presentHome, b *backup.Contents) error {
+	dir := o.Dir
+	isSame := now.holds(b)
+	isUsed := now.Key != "" || now.hasElection || len(agentadmin.AgentNames(dir)) > 0 // more than a new installation
+	hasOtherRole := now.hasElection || isSame && now.Kind != backup.Master && now.Kind != ""
+	switch {
+	case home.IsAgent(dir):
+		return fmt.Errorf("%s holds a Wazuh agent; give another --home, such as %s", dir, home.BesideAgent)
+	case !home.CanCreate(dir):
+		return fmt.Errorf("can't write to %s; run this as root or as its owner, or give another --home", dir)
+	case now.Node != "" && !isSame && (isUsed || b.Kind == backup.Witness):
+		return fmt.Errorf("%s holds another node, %s of cluster %s; give an empty directory with --home", dir, now.Node, now.Cluster)
+	case b.Kind == backup.Master && hasOtherRole:
+		return errors.New("it was a fixed master then and isn't now, so it would start as a second master; if the whole cluster is lost, give an empty directory with --home")
+	case b.Kind != backup.Master && now.Kind == backup.Master && isUsed:
+		return fmt.Errorf("it was a %s then and is a fixed master now, so its cluster would lose its master and the newer keys; "+
+			"use a backup that it made as a fixed master, or, to rebuild the earlier cluster, stop it and give an empty directory with --home", b.Kind)
+	case o.KeysFile != "" && b.Kind != backup.Master:
+		return errors.New("--keys is only for a fixed master")
 	}
-	if err != nil {
+	return nil
+}
+
+// targetFor checks that the archive fits the home, and decides which of the home's files stay.
+func targetFor(o Options, b *backup.Contents) (t backup.Target, err error) {
+	now := describePresent(o.Dir)
+	if err := checkFit(o, now, b); err != nil {
 		return t, err
+	}
+	t = backup.Target{Dir: o.Dir, Keep: now.filesToKeep(b), Extra: map[string][]byte{}}
+	if o.KeysFile != "" {
+		if t.Extra[layout.Keys], err = o.readKeys(); err != nil {
+			return t, err
+		}
+	}
+	if !localnode.IsHome(o.Dir) {
+		if err := b.CheckEmpty(o.Dir); err != nil {
+			return t, err
+		}
+	}
+
+	if b.Address != "" && !now.hasElection {
+		name, text := replica.EmptyState(b.Cluster, b.Node)
+		t.Extra[path.Join(layout.MastersDir, name)] = text
+		t.Extra[failover.AddressPath] = []byte(b.Address + "\n")
 	}
 	if err := endTokens(&t, b); err != nil {
 		return t, err
 	}
 	keepUsedIDs(&t, b)
-	if _, err := os.Lstat(filepath.Join(dir, layout.Findings)); err == nil {
+	if _, err := os.Lstat(filepath.Join(o.Dir, layout.Findings)); err == nil {
 		t.Extra[layout.Findings] = []byte{} // otherwise the older inventories would count as changes, and raise alerts
 	}
-	if merged := senders.Restored(dir, b.Text(layout.Senders)); merged != nil {
+	if merged := senders.Restored(o.Dir, b.Text(layout.Senders)); merged != nil {
 		t.Extra[layout.Senders] = merged
 	}
-	t, err = withRecordOfAlerts(t, now, b.Manifest)
+	t, err = withRecordOfAlerts(t, now.Manifest, b.Manifest)
 	if b.Kind == backup.Master && mayUndoInbox(t, b) {
 		t.Extra[layout.InboxRestore] = inbox.RestoreNote(b.Made)
 	}

@@ -47,6 +47,7 @@ func (p *Plan) Apply(ctx context.Context, content io.ReadSeeker) (*Restored, err
 			return nil, errors.Join(err, p.process.Start(ctx))
 		}
 	}
+
 	before, _ := config.Load(config.LoadOptions{Home: p.Dir})
 	result, err := writeHome(ctx, p.archive.Contents, content, p.target)
 	if err != nil {
@@ -55,8 +56,10 @@ func (p *Plan) Apply(ctx context.Context, content io.ReadSeeker) (*Restored, err
 		}
 		return nil, fmt.Errorf("restore %s, whose node is stopped: %w", p.Dir, err)
 	}
+
 	report := &Restored{Home: p.Dir, Node: p.archive.Node, Result: result}
-	report.Next = nextSteps(ctx, before, p.archive, p.IsRunning() && p.process.IsRoot())
+	staysRoot := p.IsRunning() && p.process.IsRoot()
+	report.Next = nextSteps(ctx, before, p.archive, staysRoot)
 	report.Next = append(report.Next, prepareStores(p.Dir, p.archive.Kind)...)
 	report.AwaitsLedger = p.archive.Ledger && p.target.Extra[failover.AddressPath] != nil
 	if !p.IsRunning() {
@@ -100,7 +103,9 @@ func nextSteps(ctx context.Context, before *config.Config, archive *Archive, sta
 	if self, ok := holder.Self(); ok && !self.Role.Votes() && self.Expires.Before(time.Now()) {
 		steps = append(steps, "The node's certificate has expired. If the master refuses it, "+identity.ComeBack+".")
 	}
-	if (!holder.Has() || archive.Kind == backup.Master) && before.Cluster.NodeName == archive.Node && before.Cluster.Key != "" && before.Cluster.Key != cfg.Cluster.Key {
+	usesSharedKey := !holder.Has() || archive.Kind == backup.Master
+	hasOtherKey := before.Cluster.Key != "" && before.Cluster.Key != cfg.Cluster.Key
+	if usesSharedKey && hasOtherKey && before.Cluster.NodeName == archive.Node {
 		steps = append(steps, "The cluster's key in etc/ossec.conf has gone back. If it was rotated since, set the present one again.")
 	}
 	if notice := grace.Notice(cfg.Testudo.Retention.Limits()); notice != "" {

@@ -71,6 +71,7 @@ func (s *Source) Upload(ctx context.Context, shelf *Shelf, name string) (_ *Arch
 	if err := objectstore.Probe(ctx, shelf.store, name); err != nil { // before any secret is sent
 		return nil, fmt.Errorf("%s: %w", shelf.at, err)
 	}
+
 	var (
 		archive  *Archive
 		writeErr error

@@ -37,9 +37,10 @@ func Firewall(ctx context.Context, dir string) error {
 		return errors.Join(err, listener.Close())
 	}
 	log := output.Logger().With(logging.Tag("Firewall"))
-	err = firewall.Serve(ctx, listener, firewall.Config{Home: dir, Guard: newProtected(cfg, log).guard, Log: log, Ready: func() {
+	ready := func() {
 		log.Info("Ready to block addresses.")
 		_ = sdnotify.Ready() // if this fails, systemd reports a timeout
-	}})
+	}
+	err = firewall.Serve(ctx, listener, firewall.Config{Home: dir, Guard: newProtected(cfg, log).guard, Log: log, Ready: ready})
 	return errors.Join(err, output.Close())
 }

@@ -29,7 +29,8 @@ const surveyTime = 2 * time.Second
 // "testudo restart".
 func (r *runner) inherit() (err error) {
 	parcels := sdnotify.TakeStored()
-	if parcel, _ := handover.Swap(filepath.Join(r.Config.Home, layout.HandoverSocket), nil); parcel != nil { // usually there is no holder
+	holder := filepath.Join(r.Config.Home, layout.HandoverSocket)
+	if parcel, _ := handover.Swap(holder, nil); parcel != nil { // usually there is no holder
 		parcels = append(parcels, parcel)
 	}
 	for _, parcel := range parcels {
@@ -88,7 +89,8 @@ func othersTakeAgents(ctx context.Context, cfg *config.Config) bool {
 	ctx, cancel := context.WithTimeout(ctx, surveyTime)
 	defer cancel()
 	report, _ := ctl.New(cfg.Home).Balance(ctx, balance.Request{}) // in doubt, the agents stay
-	return slices.ContainsFunc(report.Nodes, func(s balance.State) bool { return s.IsOpen() && s.Node != cfg.Cluster.NodeName })
+	isOtherOpen := func(s balance.State) bool { return s.IsOpen() && s.Node != cfg.Cluster.NodeName }
+	return slices.ContainsFunc(report.Nodes, isOtherOpen)
 }
 
 // keepsAgentPort reports whether the settings on disk are valid, and have the same TCP port for
@@ -99,7 +101,10 @@ func keepsAgentPort(running *config.Config) bool {
 		return false
 	}
 	before, after := running.Remote.Secure, next.Remote.Secure
-	return before != nil && after != nil && after.TCP && after.IPv6 == before.IPv6 && after.Address() == before.Address()
+	if before == nil || after == nil {
+		return false
+	}
+	return after.TCP && after.IPv6 == before.IPv6 && after.Address() == before.Address()
 }
 
 // build builds a node on the kept sockets.

@@ -14,10 +14,15 @@ import (
 func (r *runner) openLog() (err error) {
 	r.setLogLevel(r.Config)
 	r.resetMetrics()
+	inJSON := r.Config.Testudo.Log.Format == "json"
 	r.log, err = logging.Open(logging.Options{
-		Path: filepath.Join(r.Config.Home, layout.ClusterLog), Archive: filepath.Join(r.Config.Home, layout.ClusterLogDir),
-		Stderr: r.LogToStderr, JSON: r.Config.Testudo.Log.Format == "json", Level: &r.level,
-		Count: func(level string) { r.metrics.Inc(node.LogLines, level) }, Rewrite: r.Console.LogRewriter(r.Config.Testudo.Log.Format == "json"),
+		Path:    filepath.Join(r.Config.Home, layout.ClusterLog),
+		Archive: filepath.Join(r.Config.Home, layout.ClusterLogDir),
+		Stderr:  r.LogToStderr,
+		JSON:    inJSON,
+		Level:   &r.level,
+		Count:   func(level string) { r.metrics.Inc(node.LogLines, level) },
+		Rewrite: r.Console.LogRewriter(inJSON),
 	})
 	return err
 }

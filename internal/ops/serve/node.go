@@ -104,6 +104,7 @@ func (r *runner) run(ctx context.Context) (err error) {
 	defer r.sockets.Close()
 	garbage.Tune()
 	sized := garbage.Limit()
+
 	as := ""
 	if r.AsClusterd {
 		as = home.Daemon
@@ -115,22 +116,14 @@ func (r *runner) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, lock.Release()) }()
-	stale, err := home.ClearPIDs(r.Config.Home)
-	if inUse, ok := errors.AsType[*home.InUseError](err); ok {
-		return fmt.Errorf("a Wazuh cluster daemon is running in %s (process %d); stop it first", inUse.Home, inUse.PID)
-	} else if err != nil {
+	stale, err := r.prepareHome()
+	if err != nil {
 		return err
-	}
-	if err := home.CleanQueue(r.Config.Home); err != nil {
-		return err
-	}
-	home.MakeWorkDirectories(r.Config.Home)
-	if r.Config.ServesAPI() {
-		home.MakeAPIDirectories(r.Config.Home)
 	}
 	if err := r.becomeOwner(); err != nil {
 		return err
 	}
+
 	if err := r.openLog(); err != nil {
 		return err
 	}
@@ -146,11 +139,33 @@ func (r *runner) run(ctx context.Context) (err error) {
 	for _, pid := range stale {
 		r.log.Logger().Info("Removed the pid file of a node that did not shut down cleanly.", slog.Int("pid", pid))
 	}
+
 	if err := r.serve(ctx, lock); err != nil {
 		r.log.Logger().Error(err.Error())
 		return LoggedError{err}
 	}
 	return nil
+}
+
+// prepareHome removes the remains of earlier runs, and creates missing directories. It returns the
+// processes whose pid files it has removed.
+func (r *runner) prepareHome() (stale []int, err error) {
+	dir := r.Config.Home
+	stale, err = home.ClearPIDs(dir)
+	if inUse, ok := errors.AsType[*home.InUseError](err); ok {
+		return nil, fmt.Errorf("a Wazuh cluster daemon is running in %s (process %d); stop it first", inUse.Home, inUse.PID)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := home.CleanQueue(dir); err != nil {
+		return nil, err
+	}
+	home.MakeWorkDirectories(dir)
+	if r.Config.ServesAPI() {
+		home.MakeAPIDirectories(dir)
+	}
+	return stale, nil
 }
 
 func inUseError(e *home.InUseError) error {
@@ -170,17 +185,7 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 	hangup := make(chan os.Signal, 1) // registered early, because an unhandled SIGHUP ends the process
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
-	o := node.Options{Log: r.log.Logger(), Lock: lock, Sockets: &r.sockets, SetLogLevel: r.setLogLevel, Mounted: r.Mounted, Standing: r.Standing}
-	dir := r.Config.Home
-	o.Doctor = func(ctx context.Context, q remotectl.DoctorQuery) any {
-		if q.Glance {
-			return doctor.Glance(ctx, dir)
-		}
-		return doctor.Examine(ctx, dir)
-	}
-	o.BackUp = func(ctx context.Context, job dailybackup.Job) (dailybackup.Saved, error) {
-		return recovery.SaveDaily(ctx, dir, job)
-	}
+	o := r.nodeOptions(lock)
 	r.mergeSetAside(process)
 	if r.Failure != nil {
 		r.delayRetention()
@@ -199,6 +204,7 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 			err = r.runNode(process, ctx, built, hangup)
 		}
 		stop()
+
 		switch taken, ok := errors.AsType[*upkeep.TakenError](err); {
 		case ok:
 			o.SteppedAside = append(o.SteppedAside, taken)
@@ -223,9 +229,26 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 				r.log = old
 				return err
 			}
-			o.Log, _ = r.log.Logger(), old.Close()
+			o.Log = r.log.Logger()
+			_ = old.Close() // the new log is in use
 		}
 	}
+}
+
+// nodeOptions returns the options that don't depend on the node's settings.
+func (r *runner) nodeOptions(lock *home.DirLock) node.Options {
+	o := node.Options{Log: r.log.Logger(), Lock: lock, Sockets: &r.sockets, SetLogLevel: r.setLogLevel, Mounted: r.Mounted, Standing: r.Standing}
+	dir := r.Config.Home
+	o.Doctor = func(ctx context.Context, q remotectl.DoctorQuery) any {
+		if q.Glance {
+			return doctor.Glance(ctx, dir)
+		}
+		return doctor.Examine(ctx, dir)
+	}
+	o.BackUp = func(ctx context.Context, job dailybackup.Job) (dailybackup.Saved, error) {
+		return recovery.SaveDaily(ctx, dir, job)
+	}
+	return o
 }
 
 // delayRetention makes the retention wait if the last good settings replace broken files.
@@ -249,7 +272,8 @@ func (r *runner) fallBack(cause error) bool {
 		r.log.Logger().Warn("Can't read the last good settings, so the node can't return to them.", "error", err)
 	}
 	ownsFiles := !r.AsClusterd && r.Config.ConfFile == filepath.Join(r.Config.Home, config.ConfPath)
-	if cfg == nil || !ownsFiles && !r.restarted && !cfg.Follows() {
+	mayFallBack := cfg != nil && (ownsFiles || r.restarted || cfg.Follows())
+	if !mayFallBack {
 		return false
 	}
 	if err := grace.AddRevived(cfg, r.Config); err != nil {

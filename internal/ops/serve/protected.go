@@ -13,7 +13,6 @@ import (
 
 	"testudo/internal/analysis/respond/firewall"
 	"testudo/internal/analysis/respond/response"
-	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -74,6 +73,7 @@ func (p *protected) guard(ctx context.Context) firewall.Guard {
 	} else if p.own == nil {
 		return func(netip.Addr) string { return "the addresses of this machine can't be read" }
 	}
+
 	reasons := map[netip.Addr]string{}
 	for _, address := range firewall.NameServers(os.DirFS("/")) {
 		reasons[address] = "it is a name server of this machine"
@@ -87,6 +87,7 @@ func (p *protected) guard(ctx context.Context) firewall.Guard {
 		prefix, _ := netip.ParsePrefix(network.String())
 		reasons[prefix.Addr()] = "it is an address of this machine"
 	}
+
 	proxies := p.cfg.Testudo.TrustedProxies
 	isListed := response.WhiteList(p.cfg.Analysis.WhiteList)
 	return func(address netip.Addr) string {
@@ -132,14 +133,18 @@ func (p *protected) findNodes(ctx context.Context) {
 		return
 	}
 	p.known = next
-	root, err := home.Open(p.cfg.Home)
-	if err == nil {
-		defer root.Close()
-		err = knownNodesFile.Save(root, next)
-	}
-	if err != nil {
+	if err := p.save(); err != nil {
 		p.failures.Fail(p.log, slog.LevelWarn, "Can't save the nodes' addresses; after a restart, they aren't protected until the master answers.", slog.Any("err", err))
 	}
+}
+
+func (p *protected) save() error {
+	root, err := home.Open(p.cfg.Home)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	return knownNodesFile.Save(root, p.known)
 }
 
 // resolve returns the sorted addresses of each host, which may have a port.
@@ -184,7 +189,10 @@ func (p *protected) askForVoters(ctx context.Context) {
 	for _, m := range election.Masters {
 		p.voters = append(p.voters, m.Address)
 	}
-	for _, m := range cmp.Or(election.Replica, new(replica.Status)).Members {
+	if election.Replica == nil {
+		return
+	}
+	for _, m := range election.Replica.Members {
 		p.voters = append(p.voters, m.Address)
 	}
 }

@@ -79,6 +79,7 @@ func (w *Witness) runOnce(ctx context.Context, logs logging.Options) (err error)
 		}
 		defer func() { _ = lock.Release() }() // closing a lock file loses nothing
 	}
+
 	logs.Level = new(slog.LevelVar)
 	logs.Level.Set(logging.Level(w.Debug))
 	log, err := logging.Open(logs)
@@ -89,18 +90,12 @@ func (w *Witness) runOnce(ctx context.Context, logs logging.Options) (err error)
 	if sized := garbage.Limit(); sized != "" {
 		log.Logger().Info(sized)
 	}
+
 	cfg.Log, cfg.Metrics, cfg.Health = log.Logger(), node.NewRegistry(w.Name, "witness"), status.NewBoard()
 	status.Publish(cfg.Metrics, "conditions", cfg.Health.All)
 	tasks, ctx := errgroup.WithContext(ctx)
 	if w.Metrics != "" {
-		server := &export.Server{Registry: cfg.Metrics, Health: cfg.Health, Log: cfg.Log}
-		// The witness is ready once it has joined, that is, once it knows the members. Like
-		// a node, it stays ready while there is no master.
-		server.Ready = func() bool {
-			election := why.FindElection(cfg.Metrics)
-			return election != nil && len(election.Eligible) > 0
-		}
-		server.Election = func() any { return why.FindElection(cfg.Metrics) }
+		server := witnessMetrics(&cfg)
 		listener, err := server.Listen(ctx, w.Metrics)
 		if err != nil {
 			return err
@@ -116,4 +111,17 @@ func (w *Witness) runOnce(ctx context.Context, logs logging.Options) (err error)
 	tasks.Go(func() error { return log.Run(ctx) })
 	tasks.Go(func() error { return failover.RunWitness(ctx, cfg) })
 	return tasks.Wait()
+}
+
+// witnessMetrics returns the server of a witness's metrics and health checks.
+func witnessMetrics(cfg *failover.WitnessConfig) *export.Server {
+	server := &export.Server{Registry: cfg.Metrics, Health: cfg.Health, Log: cfg.Log}
+	// The witness is ready once it has joined, that is, once it knows the members. Like
+	// a node, it stays ready while there is no master.
+	server.Ready = func() bool {
+		election := why.FindElection(cfg.Metrics)
+		return election != nil && len(election.Eligible) > 0
+	}
+	server.Election = func() any { return why.FindElection(cfg.Metrics) }
+	return server
 }

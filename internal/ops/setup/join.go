@@ -58,7 +58,8 @@ func (o *Join) clusterPort(token identity.Token) (int, error) {
 		return port, nil
 	}
 	port = cmp.Or(portOf(token.Addresses[0]), localnode.DefaultClusterPort)
-	if listener, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(o.Bind, o.Listen), strconv.Itoa(port))); err == nil { //nolint:noctx // it doesn't block
+	address := net.JoinHostPort(cmp.Or(o.Bind, o.Listen), strconv.Itoa(port))
+	if listener, err := net.Listen("tcp", address); err == nil { //nolint:noctx // it doesn't block
 		return port, listener.Close()
 	}
 	free, release, err := tcpport.Reserve(1)

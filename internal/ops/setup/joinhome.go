@@ -79,7 +79,8 @@ func (o *Join) planNew(dir string, token identity.Token) (plan joinPlan, err err
 	if err := spec.Check(dir); err != nil {
 		return plan, OptionError(err.Error())
 	}
-	return joinPlan{spec.Name, func(j identity.Joined) error {
+
+	save := func(j identity.Joined) error {
 		spec.Master = nodeAddress(j.Via)
 		made, err := home.Init(dir, spec, true)
 		if err == nil {
@@ -89,7 +90,8 @@ func (o *Join) planNew(dir string, token identity.Token) (plan joinPlan, err err
 			return errors.Join(err, made.Undo(dir))
 		}
 		return nil
-	}, func() {}}, nil
+	}
+	return joinPlan{name: spec.Name, save: save, release: func() {}}, nil
 }
 
 // nodeAddress returns a master's address for <node>, which refuses "localhost".
@@ -104,8 +106,10 @@ func nodeAddress(address string) string {
 func (o *Join) planAgain(cfg *config.Config, token identity.Token) (plan joinPlan, err error) {
 	dir, name, path := cfg.Home, cfg.Cluster.NodeName, filepath.Join(cfg.Home, config.ConfPath)
 	_, listed := cfg.OwnMasterEntry()
+	hasLogsFlag := !o.Logs && os.Getenv("TESTUDO_LOCAL_LOGS") == ""
+	hasPortFlags := !reflect.DeepEqual(o.Ports, Ports{Enrol: defaultEnrolPort})
 	switch {
-	case o.Again && (!o.Logs && os.Getenv("TESTUDO_LOCAL_LOGS") == "" || !reflect.DeepEqual(o.Ports, Ports{Enrol: defaultEnrolPort})):
+	case o.Again && (hasLogsFlag || hasPortFlags):
 		return plan, OptionError("the flags for ports and logs are only for a new home; edit " + path + " instead")
 	case o.Name != "" && o.Name != name:
 		return plan, fmt.Errorf("the node in %s is named %s; leave out --name, or change <node_name> in %s", dir, name, path)
@@ -118,13 +122,15 @@ func (o *Join) planAgain(cfg *config.Config, token identity.Token) (plan joinPla
 	default:
 		err = config.CheckWorkerName(name)
 	}
-	if err == nil {
-		_, err = home.JoinedConf(dir, nodeAddress(token.Addresses[0]))
-	}
 	if err != nil {
 		return plan, err
 	}
-	plan.name, plan.save = name, func(j identity.Joined) error {
+	if _, err := home.JoinedConf(dir, nodeAddress(token.Addresses[0])); err != nil {
+		return plan, err
+	}
+
+	plan.name = name
+	plan.save = func(j identity.Joined) error {
 		return home.Rejoin(dir, nodeAddress(j.Via), func() error {
 			if err := setAsideElection(filepath.Join(dir, layout.MastersDir)); err != nil {
 				return err
@@ -149,7 +155,8 @@ func mastersSecrets(dir string, wasMaster bool) (paths []string) {
 			}
 		}
 	}
-	add(filepath.Join(layout.MastersDir, beforeJoin), layout.MastersKey, ledger.StorePath(ledger.Identity), ledger.StorePath(ledger.SharedKey))
+	add(filepath.Join(layout.MastersDir, beforeJoin), layout.MastersKey)
+	add(ledger.StorePath(ledger.Identity), ledger.StorePath(ledger.SharedKey))
 	if wasMaster || len(paths) > 0 {
 		add(userdb.PrivateKeyFile, userdb.File, userdb.PasswordsFile)
 	}

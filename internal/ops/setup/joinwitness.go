@@ -15,15 +15,16 @@ import (
 )
 
 func (o *Join) planWitness(dir string, token identity.Token) (plan joinPlan, err error) {
-	bind := cmp.Or(o.Bind, o.Listen, "0.0.0.0")
 	old := localnode.Witness{Dir: dir}
 	_ = old.UseIdentity() // --again replaces a damaged identity
-	if !reflect.DeepEqual(o.Ports, Ports{Listen: o.Listen, Bind: o.Bind, Port: o.Port, Metrics: o.Metrics, Enrol: defaultEnrolPort}) {
+	allowed := Ports{Listen: o.Listen, Bind: o.Bind, Port: o.Port, Metrics: o.Metrics, Enrol: defaultEnrolPort}
+	if !reflect.DeepEqual(o.Ports, allowed) {
 		return plan, OptionError("the token is for a witness, which has no ports for agents, syslog or the API")
 	}
 	if err := home.CheckUnused(dir); err != nil && !o.Again {
 		return plan, fmt.Errorf("can't keep a witness in %s: the %w; give another --home, or --again if that is a witness's directory", dir, err)
 	}
+
 	o.Name = cmp.Or(o.Name, old.Name)
 	o.Address = cmp.Or(o.Address, old.Address)
 	o.Port = cmp.Or(o.Port, portOf(old.Listen))
@@ -35,9 +36,7 @@ func (o *Join) planWitness(dir string, token identity.Token) (plan joinPlan, err
 		return plan, err
 	}
 	host, _, _ := net.SplitHostPort(old.Listen)
-	if o.Bind+o.Listen == "" {
-		bind = cmp.Or(host, bind)
-	}
+	bind := cmp.Or(o.Bind, o.Listen, host, "0.0.0.0")
 	listen, metrics := net.JoinHostPort(bind, strconv.Itoa(port)), cmp.Or(o.Metrics, old.Metrics)
 	if metrics == "off" {
 		metrics = ""
@@ -46,9 +45,12 @@ func (o *Join) planWitness(dir string, token identity.Token) (plan joinPlan, err
 	if _, err := check.Settings(); err != nil {
 		return plan, OptionError(err.Error())
 	}
-	plan.release, plan.save = func() {}, func(j identity.Joined) error {
+
+	plan.release = func() {}
+	plan.save = func(j identity.Joined) error {
 		// A witness has no session, from which the master could take its address.
-		j.Identity.Address = cmp.Or(o.ownAddress(bind, port), net.JoinHostPort(sourceAddress(j.Via), strconv.Itoa(port)))
+		source := net.JoinHostPort(sourceAddress(j.Via), strconv.Itoa(port))
+		j.Identity.Address = cmp.Or(o.ownAddress(bind, port), source)
 		j.Identity.Listen, j.Identity.Metrics = listen, metrics
 		if err := setAsideElection(dir); err != nil {
 			return err

@@ -139,7 +139,8 @@ func (p *Peer) survey(ctx context.Context) (leading []string, unjoined int, stat
 		texts[i] = p.others[i]
 		switch {
 		case answer.Unjoined:
-			texts[i], unjoined = texts[i]+" has no home", unjoined+1
+			texts[i] += " has no home"
+			unjoined++
 		case answer.Role == masterport.Waiting:
 			texts[i] += " has no master; see 'testudo ctl masters' there"
 		case answer.Role == masterport.Foreign:
@@ -172,18 +173,22 @@ func (p *Peer) Found(ctx context.Context) error {
 		return err
 	}
 	p.Notice(fmt.Sprintf("Founded a new cluster in %s. To log in, get a password with 'testudo users password wazuh --random'.", p.Dir))
-	var set settings.Set
-	files, err := p.Mounted.Read()
-	if err == nil {
-		set, err = files.Settings()
-	}
-	if err == nil {
-		err = settings.Seed(p.Dir, set)
-	}
-	if err != nil {
+	if err := p.seedSettings(); err != nil {
 		p.Notice(fmt.Sprintf("The cluster begins without the mounted settings: %s.", screen.OneLine(err.Error())))
 	}
 	return nil
+}
+
+func (p *Peer) seedSettings() error {
+	files, err := p.Mounted.Read()
+	if err != nil {
+		return err
+	}
+	set, err := files.Settings()
+	if err != nil {
+		return err
+	}
+	return settings.Seed(p.Dir, set)
 }
 
 // join joins through one of the leading peers. holds is the key of the home's identity, if any.
@@ -194,7 +199,8 @@ func (p *Peer) join(ctx context.Context, leading []string, holds identity.Finger
 		o.Port, o.Listen = localnode.DefaultClusterPort, peerListen
 	}
 	rest := slices.DeleteFunc(slices.Clone(p.others), func(address string) bool { return slices.Contains(leading, address) })
-	joined, err := o.Run(ctx, p.Dir, p.invitations[0].Token(peerCluster, slices.Concat(leading, rest)))
+	token := p.invitations[0].Token(peerCluster, slices.Concat(leading, rest))
+	joined, err := o.Run(ctx, p.Dir, token)
 	if err != nil {
 		return err
 	}

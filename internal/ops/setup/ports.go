@@ -47,7 +47,13 @@ func (p *Ports) Check() error {
 		return fmt.Errorf("--listen: %.80q is not an IP address such as 127.0.0.1 or ::1", p.Listen)
 	}
 	_, err := p.syslogNetworks()
-	return cmp.Or(check("--enrol-port", &p.Enrol), check("--agent-port", p.Agents), check("--api-port", p.API), check("--syslog-port", &p.SyslogPort), err)
+	return cmp.Or(
+		check("--enrol-port", &p.Enrol),
+		check("--agent-port", p.Agents),
+		check("--api-port", p.API),
+		check("--syslog-port", &p.SyslogPort),
+		err,
+	)
 }
 
 func (p *Ports) syslogNetworks() (networks []netip.Prefix, err error) {
@@ -56,7 +62,9 @@ func (p *Ports) syslogNetworks() (networks []netip.Prefix, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("--syslog-from: %.80q is neither an IP address nor a network such as 192.0.2.0/24", text)
 		}
-		if own, err := netip.ParseAddr(p.Listen); err == nil && own != netip.IPv6Unspecified() && own.Is4() != network.Addr().Is4() {
+		own, err := netip.ParseAddr(p.Listen)
+		hasOneVersion := err == nil && own != netip.IPv6Unspecified()
+		if hasOneVersion && own.Is4() != network.Addr().Is4() {
 			return nil, fmt.Errorf("--syslog-from: %s can't reach --listen %s, because their IP versions differ", text, p.Listen)
 		}
 		networks = append(networks, network)
@@ -87,6 +95,7 @@ func (p *Ports) addTo(spec *home.Spec, isNew bool) (err error) {
 	if spec.SyslogPort == 0 && os.Geteuid() != 0 {
 		spec.SyslogPort = unprivilegedSyslogPort
 	}
+
 	spec.APIPort = config.DefaultAPIPort
 	loopback := spec.Master == "localhost" || net.ParseIP(spec.Master).IsLoopback() || net.ParseIP(spec.Bind).IsLoopback()
 	if loopback && p.Enrol != defaultEnrolPort && (p.Agents == nil || p.API == nil) {

@@ -68,7 +68,10 @@ func (o Readdress) saveWitness(dir string, own identity.Identity) error {
 	const usual = localnode.DefaultClusterPort
 	old, port, _ := net.SplitHostPort(own.Listen) // join has written it
 	o.followBind(own.Address, old)
-	if err := o.addPorts(cmp.Or(portOf(own.Address), usual), cmp.Or(portOf(cmp.Or(own.Masters...)), usual)); err != nil {
+	ownPort := cmp.Or(portOf(own.Address), usual)
+	firstMaster := cmp.Or(own.Masters...)
+	masterPort := cmp.Or(portOf(firstMaster), usual)
+	if err := o.addPorts(ownPort, masterPort); err != nil {
 		return err
 	}
 	if own.Address == "" {
@@ -96,6 +99,7 @@ func (o Readdress) saveNode(dir string, own identity.Identity) error {
 	if _, listed := cfg.OwnMasterEntry(); listed {
 		return fmt.Errorf("this node takes its addresses from the list %q in %s; correct that list, and restart the node", config.MastersSetting, layout.Settings)
 	}
+
 	current := cmp.Or(failover.JoinedAddress(cfg), own.Address)
 	isFixedMaster := cluster.Role == config.Master && !ctl.IsEligible(cfg)
 	if isFixedMaster { // <node> is its own address
@@ -103,7 +107,8 @@ func (o Readdress) saveNode(dir string, own identity.Identity) error {
 	}
 	o.followBind(current, cluster.BindAddr)
 	ownPort := cmp.Or(portOf(current), cluster.Port)
-	if err := o.addPorts(ownPort, cmp.Or(portOf(cluster.MasterAddress()), cluster.Port)); err != nil {
+	masterPort := cmp.Or(portOf(cluster.MasterAddress()), cluster.Port)
+	if err := o.addPorts(ownPort, masterPort); err != nil {
 		return err
 	}
 	if isFixedMaster {
@@ -113,6 +118,7 @@ func (o Readdress) saveNode(dir string, own identity.Identity) error {
 	if portOf(master) == cluster.Port {
 		master, _, _ = net.SplitHostPort(master) // Wazuh's daemons expect no port
 	}
+
 	root, err := home.Open(dir)
 	if err != nil {
 		return err

@@ -29,8 +29,9 @@ func ParseClaim(text string) (Claim, error) {
 	if !strings.Contains(name, ":") {
 		path = strings.Split(name, ".")
 	}
-	var nested json.RawMessage
-	for _, part := range slices.Backward(slices.Concat([]string{"MATCH"}, path, []string{value})) {
+	parts := slices.Concat([]string{"MATCH"}, path, []string{value})
+	var nested json.RawMessage // built from the value outwards
+	for _, part := range slices.Backward(parts) {
 		switch { // neither call of Marshal can fail
 		case part == "":
 			return Claim{}, fmt.Errorf("%.64q is not a claim with a value, such as groups=security", text)
@@ -125,8 +126,11 @@ func (d *Directory) ChangeClaim(ctx context.Context, c Claim, add, remove []stri
 			return Grant{}, fmt.Errorf("%.200q doesn't give the role %q; see 'testudo users claims'", c.text, withID(d.Roles, role).Name)
 		}
 	}
+
+	candidates := slices.Concat(rule.Roles, added)
+	slices.Sort(candidates)
 	var roles []int
-	for _, role := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(rule.Roles, added)))) {
+	for _, role := range slices.Compact(candidates) {
 		link := ctl.Args{"role_id": ids(role), "rule_ids": ids(rule.ID)}
 		switch {
 		case slices.Contains(removed, role):
@@ -157,8 +161,11 @@ func (d *Directory) ruleOf(ctx context.Context, c Claim, mayAdd bool) (Item, err
 		return Item{}, err
 	}
 	added, err := d.call(ctx, "add_rule", ctl.Args{"name": c.ruleName(), "rule": c.rule})
-	if err != nil || len(added) == 0 {
-		return Item{}, cmp.Or(err, errors.New("the master's answer names no rule"))
+	if err != nil {
+		return Item{}, err
+	}
+	if len(added) == 0 {
+		return Item{}, errors.New("the master's answer names no rule")
 	}
 	return added[0], nil
 }

@@ -138,8 +138,11 @@ func (d *Directory) ManagesUsers(ctx context.Context, roles []string) (bool, err
 // Add adds a user with the given roles.
 func (d *Directory) Add(ctx context.Context, name, password string, roles []int) (Item, error) {
 	added, err := d.call(ctx, "create_user", ctl.Args{"username": name, "password": password})
-	if err != nil || len(added) == 0 {
-		return Item{}, cmp.Or(err, errors.New("the master's answer names no user"))
+	if err != nil {
+		return Item{}, err
+	}
+	if len(added) == 0 {
+		return Item{}, errors.New("the master's answer names no user")
 	}
 	if err := d.setRoles(ctx, &added[0], roles); err != nil {
 		return Item{}, fmt.Errorf("%s was added, but lacks roles; see 'testudo users roles %[1]s': %w", name, err)

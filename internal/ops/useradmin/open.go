@@ -56,14 +56,18 @@ func withFile(ctx context.Context, t ctl.Target, wazuhHash bool, work func(*Dire
 	if wazuhHash {
 		hasher = password.New(password.Config{Shared: func() bool { return true }})
 	}
-	if created, err := userdb.CreateWithFile(ctx, node.UsersConfig(cfg, hasher)); err != nil {
+	created, err := userdb.CreateWithFile(ctx, node.UsersConfig(cfg, hasher))
+	if err != nil {
 		return fmt.Errorf("%w; run this as root or as the account of the node", err)
-	} else if created {
+	}
+	if created {
 		fmt.Fprintf(t.Notes, "Created the API's users; their first passwords are in %s.\n", filepath.Join(cfg.Home, userdb.PasswordsFile))
 	}
+
 	store := userdb.New(node.UsersConfig(cfg, hasher))
 	defer store.Close()
-	err := withDirectory(ctx, t.WithCaller(inProcess(securityapi.New(store, hasher).Functions())), work)
+	functions := securityapi.New(store, hasher).Functions()
+	err = withDirectory(ctx, t.WithCaller(inProcess(functions)), work)
 	if err == nil && ctl.IsEligible(cfg) {
 		fmt.Fprintln(t.Notes, "This counts only if this node founds the cluster. If it joins other masters, run this again when it is running.")
 	}
