@@ -38,7 +38,9 @@ func commandFirst(root *kong.Node, words []string) []string {
 		if len(unknown) > 0 {
 			break
 		}
-		verb, path, words = child, append(path, name), words[1:]
+		verb = child
+		path = append(path, name)
+		words = words[1:]
 	}
 	if verb == root && !root.Leaf() {
 		switch {
@@ -78,7 +80,8 @@ func flagsFirst(root *kong.Node, words []string) []string {
 	if !endsInList(verb) {
 		return words
 	}
-	ordered, arguments := slices.Clone(words[:len(words)-len(rest)]), []string{}
+	ordered := slices.Clone(words[:len(words)-len(rest)])
+	arguments := []string{}
 	for ; len(rest) > 0 && rest[0] != "--"; rest = rest[1:] {
 		name, _, joined := strings.Cut(rest[0], "=")
 		f := command.FindFlag(verb, name)
@@ -86,7 +89,8 @@ func flagsFirst(root *kong.Node, words []string) []string {
 		case needsNext && len(rest) == 1:
 			return words // the parser reports the missing value
 		case needsNext:
-			ordered, rest = append(ordered, rest[:2]...), rest[1:]
+			ordered = append(ordered, rest[:2]...)
+			rest = rest[1:]
 		case f != nil:
 			ordered = append(ordered, rest[0])
 		default:

@@ -95,7 +95,8 @@ var changes = map[string]change{
 var unrecorded = []string{
 	// These only read, or copy data.
 	"status", "doctor", "logtest", "replay", "sources list", "firewall list", "senders list", "users list", "users show",
-	"alerts list", "alerts top", "alerts count", "alerts show", "alerts follow", "alerts gaps list", "alerts verify", "alerts test", "alerts resend",
+	"alerts list", "alerts top", "alerts count", "alerts show", "alerts follow",
+	"alerts gaps list", "alerts verify", "alerts test", "alerts resend",
 	"alerts inbox", "alerts history", "silences list", "report",
 	"agents list", "agents show", "agents setup", "agents data", "agents key", "groups list",
 	"vulnerabilities summary", "vulnerabilities show", "vulnerabilities cves", "vulnerabilities agents", "vulnerabilities list",

@@ -197,7 +197,8 @@ func clusterd(e *command.Env, name string) error {
 	case err != nil || run == nil:
 		return err
 	case c.SSL:
-		return command.UsageError{Text: "there is no TLS on the cluster's port here (--ssl); all traffic is encrypted with the cluster's key, and a tunnel can carry it"}
+		return command.UsageError{Text: "there is no TLS on the cluster's port here (--ssl); " +
+			"all traffic is encrypted with the cluster's key, and a tunnel can carry it"}
 	case c.Version:
 		_, err := fmt.Fprintf(e.Out, "%s (Testudo) %s\nCluster protocol %s to %s\nBy the authors of Testudo\nApache License 2.0\n",
 			name, buildinfo.Version(), release.Oldest, release.Newest)

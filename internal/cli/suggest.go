@@ -12,9 +12,22 @@ import (
 
 // synonyms maps command and flag names that are common in other programs to ours.
 var synonyms = map[string]string{
-	"start": "node", "run": "node", "serve": "node", "cluster": "ctl", "ls": "list", "show": "list",
-	"rm": "remove", "delete": "remove", "create": "add", "health": "status", "why": "doctor", "ip": "address", "config": "conf",
-	"vuln": "vulnerabilities", "vulns": "vulnerabilities", "inventory": "fleet",
+	"start":     "node",
+	"run":       "node",
+	"serve":     "node",
+	"cluster":   "ctl",
+	"ls":        "list",
+	"show":      "list",
+	"rm":        "remove",
+	"delete":    "remove",
+	"create":    "add",
+	"health":    "status",
+	"why":       "doctor",
+	"ip":        "address",
+	"config":    "conf",
+	"vuln":      "vulnerabilities",
+	"vulns":     "vulnerabilities",
+	"inventory": "fleet",
 }
 
 // withSuggestion returns the text of a parse error about an unknown command or flag,

@@ -26,7 +26,10 @@ type versionReport struct {
 // Run prints the version and build information.
 func (c *versionCmd) Run(e *command.Env) error {
 	r := versionReport{
-		Info: buildinfo.Read(), Protocol: release.Baseline.String(), Oldest: release.Oldest, Newest: release.Newest,
+		Info:     buildinfo.Read(),
+		Protocol: release.Baseline.String(),
+		Oldest:   release.Oldest,
+		Newest:   release.Newest,
 		Platform: runtime.GOOS + "/" + runtime.GOARCH,
 	}
 	if c.JSON {

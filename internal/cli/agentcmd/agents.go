@@ -110,7 +110,8 @@ func (c *agentAddCmd) Run(e *command.Env) error {
 	if c.JSON {
 		return command.WriteJSON(e.Out, reportOf(added))
 	}
-	_, err = fmt.Fprintf(e.Out, "Added agent %s, %s (%s). 'testudo agents key %s' prints its key.\n", added.Text, added.Name, added.Address, added.Text)
+	_, err = fmt.Fprintf(e.Out, "Added agent %s, %s (%s). 'testudo agents key %s' prints its key.\n",
+		added.Text, added.Name, added.Address, added.Text)
 	return err
 }
 

@@ -33,7 +33,8 @@ type agentDataCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*agentDataCmd) Help() string {
-	return "The node must be running. It asks the node that the agent reports to, so the command works on any node; a worker that has joined needs --url."
+	return "The node must be running. It asks the node that the agent reports to, so the command works on any node; " +
+		"a worker that has joined needs --url."
 }
 
 // Validate rejects invalid flag values.
@@ -93,7 +94,8 @@ func noteUnknownAge(e *command.Env, id agent.ID, asOf time.Time) {
 }
 
 func (c *agentDataCmd) print(e *command.Env, key agent.Key, query agentadmin.DataQuery, rows agentadmin.Rows) error {
-	items, total := rows.Items, rows.Total
+	items := rows.Items
+	total := rows.Total
 	switch {
 	case c.JSON:
 		return command.WritePlainJSON(e.Out, dataReport{

@@ -76,7 +76,13 @@ func (c *Enrol) Run(e *command.Env) error {
 	defer cancel()
 	began := time.Now()
 	key, err := enrolport.Enrol(ctx, enrolport.ClientConfig{
-		Address: c.Server, CA: c.CA, Certificate: c.Cert, Key: c.CertKey, Request: request, Password: password, Timeout: c.Timeout,
+		Address:     c.Server,
+		CA:          c.CA,
+		Certificate: c.Cert,
+		Key:         c.CertKey,
+		Request:     request,
+		Password:    password,
+		Timeout:     c.Timeout,
 	})
 	took := time.Since(began)
 	if err != nil {

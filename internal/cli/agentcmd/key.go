@@ -156,7 +156,8 @@ func (c *agentImportCmd) Run(e *command.Env) error {
 		for _, f := range report.Failed {
 			fmt.Fprintf(e.Err, "testudo: agent %s, %s: %s\n", f.ID, f.Name, f.Problem)
 		}
-		_, err = fmt.Fprintf(e.Out, "Added %s; %d had these keys already.\n", screen.Plural(len(report.Added), "agent"), len(report.Kept))
+		_, err = fmt.Fprintf(e.Out, "Added %s; %d had these keys already.\n",
+			screen.Plural(len(report.Added), "agent"), len(report.Kept))
 	}
 	if len(report.Failed) > 0 {
 		err = errors.Join(err, fmt.Errorf("%d of %d could not be imported", len(report.Failed), len(list)))

@@ -40,7 +40,8 @@ type agentsListCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*agentsListCmd) Help() string {
-	return "If the master scans for vulnerabilities, the list has each agent's numbers of fixable and known exploited CVEs. On a worker, that needs --cluster or --url."
+	return "If the master scans for vulnerabilities, the list has each agent's numbers of fixable and known exploited CVEs. " +
+		"On a worker, that needs --cluster or --url."
 }
 
 const defaultAgents = 100
@@ -87,8 +88,13 @@ func (c *agentsListCmd) filter() agentreader.Filter {
 		after = 0 // --after wasn't given, since Validate rejects invalid IDs
 	}
 	return agentreader.Filter{
-		Status: strings.Join(c.State, ","), Node: strings.Join(c.Node, ","),
-		Version: fullVersion(c.Version), Group: c.Group, Name: c.Name, After: int64(after), Limit: c.limit(),
+		Status:  strings.Join(c.State, ","),
+		Node:    strings.Join(c.Node, ","),
+		Version: fullVersion(c.Version),
+		Group:   c.Group,
+		Name:    c.Name,
+		After:   int64(after),
+		Limit:   c.limit(),
 	}
 }
 
@@ -208,8 +214,10 @@ func warnIfIncomplete(e *command.Env, dir string, reader *agentreader.Reader) {
 		}
 	case origin == agentreader.Memory || !ctl.IsWorker(e.Ctx, dir):
 	case ctl.IsJoinedWorker(dir):
-		fmt.Fprintln(e.Err, "testudo: a worker's states of other nodes' agents can be old or missing; for current ones, run this on the master, or log in with --url")
+		fmt.Fprintln(e.Err, "testudo: a worker's states of other nodes' agents can be old or missing; "+
+			"for current ones, run this on the master, or log in with --url")
 	default:
-		fmt.Fprintln(e.Err, "testudo: a worker's states of other nodes' agents can be old or missing; 'testudo agents --cluster' asks the master")
+		fmt.Fprintln(e.Err, "testudo: a worker's states of other nodes' agents can be old or missing; "+
+			"'testudo agents --cluster' asks the master")
 	}
 }

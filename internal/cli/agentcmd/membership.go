@@ -25,7 +25,9 @@ type agentGroupsCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*agentGroupsCmd) Help() string {
-	return "The settings of a later group override those of an earlier one. You can make changes on any running node that is connected to the master, but on a worker that has joined with a token only with --url."
+	return "The settings of a later group override those of an earlier one. " +
+		"You can make changes on any running node that is connected to the master, " +
+		"but on a worker that has joined with a token only with --url."
 }
 
 // Validate checks the group names in --set, --add and --remove.

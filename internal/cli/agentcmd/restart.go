@@ -18,7 +18,8 @@ type agentRestartCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*agentRestartCmd) Help() string {
-	return "It sends each agent the active response that restarts it, and doesn't wait for the restart. An agent with active responses turned off ignores that. The command fails if any agent is unknown or isn't connected."
+	return "It sends each agent the active response that restarts it, and doesn't wait for the restart. " +
+		"An agent with active responses turned off ignores that. The command fails if any agent is unknown or isn't connected."
 }
 
 // Validate checks that the arguments are valid agent IDs if --by=id is given.

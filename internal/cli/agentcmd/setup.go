@@ -24,7 +24,8 @@ type agentSetupCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*agentSetupCmd) Help() string {
-	return "The commands download Wazuh's agent in the version that this cluster presents, and set it up to keep its log lines when it loses its node. If enrolment needs a password, they contain it."
+	return "The commands download Wazuh's agent in the version that this cluster presents, " +
+		"and set it up to keep its log lines when it loses its node. If enrolment needs a password, they contain it."
 }
 
 func (c *agentSetupCmd) options() agentsetup.Options {

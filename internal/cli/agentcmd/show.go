@@ -21,7 +21,8 @@ type agentShowCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*agentShowCmd) Help() string {
-	return "The node must be running. If a part can't be read, the command shows the rest and fails. 'testudo agents data AGENT packages' lists the packages; it has other kinds of data too."
+	return "The node must be running. If a part can't be read, the command shows the rest and fails. " +
+		"'testudo agents data AGENT packages' lists the packages; it has other kinds of data too."
 }
 
 // Validate checks that the argument is a valid agent ID if --by=id is given.
@@ -79,11 +80,19 @@ func detailsText(d *agentadmin.Details, width int) string {
 		policies = new(len(d.Policies))
 	}
 	facts := [][]string{
-		{"state", d.State}, {"address", d.Address}, {"groups", strings.Join(d.Groups, ", ")}, {"configuration", d.Configuration}, {"node", d.Node},
-		{"last keep-alive", when(d.LastKeepalive)}, {"enrolled", when(d.Enrolled)}, {"version", strings.TrimPrefix(d.Version, "Wazuh ")},
+		{"state", d.State},
+		{"address", d.Address},
+		{"groups", strings.Join(d.Groups, ", ")},
+		{"configuration", d.Configuration},
+		{"node", d.Node},
+		{"last keep-alive", when(d.LastKeepalive)},
+		{"enrolled", when(d.Enrolled)},
+		{"version", strings.TrimPrefix(d.Version, "Wazuh ")},
 		{"system", strings.TrimSpace(d.System.Name + " " + d.System.Version + " " + d.System.Architecture)},
-		{"packages", reported("packages", d.Packages)}, {"ports", reported("ports", d.Ports)},
-		{"watched files", reported("files", d.Files)}, {"policies", reported("policies", policies)},
+		{"packages", reported("packages", d.Packages)},
+		{"ports", reported("ports", d.Ports)},
+		{"watched files", reported("files", d.Files)},
+		{"policies", reported("policies", policies)},
 	}
 	if !d.AsOf.IsZero() {
 		facts = append(facts, []string{"data as of", when(d.AsOf)})
@@ -101,9 +110,19 @@ func detailsText(d *agentadmin.Details, width int) string {
 func policyTable(policies []agentadmin.PolicySummary, width int) string {
 	rows := make([][]string, len(policies))
 	for i, p := range policies {
-		rows[i] = []string{screen.Printable(p.ID), strconv.Itoa(p.Fail), strconv.Itoa(p.Pass), strconv.Itoa(p.Invalid), strconv.Itoa(p.Score) + "%"}
+		rows[i] = []string{
+			screen.Printable(p.ID),
+			strconv.Itoa(p.Fail),
+			strconv.Itoa(p.Pass),
+			strconv.Itoa(p.Invalid),
+			strconv.Itoa(p.Score) + "%",
+		}
 	}
 	return screen.Table([]screen.Column{
-		{Title: "policy"}, {Title: "failed", Right: true}, {Title: "passed", Right: true}, {Title: "not applicable", Right: true}, {Title: "score", Right: true},
+		{Title: "policy"},
+		{Title: "failed", Right: true},
+		{Title: "passed", Right: true},
+		{Title: "not applicable", Right: true},
+		{Title: "score", Right: true},
 	}, rows, width)
 }

@@ -110,7 +110,8 @@ func (v *agentView) writeText(ctx context.Context, w io.Writer, r *agentreader.R
 	out := bufio.NewWriter(w)
 	width := screen.New(w).Width()
 	var page [][]string
-	shown, last := 0, ""
+	shown := 0
+	last := ""
 	flush := func() {
 		if len(page) > 0 {
 			fmt.Fprint(out, agentTable(page, width))
@@ -136,7 +137,8 @@ func (v *agentView) writeText(ctx context.Context, w io.Writer, r *agentreader.R
 	case shown == 0:
 		fmt.Fprintln(out, "No agents.")
 	case v.limitReached(shown) && shown < total:
-		fmt.Fprintf(out, "%d of %s; --after %s shows the next page, --limit 0 shows all.\n", shown, screen.Plural(total, "agent"), last)
+		fmt.Fprintf(out, "%d of %s; --after %s shows the next page, --limit 0 shows all.\n",
+			shown, screen.Plural(total, "agent"), last)
 	default:
 		fmt.Fprintln(out, screen.Plural(total, "agent")+".")
 	}
@@ -149,9 +151,17 @@ func (v *agentView) writeText(ctx context.Context, w io.Writer, r *agentreader.R
 // agentTable formats the results of agentRow. It has the system and the counts only if some agent has them.
 func agentTable(rows [][]string, width int) string {
 	return command.SparseTable([]screen.Column{
-		{Title: "id"}, {Title: "name"}, {Title: "address"}, {Title: "state"}, {Title: "node"}, {Title: "version", Optional: true},
-		{Title: "groups", Optional: true}, {Title: "last keep-alive", Optional: true}, {Title: "system", Optional: true},
-		{Title: "fixable CVEs", Right: true}, {Title: "exploited", Right: true, Optional: true},
+		{Title: "id"},
+		{Title: "name"},
+		{Title: "address"},
+		{Title: "state"},
+		{Title: "node"},
+		{Title: "version", Optional: true},
+		{Title: "groups", Optional: true},
+		{Title: "last keep-alive", Optional: true},
+		{Title: "system", Optional: true},
+		{Title: "fixable CVEs", Right: true},
+		{Title: "exploited", Right: true, Optional: true},
 	}, rows, width)
 }
 
@@ -162,8 +172,15 @@ func agentRow(a agentreader.Agent, x *exposure) []string {
 		heard = screen.FormatTime(&t)
 	}
 	cells := []string{
-		a.ID, a.Name, screen.OrDash(a.IP), screen.OrDash(a.Status), screen.OrDash(a.Node), screen.OrDash(strings.TrimPrefix(a.Version, "Wazuh ")),
-		screen.OrDash(strings.Join(a.Groups, ",")), heard, a.System,
+		a.ID,
+		a.Name,
+		screen.OrDash(a.IP),
+		screen.OrDash(a.Status),
+		screen.OrDash(a.Node),
+		screen.OrDash(strings.TrimPrefix(a.Version, "Wazuh ")),
+		screen.OrDash(strings.Join(a.Groups, ",")),
+		heard,
+		a.System,
 	}
 	return slices.Concat(cells, x.cells())
 }
@@ -173,7 +190,8 @@ func (v *agentView) writeCSV(ctx context.Context, w io.Writer, r *agentreader.Re
 	out := bufio.NewWriter(w)
 	fmt.Fprint(out, "\ufeff") // Excel needs the byte order mark to read UTF-8
 	sheet.WriteRow(out, []string{
-		"id", "name", "address", "state", "node", "version", "groups", "last_keepalive", "system", "fixable_cves", "exploited", "scan_notes",
+		"id", "name", "address", "state", "node", "version", "groups",
+		"last_keepalive", "system", "fixable_cves", "exploited", "scan_notes",
 	})
 	_, err := v.each(ctx, r, func(a agentreader.Agent, x *exposure) error {
 		heard, notes := "", ""
@@ -185,8 +203,18 @@ func (v *agentView) writeCSV(ctx context.Context, w io.Writer, r *agentreader.Re
 		}
 		counts := x.cells()
 		sheet.WriteRow(out, []string{
-			a.ID, sheet.Text(a.Name), sheet.Text(a.IP), a.Status, sheet.Text(a.Node), sheet.Text(a.Version), sheet.Text(strings.Join(a.Groups, ",")),
-			heard, sheet.Text(a.System), counts[0], counts[1], sheet.Text(notes),
+			a.ID,
+			sheet.Text(a.Name),
+			sheet.Text(a.IP),
+			a.Status,
+			sheet.Text(a.Node),
+			sheet.Text(a.Version),
+			sheet.Text(strings.Join(a.Groups, ",")),
+			heard,
+			sheet.Text(a.System),
+			counts[0],
+			counts[1],
+			sheet.Text(notes),
 		})
 		return nil
 	})

@@ -59,7 +59,8 @@ func (v *agentView) snapshot(ctx context.Context, r *reopeningReader) agentSnaps
 		if err != nil {
 			return err
 		}
-		p.Counts, p.Total = &counts, counts.Total
+		p.Counts = &counts
+		p.Total = counts.Total
 		if v.counts {
 			return nil
 		}

@@ -41,7 +41,8 @@ func (c *alertsCountCmd) Run(e *command.Env) error {
 	return c.withSearch(e, r, c.Query, func(s *alertSearch) error {
 		return s.printCounts(c.JSON, intervalTable, func(a *alertsearch.Answer) string {
 			if t := a.Totals; t.All > 0 {
-				return fmt.Sprintf("%d low, %d medium (level %d and above), %d high (%d and above).", t.Low, t.Medium, alertapi.Medium, t.High, alertapi.High)
+				return fmt.Sprintf("%d low, %d medium (level %d and above), %d high (%d and above).",
+					t.Low, t.Medium, alertapi.Medium, t.High, alertapi.High)
 			}
 			return ""
 		})
@@ -77,12 +78,20 @@ func intervalTable(a *alertsearch.Answer, width int) string {
 	}
 	rows := make([][]string, len(a.Intervals))
 	for i, in := range a.Intervals {
-		rows[i] = []string{alertTime(in.Start), strconv.Itoa(in.All), strconv.Itoa(in.High), strings.Repeat("#", (max(in.All, 0)*longestBar+most-1)/most)}
+		rows[i] = []string{
+			alertTime(in.Start),
+			strconv.Itoa(in.All),
+			strconv.Itoa(in.High),
+			strings.Repeat("#", (max(in.All, 0)*longestBar+most-1)/most),
+		}
 	}
 	step := (time.Duration(a.IntervalSeconds) * time.Second).String()
 	step = strings.Replace(strings.Replace(step, "m0s", "m", 1), "h0m", "h", 1)
 	return screen.Table([]screen.Column{
-		{Title: "from (UTC)"}, {Title: "all", Right: true}, {Title: "high", Right: true}, {Title: "in " + step, Optional: true},
+		{Title: "from (UTC)"},
+		{Title: "all", Right: true},
+		{Title: "high", Right: true},
+		{Title: "in " + step, Optional: true},
 	}, rows, width)
 }
 
@@ -108,11 +117,14 @@ func (c *alertsTopCmd) Validate() error {
 
 // Run prints the most frequent values of the fields.
 func (c *alertsTopCmd) Run(e *command.Env) error {
-	r, query, notField := alertsearch.Request{Operation: alertsearch.Top, Limit: c.Limit}, c.Words, ""
+	r := alertsearch.Request{Operation: alertsearch.Top, Limit: c.Limit}
+	query := c.Words
+	notField := ""
 	if len(query) > 0 && !strings.ContainsAny(query[0], `:"(* `) {
 		names := strings.Split(query[0], ",")
 		if _, err := alertquery.Paths(names[0]); err == nil || names[0] == "node" || names[0] == "group" {
-			r.Fields, query = names, query[1:]
+			r.Fields = names
+			query = query[1:]
 		} else {
 			notField = "The first argument was taken for a word, because " + err.Error()
 		}
@@ -160,10 +172,12 @@ func topRemarks(fields []alertapi.Top) string {
 			remarks = append(remarks, top.Field+" has more values; show them with --limit.")
 		}
 		if top.Uncertain > 0 {
-			remarks = append(remarks, fmt.Sprintf("%s has too many values to count exactly: a count may be up to %d too low, and a value with up to %[2]d alerts may be absent.", top.Field, top.Uncertain))
+			remarks = append(remarks, fmt.Sprintf("%s has too many values to count exactly: "+
+				"a count may be up to %d too low, and a value with up to %[2]d alerts may be absent.", top.Field, top.Uncertain))
 		}
 		if slices.ContainsFunc(top.Values, func(v alertapi.Value) bool { return v.Cut }) {
-			remarks = append(remarks, fmt.Sprintf("Values of %s above %d bytes are shortened, and end with a checksum.", top.Field, alertapi.MaxText))
+			remarks = append(remarks, fmt.Sprintf("Values of %s above %d bytes are shortened, and end with a checksum.",
+				top.Field, alertapi.MaxText))
 		}
 	}
 	return strings.Join(remarks, " ")

@@ -38,7 +38,8 @@ const (
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*alertsFollowCmd) Help() string {
-	return "It runs until Ctrl-C. If a node stops or can't be reached, the command says so, and prints that node's alerts when it is back; none is lost or repeated. " +
+	return "It runs until Ctrl-C. If a node stops or can't be reached, the command says so, " +
+		"and prints that node's alerts when it is back; none is lost or repeated. " +
 		"With --json, each line is one whole alert. The exit code is 3 if alerts are missing at the end."
 }
 
@@ -90,11 +91,14 @@ func (f *alertFollower) next() (isBehind bool, err error) {
 	}
 	var missing []string
 	for _, gap := range a.Gaps {
-		missing, f.hasSkipped = append(missing, alertsearch.GapText(gap)), f.hasSkipped || gap.Partial
+		missing = append(missing, alertsearch.GapText(gap))
+		f.hasSkipped = f.hasSkipped || gap.Partial
 	}
 	f.update(missing)
 
-	f.request.Cursor, f.request.Wait, f.isCutOff = a.Cursor, followWait, false
+	f.request.Cursor = a.Cursor
+	f.request.Wait = followWait
+	f.isCutOff = false
 	if len(missing) > 0 { // notice their return at once
 		f.request.Wait = 0
 	}

@@ -71,7 +71,8 @@ func gapsText(report holdings.Report, width int) string {
 	advice := ""
 	rows := make([][]string, len(report.Gaps))
 	for i, gap := range report.Gaps {
-		from, state := "unknown", "accepted"
+		from := "unknown"
+		state := "accepted"
 		if !gap.From.IsZero() {
 			from = alertTime(gap.From)
 		}
@@ -84,6 +85,12 @@ func gapsText(report holdings.Report, width int) string {
 	if report.Note != "" {
 		advice = "\n" + screen.Printable(report.Note) + "\n"
 	}
-	columns := []screen.Column{{Title: "Node"}, {Title: "From (UTC)"}, {Title: "Until (UTC)"}, {Title: "Cause"}, {Title: "State"}}
+	columns := []screen.Column{
+		{Title: "Node"},
+		{Title: "From (UTC)"},
+		{Title: "Until (UTC)"},
+		{Title: "Cause"},
+		{Title: "State"},
+	}
 	return screen.Table(columns, rows, width) + advice
 }

@@ -24,7 +24,8 @@ type alertsInboxCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*alertsInboxCmd) Help() string {
-	return "A group holds the alerts of one rule on one agent. Its ID stands for exactly the listed alerts; pass it to take, release, close, reopen or note. " +
+	return "A group holds the alerts of one rule on one agent. Its ID stands for exactly the listed alerts; " +
+		"pass it to take, release, close, reopen or note. " +
 		"With --state taken, the default period is 30 days. " + incompleteHelp
 }
 
@@ -124,7 +125,15 @@ func (c *alertsHistoryCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	q := inbox.HistoryQuery{Since: c.Since, Until: c.Until, Group: c.Group, Agent: c.Agent, Rule: c.Rule, User: c.By, Limit: c.Limit}
+	q := inbox.HistoryQuery{
+		Since: c.Since,
+		Until: c.Until,
+		Group: c.Group,
+		Agent: c.Agent,
+		Rule:  c.Rule,
+		User:  c.By,
+		Limit: c.Limit,
+	}
 	h, err := node.InboxHistory(e.Ctx, q)
 	if err != nil {
 		return node.Advise(err)

@@ -20,7 +20,8 @@ const defaultAlerts = 50
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*alertsListCmd) Help() string {
-	return queryHelp + "\n\nWith --json, each line is one whole alert. If the node isn't running, the command searches the home's files. " + incompleteHelp
+	return queryHelp + "\n\nWith --json, each line is one whole alert. " +
+		"If the node isn't running, the command searches the home's files. " + incompleteHelp
 }
 
 // Validate checks --limit.

@@ -144,8 +144,13 @@ func planText(plan pruning.Report, width int) string {
 	for _, n := range plan.Nodes {
 		for _, h := range n.Heaps {
 			rows = append(rows, []string{
-				screen.Printable(n.Node), screen.Printable(h.Kind), h.First.Date().Format(time.DateOnly), h.Last.Date().Format(time.DateOnly),
-				strconv.Itoa(h.Days), screen.Size(h.Bytes), screen.OrDash(screen.Printable(strings.Join(h.Undelivered, ", "))),
+				screen.Printable(n.Node),
+				screen.Printable(h.Kind),
+				h.First.Date().Format(time.DateOnly),
+				h.Last.Date().Format(time.DateOnly),
+				strconv.Itoa(h.Days),
+				screen.Size(h.Bytes),
+				screen.OrDash(screen.Printable(strings.Join(h.Undelivered, ", "))),
 			})
 		}
 		lines.WriteString(screen.Printable(n.Node+planLine(n)) + "\n")
@@ -154,7 +159,13 @@ func planText(plan pruning.Report, width int) string {
 		return lines.String()
 	}
 	columns := []screen.Column{
-		{Title: "Node"}, {Title: "Files"}, {Title: "From"}, {Title: "To"}, {Title: "Days", Right: true}, {Title: "Size", Right: true}, {Title: "Not yet sent to"},
+		{Title: "Node"},
+		{Title: "Files"},
+		{Title: "From"},
+		{Title: "To"},
+		{Title: "Days", Right: true},
+		{Title: "Size", Right: true},
+		{Title: "Not yet sent to"},
 	}
 	return screen.Table(columns, rows, width) + "\n" + lines.String()
 }

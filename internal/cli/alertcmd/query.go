@@ -35,7 +35,9 @@ type periodFlags struct {
 
 // withSearch completes r with the flags and the query in args, checks it, and calls run.
 func (f *periodFlags) withSearch(e *command.Env, r alertsearch.Request, args []string, run func(*alertSearch) error) error {
-	r.Since, r.Until, r.Progress = f.Since, f.Until, true
+	r.Since = f.Since
+	r.Until = f.Until
+	r.Progress = true
 	r.State = f.State
 	return f.searchFlags.withSearch(e, r, args, run)
 }
@@ -48,9 +50,11 @@ func (f *searchFlags) withSearch(e *command.Env, r alertsearch.Request, args []s
 	err = r.Validate()
 	if mistake, ok := errors.AsType[*alertquery.Error](err); ok {
 		line, carets := mistake.Mark()
-		fmt.Fprintf(e.Err, "testudo: the query has a mistake:\n  %s\n  %s\n%s\n", screen.Printable(line), carets, screen.Printable(mistake.Reason))
+		fmt.Fprintf(e.Err, "testudo: the query has a mistake:\n  %s\n  %s\n%s\n",
+			screen.Printable(line), carets, screen.Printable(mistake.Reason))
 		return command.CodeError(command.ExitUsage)
-	} else if err != nil {
+	}
+	if err != nil {
 		return command.UsageError{Text: err.Error()}
 	}
 	node, err := f.Target(e, f.HomeFlag)

@@ -87,7 +87,12 @@ func collectReport(ctx context.Context, node ctl.Target, scope report.Scope, sta
 	defer alerts.Close()
 	defer status.Live("")
 	listAgents := func(ctx context.Context, q string, limit int) ([]report.Agent, error) {
-		args := ctl.Args{"q": q, "limit": limit, "select": strings.Split(report.AgentFields, ","), "sort": ctl.Sort{Fields: []string{"id"}, Order: "asc"}}
+		args := ctl.Args{
+			"q":      q,
+			"limit":  limit,
+			"select": strings.Split(report.AgentFields, ","),
+			"sort":   ctl.Sort{Fields: []string{"id"}, Order: "asc"},
+		}
 		return ctl.Items[report.Agent](node.Call(ctx, "listAgents", args))
 	}
 	return report.Collect(ctx, report.Cluster{

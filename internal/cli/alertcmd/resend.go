@@ -35,7 +35,8 @@ func (c *alertsResendCmd) Validate() (err error) {
 	if c.since, c.until, err = alertquery.Period(c.Since, c.Until, time.Now()); err != nil {
 		return err
 	}
-	c.since, c.until = cmp.Or(c.since, time.Unix(0, 0)), cmp.Or(c.until, time.Now())
+	c.since = cmp.Or(c.since, time.Unix(0, 0))
+	c.until = cmp.Or(c.until, time.Now())
 	if !c.since.Before(c.until) {
 		return errors.New("--since must be before --until, which is now by default")
 	}
@@ -51,7 +52,11 @@ func (c *alertsResendCmd) Run(e *command.Env) error {
 	defer s.Close()
 	o := delivery.ResendOptions{
 		Destination: strings.Join(c.Destination, " "),
-		Since:       c.since, Until: c.until, Archives: c.Archives, Force: c.Force, Log: slog.New(logging.NewHandler(e.Err, slog.LevelInfo, false)),
+		Since:       c.since,
+		Until:       c.until,
+		Archives:    c.Archives,
+		Force:       c.Force,
+		Log:         slog.New(logging.NewHandler(e.Err, slog.LevelInfo, false)),
 	}
 	report, err := s.Resend(e.Ctx, o)
 	if err != nil {

@@ -62,7 +62,8 @@ func (s *alertSearch) say(line string) { s.status.Linef("%s", screen.OneLine(lin
 // summarise says how many alerts the search has found, and where it has looked. more follows
 // that sentence.
 func (s *alertSearch) summarise(a *alertsearch.Answer, found int, more string) {
-	r, noun := &s.request, "alert"
+	r := &s.request
+	noun := "alert"
 	if r.Archives {
 		noun = "archived event"
 	}

@@ -89,7 +89,8 @@ func (f *triageFlags) act(e *command.Env, action inbox.Action, text string) erro
 func printEntries(e *command.Env, entries []*inbox.Entry) error {
 	var b strings.Builder
 	for _, x := range entries {
-		head := fmt.Sprintf("%s UTC  %s %s %s of rule %d on %s: %s", alertTime(x.Time), x.User, x.Action.Done(), screen.Plural(x.Count, "alert"), x.Rule, x.AgentName, x.Description)
+		head := fmt.Sprintf("%s UTC  %s %s %s of rule %d on %s: %s",
+			alertTime(x.Time), x.User, x.Action.Done(), screen.Plural(x.Count, "alert"), x.Rule, x.AgentName, x.Description)
 		b.WriteString(screen.Printable(head) + "\n")
 		for line := range strings.Lines(x.Text) {
 			b.WriteString("    " + screen.Printable(strings.TrimSuffix(line, "\n")) + "\n")

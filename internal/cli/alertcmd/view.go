@@ -39,17 +39,27 @@ func (l *alertLines) write(items []alertsearch.Item) error {
 	}
 	var rows [][]string
 	if l.widths == nil {
-		rows, l.widths = [][]string{alertTitles}, make([]int, len(alertTitles)-1)
+		rows = [][]string{alertTitles}
+		l.widths = make([]int, len(alertTitles)-1)
 	}
 	for i := range items {
-		a, rule, text := &items[i], "-", items[i].Description+items[i].Hint
+		a := &items[i]
+		rule := "-"
+		text := items[i].Description + items[i].Hint
 		if a.Rule > 0 {
 			rule = strconv.Itoa(a.Rule)
 		}
 		if a.Description != "" && a.Hint != "" {
 			text = a.Description + " · " + a.Hint
 		}
-		rows = append(rows, []string{alertTime(a.Time), strconv.Itoa(a.Level), rule, screen.OrDash(a.AgentName), a.Reference, screen.OrDash(text)})
+		rows = append(rows, []string{
+			alertTime(a.Time),
+			strconv.Itoa(a.Level),
+			rule,
+			screen.OrDash(a.AgentName),
+			a.Reference,
+			screen.OrDash(text),
+		})
 	}
 	for _, row := range rows {
 		for i := range l.widths {

@@ -39,7 +39,8 @@ func (f *apiFlags) withAPI(e *command.Env, run func(*client.Client) error) error
 	}
 	err := local.WithCluster(e, command.HomeFlag{}, use)
 	if errors.Is(err, syscall.ECONNREFUSED) {
-		return fmt.Errorf("nothing listens at %s; start the node with 'testudo node', or ask 'testudo doctor' why its API is off", local.URL)
+		return fmt.Errorf("nothing listens at %s; start the node with 'testudo node', or ask 'testudo doctor' why its API is off",
+			local.URL)
 	}
 	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Status == http.StatusUnauthorized {
 		return fmt.Errorf("%w; on the master, 'testudo users password USER' sets a new password", err)
@@ -97,7 +98,8 @@ type apiCallCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*apiCallCmd) Help() string {
-	return "Without --url, it calls the node of the home. The node lists all operations at /ui. The exit code is 1 if the request or one of its items fails."
+	return "Without --url, it calls the node of the home. The node lists all operations at /ui. " +
+		"The exit code is 1 if the request or one of its items fails."
 }
 
 // Run sends the request and prints the answer.

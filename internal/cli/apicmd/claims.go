@@ -64,11 +64,16 @@ func (c *usersClaimsCmd) list(e *command.Env, d *useradmin.Directory) error {
 	case c.JSON:
 		return command.WriteJSON(e.Out, map[string][]useradmin.Grant{"claims": grants})
 	case len(grants) == 0:
-		return e.Print("No claim gives a role, so nobody can log in by single sign-on. Add one:\n\n  testudo users claims groups=GROUP --add ROLE\n")
+		return e.Print("No claim gives a role, so nobody can log in by single sign-on. Add one:\n\n" +
+			"  testudo users claims groups=GROUP --add ROLE\n")
 	}
 	rows := make([][]string, len(grants))
 	for i, grant := range grants {
-		rows[i] = []string{strconv.Itoa(grant.ID), screen.Printable(grant.Claim), screen.Printable(strings.Join(grant.Roles, ", "))}
+		rows[i] = []string{
+			strconv.Itoa(grant.ID),
+			screen.Printable(grant.Claim),
+			screen.Printable(strings.Join(grant.Roles, ", ")),
+		}
 	}
 	return e.PrintTable([]screen.Column{{Title: "id"}, {Title: "claim"}, {Title: "roles"}}, rows)
 }

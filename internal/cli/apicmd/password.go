@@ -41,7 +41,8 @@ func (c *usersPasswordCmd) Run(e *command.Env) error {
 		case c.JSON:
 			return command.WriteJSON(e.Out, userdb.Credential{User: c.Name, Password: c.shown(text)})
 		case c.Random:
-			return e.Print(fmt.Sprintf("New password of %s, shown only once; the user's tokens have ended:\n\n  %s\n", name, text))
+			return e.Print(fmt.Sprintf("New password of %s, shown only once; the user's tokens have ended:\n\n  %s\n",
+				name, text))
 		}
 		return e.Print(fmt.Sprintf("Set the password of %s; the user's tokens have ended.\n", name))
 	})
@@ -72,10 +73,12 @@ func (f randomFlag) newPassword(e *command.Env, loginFile string) (text string, 
 		text, err = askNewPassword(e)
 	default:
 		secret, readErr := command.ReadSecret("-", "password")
-		text, err = secret.Reveal(), readErr
+		text = secret.Reveal()
+		err = readErr
 	}
 	if err == nil && securityapi.CheckPassword(text) != nil {
-		err = errors.New("a password needs 15 to 1,000 characters, or at least 8 with a lower-case letter, an upper-case letter, a digit and a symbol; nothing was changed")
+		err = errors.New("a password needs 15 to 1,000 characters, or at least 8 with a lower-case letter, " +
+			"an upper-case letter, a digit and a symbol; nothing was changed")
 	}
 	return text, err
 }

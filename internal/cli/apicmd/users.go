@@ -85,7 +85,8 @@ type usersListCmd struct{ usersFlags }
 // Run lists the users.
 func (c *usersListCmd) Run(e *command.Env) error {
 	return c.with(e, func(d *useradmin.Directory) error {
-		users, rows := make([]userReport, len(d.Users)), make([][]string, len(d.Users))
+		users := make([]userReport, len(d.Users))
+		rows := make([][]string, len(d.Users))
 		for i, u := range d.Users {
 			users[i] = reportOf(d, u)
 			rows[i] = []string{strconv.Itoa(u.ID), screen.Printable(u.Username), users[i].roles()}
@@ -174,7 +175,8 @@ func (c *usersAddCmd) Run(e *command.Env) error {
 		r.Password = c.shown(text)
 		if c.JSON {
 			return command.WriteJSON(e.Out, r)
-		} else if c.Random {
+		}
+		if c.Random {
 			return e.Print(fmt.Sprintf("Added %s as %s. The password, shown only once:\n\n  %s\n", r.User, r.roles(), text))
 		}
 		return e.Print(fmt.Sprintf("Added %s as %s.\n", r.User, r.roles()))
@@ -195,7 +197,8 @@ func (c *usersRemoveCmd) Run(e *command.Env) error {
 		}
 		if err := d.Remove(e.Ctx, u); err != nil {
 			return fmt.Errorf("remove %s: %w", c.Name, err)
-		} else if c.JSON {
+		}
+		if c.JSON {
 			return command.WriteJSON(e.Out, reportOf(d, u))
 		}
 		return e.Print(fmt.Sprintf("Removed %s; the user's tokens have ended.\n", screen.Printable(c.Name)))
@@ -242,7 +245,8 @@ func (c *usersRolesCmd) Run(e *command.Env) error {
 }
 
 func (c *usersRolesCmd) list(e *command.Env, d *useradmin.Directory) error {
-	roles, rows := make([]map[string]any, len(d.Roles)), make([][]string, len(d.Roles))
+	roles := make([]map[string]any, len(d.Roles))
+	rows := make([][]string, len(d.Roles))
 	for i, role := range d.Roles {
 		users := useradmin.NamesOf(d.Users, role.Users)
 		roles[i] = map[string]any{"id": role.ID, "role": role.Name, "users": users}

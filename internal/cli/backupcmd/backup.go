@@ -30,7 +30,8 @@ func (c *Backup) Validate() error { return c.check(c.File) }
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*Backup) Help() string {
-	return "The archive is a tar.gz file with the node's settings, keys, rules, databases and alerts; on a master-eligible node also with the cluster's replicated state. " +
+	return "The archive is a tar.gz file with the node's settings, keys, rules, databases and alerts; " +
+		"on a master-eligible node also with the cluster's replicated state. " +
 		"The command verifies it before it reports success, and never overwrites a file."
 }
 
@@ -63,7 +64,8 @@ func (c *Backup) Run(e *command.Env) error {
 	case c.JSON:
 		return command.WriteJSON(out, report)
 	}
-	_, err = fmt.Fprintf(out, "Wrote and verified %s (%s). It holds keys, so keep it secret.\n%s", report.File, screen.Size(report.Bytes), archiveText(report))
+	_, err = fmt.Fprintf(out, "Wrote and verified %s (%s). It holds keys, so keep it secret.\n%s",
+		report.File, screen.Size(report.Bytes), archiveText(report))
 	return err
 }
 
@@ -73,7 +75,8 @@ func stream(e *command.Env, source *recovery.Source) (*recovery.Archive, error) 
 	if f, ok := out.(*os.File); ok {
 		if term.IsTerminal(int(f.Fd())) {
 			return nil, errors.New("standard output is a terminal; redirect it, or give a file")
-		} else if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+		}
+		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
 			_ = f.Chmod(info.Mode().Perm() & 0o640) // the shell has used its umask; some file systems have no modes
 		}
 	}
@@ -82,11 +85,13 @@ func stream(e *command.Env, source *recovery.Source) (*recovery.Archive, error) 
 
 // archiveText says what the archive holds and lacks.
 func archiveText(r *recovery.Archive) string {
-	holds := fmt.Sprintf("%s, with %s and %s", screen.Plural(r.Files, "file"), screen.Plural(r.CountAgents(), "agent key"), screen.Plural(r.Databases, "database"))
+	holds := fmt.Sprintf("%s, with %s and %s",
+		screen.Plural(r.Files, "file"), screen.Plural(r.CountAgents(), "agent key"), screen.Plural(r.Databases, "database"))
 	lacks := []string{"events that wait for the analysis, earlier backups, programs"}
 	switch {
 	case r.Kind == backup.Witness:
-		holds, lacks[0] = "the witness's identity", "the replicated state; back up a master-eligible node for that"
+		holds = "the witness's identity"
+		lacks[0] = "the replicated state; back up a master-eligible node for that"
 	case r.Alerts:
 		holds += "; " + screen.Size(r.AlertBytes) + " of stored alerts"
 	case r.LeftOut.AlertBytes > 0:
@@ -108,9 +113,11 @@ func archiveText(r *recovery.Archive) string {
 	for _, link := range r.LeftOut.Links {
 		lacks = append(lacks, screen.Printable(link)+", a link to a directory")
 	}
-	return fmt.Sprintf("  Node:      %s\n  Holds:     %s\n  Left out:  %s\n", origin(r), holds, strings.Join(lacks, "\n             "))
+	return fmt.Sprintf("  Node:      %s\n  Holds:     %s\n  Left out:  %s\n",
+		origin(r), holds, strings.Join(lacks, "\n             "))
 }
 
 func origin(r *recovery.Archive) string {
-	return screen.Printable(fmt.Sprintf("%s, %s of cluster %s, at %s", r.Node, r.Kind, r.Cluster, r.Made.Local().Format(time.DateTime)))
+	return screen.Printable(fmt.Sprintf("%s, %s of cluster %s, at %s",
+		r.Node, r.Kind, r.Cluster, r.Made.Local().Format(time.DateTime)))
 }

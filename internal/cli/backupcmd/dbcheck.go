@@ -41,11 +41,15 @@ func printCheck(e *command.Env, r *globaldb.Report) error {
 		fmt.Fprintln(e.Err, problem)
 	}
 	if r.Newer {
-		fmt.Fprintf(e.Err, "testudo: %s is not damaged, but a node can't use it; use a later Testudo, or restore a backup from before the file's upgrade with 'testudo restore FILE'\n", r.File)
+		fmt.Fprintf(e.Err, "testudo: %s is not damaged, but a node can't use it; "+
+			"use a later Testudo, or restore a backup from before the file's upgrade with 'testudo restore FILE'\n", r.File)
 		return nil
 	}
 	if !r.OK {
-		fmt.Fprintf(e.Err, "testudo: %s is damaged. Stop the node and restore a backup with 'testudo restore FILE', or move the file away. A worker then refills its database from the master; a master rebuilds it from etc/client.keys and loses the agents' group assignments.\n", r.File)
+		fmt.Fprintf(e.Err, "testudo: %s is damaged. "+
+			"Stop the node and restore a backup with 'testudo restore FILE', or move the file away. "+
+			"A worker then refills its database from the master; "+
+			"a master rebuilds it from etc/client.keys and loses the agents' group assignments.\n", r.File)
 		return nil
 	}
 	state := "no node is running"

@@ -35,8 +35,10 @@ type Restore struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*Restore) Help() string {
-	return "The home may be an empty directory, or hold the same node. The command verifies the whole archive, says what will change, and asks. " +
-		"It stops a running node and starts it again. It keeps copies of the files that it replaces, and merges the backup's alerts with the home's."
+	return "The home may be an empty directory, or hold the same node. " +
+		"The command verifies the whole archive, says what will change, and asks. " +
+		"It stops a running node and starts it again. " +
+		"It keeps copies of the files that it replaces, and merges the backup's alerts with the home's."
 }
 
 // Validate checks that only one file is standard input, and the flags for a URL.
@@ -76,7 +78,8 @@ func (c *Restore) Run(e *command.Env) error {
 	name := filepath.Base(c.File)
 	if errors.Is(err, os.ErrNotExist) && name == c.File && agentdb.IsBackupName(name) { // the node's own file
 		return c.restoreDatabase(e, nil)
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	defer f.Close()
@@ -116,7 +119,12 @@ func (c *Restore) restoreNode(e *command.Env, archive *recovery.Archive, content
 	if err != nil {
 		return err
 	}
-	plan, err := recovery.NewPlan(e.Ctx, archive, recovery.Options{Dir: home.LocateNew(c.Home), KeysFile: c.Keys, Keys: keys, Caller: e.Caller()})
+	plan, err := recovery.NewPlan(e.Ctx, archive, recovery.Options{
+		Dir:      home.LocateNew(c.Home),
+		KeysFile: c.Keys,
+		Keys:     keys,
+		Caller:   e.Caller(),
+	})
 	if err != nil {
 		return err
 	}
@@ -174,11 +182,13 @@ func explain(p *recovery.Plan, archive *recovery.Archive) string {
 		text += "Its node is stopped meanwhile.\n"
 	}
 	if now := localnode.Describe(p.Dir); now.Node == archive.Node && now.Kind != "" && now.Kind != archive.Kind {
-		text += fmt.Sprintf("Its role changes from %s to %s. Make sure that the cluster still has a master then.\n", now.Kind, archive.Kind)
+		text += fmt.Sprintf("Its role changes from %s to %s. Make sure that the cluster still has a master then.\n",
+			now.Kind, archive.Kind)
 	}
 	switch archive.Kind {
 	case backup.Eligible:
-		return text + "The cluster's keys, groups, rules and users don't go back: the node gets them from the master. To take those back, use --cluster.\n"
+		return text + "The cluster's keys, groups, rules and users don't go back: the node gets them from the master. " +
+			"To take those back, use --cluster.\n"
 	case backup.Worker:
 		return text + "The node then catches up with its master.\n"
 	case backup.Witness:
@@ -200,7 +210,8 @@ func explainMaster(p *recovery.Plan) (text string) {
 		text += clustercmd.NodesGoBack
 	}
 	if p.MayReviveSenders() {
-		text += "Senders that were added since the backup are gone, and removed ones work until a worker connects. Check 'testudo senders list'.\n"
+		text += "Senders that were added since the backup are gone, and removed ones work until a worker connects. " +
+			"Check 'testudo senders list'.\n"
 	}
 	return text
 }
@@ -218,7 +229,8 @@ func explainAgents(p *recovery.Plan) (text string) {
 	if len(lost) > 0 {
 		text += fmt.Sprintf("%s must enrol again: %.200s.\n", screen.Plural(len(lost), "newer agent"), list(lost))
 		return text + "To keep them, add --keys " + filepath.Join(p.Dir, layout.Keys) + ".\n"
-	} else if p.KeysFile == "" {
+	}
+	if p.KeysFile == "" {
 		text += "Agents that have enrolled since then must enrol again. To keep them, give a worker's etc/client.keys with --keys.\n"
 	}
 	return text
@@ -226,7 +238,8 @@ func explainAgents(p *recovery.Plan) (text string) {
 
 func restoredText(r *recovery.Restored) string {
 	written := screen.Plural(r.Written, "file")
-	lines := []string{fmt.Sprintf("Restored %s in %s: wrote and verified %s, and deleted %d.", r.Node, r.Home, written, r.Deleted)}
+	lines := []string{fmt.Sprintf("Restored %s in %s: wrote and verified %s, and deleted %d.",
+		r.Node, r.Home, written, r.Deleted)}
 	if r.KeptIn != "" {
 		lines = append(lines, "The earlier files are in "+filepath.Join(r.Home, r.KeptIn)+"; delete them when all is well.")
 	}

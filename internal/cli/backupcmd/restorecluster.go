@@ -33,7 +33,8 @@ func (c *Restore) restoreLedger(e *command.Env, cluster string, made time.Time, 
 		return err
 	}
 	masters := clustercmd.MastersRestore{YesFlag: c.YesFlag}
-	masters.Home, masters.JSON = c.Home, c.JSON
+	masters.Home = c.Home
+	masters.JSON = c.JSON
 	if err := masters.ConfirmRestore(e, c.source(), made); err != nil {
 		return err
 	}
@@ -41,9 +42,11 @@ func (c *Restore) restoreLedger(e *command.Env, cluster string, made time.Time, 
 	if err != nil {
 		return err
 	}
-	message := "Founded the cluster again from " + c.source() + ". Workers return by themselves; restore the other master-eligible nodes, or forget them and invite new ones."
+	message := "Founded the cluster again from " + c.source() + ". Workers return by themselves; " +
+		"restore the other master-eligible nodes, or forget them and invite new ones."
 	if kept != "" {
-		message = "Took the cluster back to " + c.source() + ". To undo that, run 'testudo restore " + command.EscapeArg(kept) + "' on the master."
+		message = "Took the cluster back to " + c.source() + ". " +
+			"To undo that, run 'testudo restore " + command.EscapeArg(kept) + "' on the master."
 	}
 	report.Message = message
 	return e.Show(c.JSON, report, screen.Printable(message)+"\n") // no table: the members are still taking up their roles
@@ -51,7 +54,8 @@ func (c *Restore) restoreLedger(e *command.Env, cluster string, made time.Time, 
 
 // errNoFlags is the error for flags that don't apply to a backup of only a part of a node.
 func (c *Restore) errNoFlags() error {
-	return fmt.Errorf("%s isn't the archive of a whole node, so give it without flags; the node checks it before it changes anything", c.source())
+	return fmt.Errorf("%s isn't the archive of a whole node, so give it without flags; the node checks it before it changes anything",
+		c.source())
 }
 
 // restoreBareLedger restores a backup of only the replicated state.

@@ -57,14 +57,17 @@ func (f StoreFlags) config(url string, settings *config.Config) objectstore.Conf
 	c := settings.DailyBackup.Store
 	if c.URL == "" && c.Endpoint == "" && f.Endpoint == "" {
 		alerts := settings.Bucket.Store
-		c.Endpoint, c.Region, c.CAFile = alerts.Endpoint, cmp.Or(c.Region, alerts.Region), cmp.Or(c.CAFile, alerts.CAFile)
+		c.Endpoint = alerts.Endpoint
+		c.Region = cmp.Or(c.Region, alerts.Region)
+		c.CAFile = cmp.Or(c.CAFile, alerts.CAFile)
 	}
 	c.URL = url
 	c.Endpoint = cmp.Or(f.Endpoint, c.Endpoint)
 	c.Region = cmp.Or(f.Region, c.Region)
 	c.CAFile = cmp.Or(f.CAFile, c.CAFile)
 	if f.CredentialsFile != "" || f.CloudRole {
-		c.CredentialsFile, c.CloudRole = f.CredentialsFile, f.CloudRole
+		c.CredentialsFile = f.CredentialsFile
+		c.CloudRole = f.CloudRole
 	}
 	return c
 }
@@ -98,7 +101,8 @@ func (c *Backup) upload(e *command.Env, source *recovery.Source) (*recovery.Arch
 	settings := settingsOf(source.Dir)
 	store := c.config(c.File, settings)
 	if settings.Bucket.Holds(store) {
-		return nil, fmt.Errorf("%s lies inside bucket.url, so whoever may read alerts would get the node's secrets; use another bucket or prefix", c.File)
+		return nil, fmt.Errorf("%s lies inside bucket.url, so whoever may read alerts would get the node's secrets; "+
+			"use another bucket or prefix", c.File)
 	}
 	shelf, name, err := recovery.OpenShelf(store)
 	if err != nil {
@@ -144,7 +148,8 @@ func (c *Restore) download(e *command.Env) (*os.File, error) {
 		if err != nil {
 			return nil, withRemedy(err)
 		}
-		name, c.File = newest.Name, screen.Printable(newest.URL)
+		name = newest.Name
+		c.File = screen.Printable(newest.URL)
 		fmt.Fprintf(e.Err, "The newest backup is %s; --list shows the others.\n", c.File)
 	}
 	content, err := shelf.Open(e.Ctx, name)

@@ -91,7 +91,8 @@ type configRollbackCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*configRollbackCmd) Help() string {
-	return "Without an entry, it discards the edits that the master holds back, or else undoes the last change. It shows the difference and asks first. " +
+	return "Without an entry, it discards the edits that the master holds back, or else undoes the last change. " +
+		"It shows the difference and asks first. " +
 		"The result is checked like any change and becomes a new entry. A held edit that it replaces is saved in backup/db."
 }
 

@@ -51,7 +51,8 @@ type ctlDrainCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*ctlDrainCmd) Help() string {
-	return warningHelp + "The node reports that it isn't ready, closes its port for agents, and asks them to reconnect. It still reads all events that they have sent. " +
+	return warningHelp + "The node reports that it isn't ready, closes its port for agents, and asks them to reconnect. " +
+		"It still reads all events that they have sent. " +
 		"It stays drained until 'testudo ctl undrain NODE', also after Ctrl-C and after a restart."
 }
 
@@ -74,8 +75,10 @@ type ctlRebalanceCmd struct{ moveFlags }
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*ctlRebalanceCmd) Help() string {
-	return warningHelp + "Full nodes ask some agents to reconnect. If those come back, the nodes refuse them until they try their next server, which takes about a minute; " +
-		"by default each keeps only 1,024 log lines meanwhile, so busy agents move last. The exit code is 1 if a node stays more than 10 % off its share. Ctrl-C stops after the current round."
+	return warningHelp + "Full nodes ask some agents to reconnect. " +
+		"If those come back, the nodes refuse them until they try their next server, which takes about a minute; " +
+		"by default each keeps only 1,024 log lines meanwhile, so busy agents move last. " +
+		"The exit code is 1 if a node stays more than 10 % off its share. Ctrl-C stops after the current round."
 }
 
 // Run spreads the agents.

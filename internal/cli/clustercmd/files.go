@@ -59,7 +59,8 @@ func (c *Files) Run(e *command.Env) error {
 		filter.Limit++ // to tell whether more files remain
 	}
 	states, err := node.Files(e.Ctx, remotectl.FileQuery{Filter: filter, Summary: c.Summary, AcceptShrink: c.AcceptShrink})
-	view, path := c.view(states), filepath.Join(node.Where, layout.ClusterDB)
+	view := c.view(states)
+	path := filepath.Join(node.Where, layout.ClusterDB)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("no file states yet: %s does not exist; the node has never run", path)
@@ -99,7 +100,11 @@ func (c *Files) Run(e *command.Env) error {
 func (c *Files) printAccepted(e *command.Env, states remotectl.FileStates, v *fileView) error {
 	until := states.AcceptedUntil
 	if c.JSON {
-		return command.WriteJSON(e.Out, map[string]any{"accepted_until": until.UTC().Truncate(time.Second), "held_back": v.Held, "emptied": command.OrEmpty(states.Emptied)})
+		return command.WriteJSON(e.Out, map[string]any{
+			"accepted_until": until.UTC().Truncate(time.Second),
+			"held_back":      v.Held,
+			"emptied":        command.OrEmpty(states.Emptied),
+		})
 	}
 	if states.Emptied != nil && v.Held == nil {
 		files := screen.Printable(strings.Join(states.Emptied, ", "))
@@ -109,7 +114,8 @@ func (c *Files) printAccepted(e *command.Env, states remotectl.FileStates, v *fi
 	if v.Held != nil {
 		what = "Held back: " + v.Held.Detail + "."
 	}
-	_, err := fmt.Fprintf(e.Out, "%s\nAccepted: the master will propagate the change at its next scan. This approval expires at %s.\n", what, until.Local().Format(time.TimeOnly))
+	_, err := fmt.Fprintf(e.Out, "%s\nAccepted: the master will propagate the change at its next scan. This approval expires at %s.\n",
+		what, until.Local().Format(time.TimeOnly))
 	return err
 }
 

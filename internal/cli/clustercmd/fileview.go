@@ -63,11 +63,18 @@ type fileRow struct {
 
 func summarise(n filestate.NodeState, counts map[filestate.State]int) nodeSummary {
 	s := nodeSummary{
-		Node: n.Node, Role: n.Role, Version: n.Version, Address: n.Address,
-		Connected: n.Connected, ConnectedSince: command.OptionalTime(n.ConnectedSince),
-		InStep: !n.InStepSince.IsZero() && counts[filestate.Failed] == 0,
-		Files:  n.Files, States: map[filestate.State]int{}, LastCheck: command.OptionalTime(n.LastCheck), LastSync: command.OptionalTime(n.LastSync),
-		LagMS: n.Lag.Milliseconds(),
+		Node:           n.Node,
+		Role:           n.Role,
+		Version:        n.Version,
+		Address:        n.Address,
+		Connected:      n.Connected,
+		ConnectedSince: command.OptionalTime(n.ConnectedSince),
+		InStep:         !n.InStepSince.IsZero() && counts[filestate.Failed] == 0,
+		Files:          n.Files,
+		States:         map[filestate.State]int{},
+		LastCheck:      command.OptionalTime(n.LastCheck),
+		LastSync:       command.OptionalTime(n.LastSync),
+		LagMS:          n.Lag.Milliseconds(),
 	}
 	for _, state := range filestate.States() {
 		s.States[state] = counts[state]
@@ -146,7 +153,8 @@ func (v *fileView) writeText(ctx context.Context, w io.Writer) error {
 	out := bufio.NewWriter(w)
 	width := screen.New(w).Width()
 	if v.Held != nil {
-		fmt.Fprintf(out, "HELD BACK since %s: %s. The workers keep their copies.\nRepair or restore the files, or run 'testudo files --accept' if the change is intended.\n\n",
+		fmt.Fprintf(out, "HELD BACK since %s: %s. The workers keep their copies.\n"+
+			"Repair or restore the files, or run 'testudo files --accept' if the change is intended.\n\n",
 			screen.FormatTime(&v.Held.Since), v.Held.Detail)
 	}
 	fmt.Fprint(out, screen.Table(summaryColumns(), v.summaryRows(), width))
@@ -214,5 +222,11 @@ func (v *fileView) summaryRows() [][]string {
 }
 
 func fileColumns() []screen.Column {
-	return []screen.Column{{Title: "node"}, {Title: "file"}, {Title: "state"}, {Title: "since", Optional: true}, {Title: "reason"}}
+	return []screen.Column{
+		{Title: "node"},
+		{Title: "file"},
+		{Title: "state"},
+		{Title: "since", Optional: true},
+		{Title: "reason"},
+	}
 }

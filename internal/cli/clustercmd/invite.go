@@ -31,7 +31,8 @@ func (f *identityFlags) run(e *command.Env, request authority.Request, text func
 	case err != nil:
 		return report, command.WithRemedy(err, dir)
 	case f.JSON:
-		report.Invitations, report.Nodes = command.OrEmpty(report.Invitations), command.OrEmpty(report.Nodes)
+		report.Invitations = command.OrEmpty(report.Invitations)
+		report.Nodes = command.OrEmpty(report.Nodes)
 		return report, command.WriteJSON(e.Out, report)
 	}
 	return report, e.Print(text(report))
@@ -66,7 +67,13 @@ func (c *ctlInviteCmd) Validate() error {
 
 // Run prints a new token.
 func (c *ctlInviteCmd) Run(e *command.Env) error {
-	request := authority.Request{Op: authority.OpInvite, Role: identity.Worker, Valid: c.Valid, Uses: c.Uses, Addresses: c.Address}
+	request := authority.Request{
+		Op:        authority.OpInvite,
+		Role:      identity.Worker,
+		Valid:     c.Valid,
+		Uses:      c.Uses,
+		Addresses: c.Address,
+	}
 	if c.Eligible {
 		request.Role = identity.Eligible
 	} else if c.Witness {
@@ -74,8 +81,10 @@ func (c *ctlInviteCmd) Run(e *command.Env) error {
 	}
 	r, err := c.run(e, request, func(r authority.Report) string { return r.Token + "\n" })
 	if err == nil && !c.JSON && screen.New(e.Err).Terminal() {
-		fmt.Fprintf(e.Err, "Invitation %s leads to %s, and is valid until %s.\nRun 'testudo join --token-file -' on the new machine, and paste the token.\n",
-			screen.Printable(r.ID), screen.Printable(strings.Join(r.Addresses, ", ")), time.Now().Add(c.Valid).Format(time.DateTime))
+		fmt.Fprintf(e.Err, "Invitation %s leads to %s, and is valid until %s.\n"+
+			"Run 'testudo join --token-file -' on the new machine, and paste the token.\n",
+			screen.Printable(r.ID), screen.Printable(strings.Join(r.Addresses, ", ")),
+			time.Now().Add(c.Valid).Format(time.DateTime))
 	}
 	return err
 }

@@ -94,7 +94,8 @@ type mastersAddCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*mastersAddCmd) Help() string {
-	return "Run this on the master, or with --url. The first add begins the election and creates etc/masters.key, which each new member with the shared key needs a copy of. " +
+	return "Run this on the master, or with --url. " +
+		"The first add begins the election and creates etc/masters.key, which each new member with the shared key needs a copy of. " +
 		"The command returns when the node has caught up. A standby takes over by itself only if there are at least three members."
 }
 
@@ -142,7 +143,8 @@ type mastersPromoteCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*mastersPromoteCmd) Help() string {
-	return "Use this if the master of two nodes has failed, or if a majority is lost for good or has new addresses. Run it on any surviving node; it takes the newest log among the nodes that answer. " +
+	return "Use this if the master of two nodes has failed, or if a majority is lost for good or has new addresses. " +
+		"Run it on any surviving node; it takes the newest log among the nodes that answer. " +
 		"It shows the logs of the nodes that answer and what may be lost, and asks before it changes anything."
 }
 
@@ -161,7 +163,8 @@ func (c *mastersPromoteCmd) Run(e *command.Env) error {
 	case s == nil || s.Removed:
 		return fmt.Errorf("%s isn't master-eligible, so it can't be promoted", report.Node)
 	case s.Master != "" && s.Majority:
-		return fmt.Errorf("%s is the master and has a majority; to choose another master, use 'testudo ctl masters transfer NODE'", s.Master)
+		return fmt.Errorf("%s is the master and has a majority; to choose another master, use 'testudo ctl masters transfer NODE'",
+			s.Master)
 	}
 
 	explanation := ctl.PromotionText(s, time.Now(), screen.New(e.Err).Width())
@@ -268,7 +271,8 @@ func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.T
 	s := report.Replica
 	if s == nil {
 		return fmt.Errorf("%s isn't master-eligible, so it has no replicated state to restore", report.Node)
-	} else if s.Master != "" && s.Master != s.Name {
+	}
+	if s.Master != "" && s.Master != s.Name {
 		return fmt.Errorf("%s isn't the master; restore the backup on %s", s.Name, s.Master)
 	}
 	date := "unknown date"
@@ -279,18 +283,23 @@ func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.T
 		"a file of %s. Later changes are lost: agents that have enrolled since then must enrol again.\n",
 		path, date) + UsersGoBack + retentionGoesBack
 	if s.Master == "" {
-		explanation += "That includes changes which other members still have. To keep those, use 'testudo ctl masters promote' instead.\n" + NodesGoBack + LaterChangesUnknown
+		explanation += "That includes changes which other members still have. " +
+			"To keep those, use 'testudo ctl masters promote' instead.\n" + NodesGoBack + LaterChangesUnknown
 	}
 	return c.Confirm(e, explanation, "Restore it?")
 }
 
 // Warnings for a restore of the master's state.
 const (
-	UsersGoBack = "The API's users go back: newer users are deleted, and deleted users and old passwords work again; check 'testudo users' afterwards. Removed agents can connect again.\n" +
+	UsersGoBack = "The API's users go back: newer users are deleted, and deleted users and old passwords work again; " +
+		"check 'testudo users' afterwards. Removed agents can connect again.\n" +
 		"All login tokens end, so that revoked ones stay revoked.\n"
-	retentionGoesBack = "If the backup has a shorter retention, that waits a day before it deletes alerts; 'testudo status' then says which.\n"
-	NodesGoBack       = "Revocations of nodes since the backup are undone, and so are rotations. Repeat them with 'testudo ctl forget NAME' and the rotations of secrets. " +
+	retentionGoesBack = "If the backup has a shorter retention, that waits a day before it deletes alerts; " +
+		"'testudo status' then says which.\n"
+	NodesGoBack = "Revocations of nodes since the backup are undone, and so are rotations. " +
+		"Repeat them with 'testudo ctl forget NAME' and the rotations of secrets. " +
 		"The backup's invitations are revoked; make new ones with 'testudo ctl invite'.\n"
-	LaterChangesUnknown = "This home can't know which users and agents were removed since the backup, or whether the enrolment password was changed; repeat those changes. " +
+	LaterChangesUnknown = "This home can't know which users and agents were removed since the backup, " +
+		"or whether the enrolment password was changed; repeat those changes. " +
 		"It may give the ids of newer agents again until a worker that knew them has connected.\n"
 )

@@ -20,7 +20,9 @@ type Rollout struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*Rollout) Help() string {
-	return "Agents stay connected, unless a load balancer moves them. The command waits until each node is back and ready, and at the end until the agents have returned. An elected master hands over first, and no restart costs the majority. " +
+	return "Agents stay connected, unless a load balancer moves them. " +
+		"The command waits until each node is back and ready, and at the end until the agents have returned. " +
+		"An elected master hands over first, and no restart costs the majority. " +
 		"A node that can't start with its new settings returns to its last good ones, and the command stops with exit code 1."
 }
 

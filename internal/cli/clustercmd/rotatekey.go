@@ -44,5 +44,6 @@ func (c *rotateKeyCmd) Run(e *command.Env) error {
 	case c.Retire:
 		return e.Print(ctl.SharedKeyText(r))
 	}
-	return e.Print(fmt.Sprintf("The new key is <key> in %s of %s.\n%s", config.ConfPath, screen.Printable(r.Master), ctl.SharedKeyText(r)))
+	return e.Print(fmt.Sprintf("The new key is <key> in %s of %s.\n%s",
+		config.ConfPath, screen.Printable(r.Master), ctl.SharedKeyText(r)))
 }

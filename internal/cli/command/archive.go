@@ -156,7 +156,8 @@ func fill(f *os.File, in io.Reader) error {
 	case err != nil:
 		return err
 	case size == room:
-		return fmt.Errorf("%s has space for only %s of it; set TMPDIR to a directory on a larger disk, or give a file", filepath.Dir(f.Name()), screen.Size(room))
+		return fmt.Errorf("%s has space for only %s of it; set TMPDIR to a directory on a larger disk, or give a file",
+			filepath.Dir(f.Name()), screen.Size(room))
 	case size == 0:
 		return errors.New("it is empty; with a container, add -i")
 	}

@@ -80,7 +80,8 @@ func AdoptDaemon(e *Env) *DaemonReport {
 	}
 	syscall.CloseOnExec(daemonPipe)
 	report := &DaemonReport{pipe: os.NewFile(daemonPipe, "daemon report")}
-	e.Err, e.Daemon = report.pipe, report
+	e.Err = report.pipe
+	e.Daemon = report
 	return report
 }
 

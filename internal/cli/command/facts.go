@@ -25,7 +25,8 @@ func (e *Env) WaitForFacts(call fleetapi.Caller) fleetapi.Caller {
 	hasStalled := false
 	return func(ctx context.Context, function string, args json.RawMessage) (json.RawMessage, error) {
 		defer status.Live("")
-		covered, since := -1, time.Now()
+		covered := -1
+		since := time.Now()
 		for {
 			body, err := call(ctx, function, args)
 			if err != nil {
@@ -40,13 +41,15 @@ func (e *Env) WaitForFacts(call fleetapi.Caller) fleetapi.Caller {
 				return body, nil
 			}
 
-			line := fmt.Sprintf("The nodes have read %d of %s; waiting for the rest.", c.Covered, screen.Plural(c.Agents, "agent"))
+			line := fmt.Sprintf("The nodes have read %d of %s; waiting for the rest.",
+				c.Covered, screen.Plural(c.Agents, "agent"))
 			status.Live(line)
 			if covered < 0 && !status.Terminal() {
 				status.Linef("%s", line)
 			}
 			if c.Covered > covered {
-				covered, since = c.Covered, time.Now()
+				covered = c.Covered
+				since = time.Now()
 			}
 			hasStalled = time.Since(since) > stallTime
 			if !lifecycle.Sleep(ctx, askEvery) {

@@ -66,7 +66,8 @@ func (e *Env) CompleteHints(run *kong.Context, modelFor func(words []string) *ko
 
 // SetHome selects the home that suggested commands refer to.
 func (h *Hints) SetHome(dir string) {
-	h.home, h.dir = "", EscapeArg(dir)
+	h.home = ""
+	h.dir = EscapeArg(dir)
 	if !IsImplied(dir) {
 		h.home = h.dir
 	}
@@ -155,7 +156,9 @@ func (h *Hints) Completer(inJSON bool) func(string) string {
 		return string(quoted[1 : len(quoted)-1])
 	}
 	escaped := *h
-	escaped.program, escaped.home, escaped.dir = escape(h.program), escape(h.home), escape(h.dir)
+	escaped.program = escape(h.program)
+	escaped.home = escape(h.home)
+	escaped.dir = escape(h.dir)
 	if h.remote != nil {
 		escaped.remote = new(escape(*h.remote))
 	}

@@ -32,7 +32,8 @@ func (h HomeFlag) Locate(confFile string) (string, error) {
 	info, err := os.Stat(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return "", fmt.Errorf("%s (%s) does not exist: %w; create one with 'testudo init' or give its path with --home", dir, why, ErrNoHome)
+		return "", fmt.Errorf("%s (%s) does not exist: %w; create one with 'testudo init' or give its path with --home",
+			dir, why, ErrNoHome)
 	case err != nil:
 		return "", fmt.Errorf("look for the home: %w", err)
 	case !info.IsDir():
@@ -46,10 +47,12 @@ func (h HomeFlag) Locate(confFile string) (string, error) {
 	}
 	if _, err := os.Stat(filepath.Join(dir, config.ConfPath)); errors.Is(err, fs.ErrNotExist) && !lastgood.Exists(dir) {
 		if child.IsInContainer() {
-			return "", fmt.Errorf("%s (%s) has no %s: %w; if the node is waiting to join, the container's log says why. Otherwise run 'testudo init'",
+			return "", fmt.Errorf("%s (%s) has no %s: %w; if the node is waiting to join, the container's log says why. "+
+				"Otherwise run 'testudo init'",
 				dir, why, config.ConfPath, ErrNoHome)
 		}
-		return "", fmt.Errorf("%s (%s) has no %s: %w; create one with 'testudo init' or give its path with --home", dir, why, config.ConfPath, ErrNoHome)
+		return "", fmt.Errorf("%s (%s) has no %s: %w; create one with 'testudo init' or give its path with --home",
+			dir, why, config.ConfPath, ErrNoHome)
 	}
 	return dir, nil
 }

@@ -87,7 +87,8 @@ func withCommonNames(dec *json.Decoder) (any, error) {
 	if _, err := dec.Token(); err != nil || token == json.Delim('[') {
 		return items, err
 	}
-	object, has := new(jsontext.Object), map[any]bool{}
+	object := new(jsontext.Object)
+	has := map[any]bool{}
 	for i := 0; i < len(items); i += 2 {
 		object.Add(items[i].(string), items[i+1])
 		has[items[i]] = true

@@ -23,10 +23,12 @@ func WithRemedy(err error, dir string) error {
 // WithAPIRemedy appends advice to an error of the API's client. err may be nil.
 func WithAPIRemedy(err error) error {
 	if _, misnamed := errors.AsType[x509.HostnameError](err); misnamed {
-		return fmt.Errorf("%w; use a name that the certificate has, or give its SHA-256 digest with --fingerprint, which doctor shows on the node", err)
+		return fmt.Errorf("%w; use a name that the certificate has, or give its SHA-256 digest with --fingerprint, "+
+			"which doctor shows on the node", err)
 	}
 	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
-		return fmt.Errorf("%w; give a copy of the node's api/configuration/ssl/server.crt with --ca, or its SHA-256 digest with --fingerprint", err)
+		return fmt.Errorf("%w; give a copy of the node's api/configuration/ssl/server.crt with --ca, "+
+			"or its SHA-256 digest with --fingerprint", err)
 	}
 	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Remediation != "" {
 		if refusal.Code == int(fault.NoScanner) { // the reason has its own remedy

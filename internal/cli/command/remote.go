@@ -59,7 +59,8 @@ func (e *Env) UseVariables(run *kong.Context) {
 	}
 	f.User = cmp.Or(f.User, os.Getenv("TESTUDO_USER"))
 	if f.CA == "" && f.Fingerprint == "" {
-		f.CA, f.Fingerprint = os.Getenv("TESTUDO_CA"), os.Getenv("TESTUDO_FINGERPRINT")
+		f.CA = os.Getenv("TESTUDO_CA")
+		f.Fingerprint = os.Getenv("TESTUDO_FINGERPRINT")
 	}
 	e.remoteArgs = new(given.arguments())
 }

@@ -66,10 +66,23 @@ type controlArgs struct {
 
 // controlFlags maps the short and long options of cluster_control to canonical names.
 var controlFlags = map[string]string{
-	"-h": "help", "--help": "help", "-d": "debug", "--debug": "debug",
-	"-l": "list", "--list-nodes": "list", "-a": "agents", "--list-agents": "agents",
-	"-i": "health", "--health": "health", "-u": "usage", "--usage": "usage",
-	"-fn": "node", "--filter-node": "node", "-fs": "state", "--filter-agent-status": "state", "--home": "home",
+	"-h":                    "help",
+	"--help":                "help",
+	"-d":                    "debug",
+	"--debug":               "debug",
+	"-l":                    "list",
+	"--list-nodes":          "list",
+	"-a":                    "agents",
+	"--list-agents":         "agents",
+	"-i":                    "health",
+	"--health":              "health",
+	"-u":                    "usage",
+	"--usage":               "usage",
+	"-fn":                   "node",
+	"--filter-node":         "node",
+	"-fs":                   "state",
+	"--filter-agent-status": "state",
+	"--home":                "home",
 }
 
 // parseControl parses the command line as Wazuh's cluster_control does: an option takes
@@ -88,7 +101,8 @@ func parseControl(words []string) (a controlArgs, err error) {
 		}
 		values, after := rest[:n], rest[n:]
 		if given {
-			values, after = []string{value}, rest
+			values = []string{value}
+			after = rest
 		}
 		left, err := a.set(name, flag, values)
 		if err != nil {

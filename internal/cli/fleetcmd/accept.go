@@ -101,7 +101,8 @@ func (c *acceptCmd) confirm(e *command.Env, node ctl.Target, a *accepted.Accepta
 	if err != nil {
 		e.Note("testudo: can't count its findings: %s", screen.OneLine(node.Advise(err).Error()))
 	} else {
-		say(fmt.Sprintf("It matches %s now. Scanned %d of %s.", screen.Plural(matches, "finding"), coverage.Covered, screen.Plural(coverage.Agents, "agent")))
+		say(fmt.Sprintf("It matches %s now. Scanned %d of %s.",
+			screen.Plural(matches, "finding"), coverage.Covered, screen.Plural(coverage.Agents, "agent")))
 	}
 	if c.JSON {
 		return command.WriteJSON(e.Verbatim(), a)
@@ -125,7 +126,13 @@ func countMatches(ctx context.Context, call fleetapi.Caller, a *accepted.Accepta
 	}
 	for _, term := range terms {
 		answer, err := fleetapi.Findings.Ask(ctx, call, fleetapi.Query{
-			Agents: strings.Fields(a.Agent), Group: a.Group, CVE: a.CVE, Package: term.name, Update: term.update, Status: fleetapi.Accepted, Limit: 1,
+			Agents:  strings.Fields(a.Agent),
+			Group:   a.Group,
+			CVE:     a.CVE,
+			Package: term.name,
+			Update:  term.update,
+			Status:  fleetapi.Accepted,
+			Limit:   1,
 		})
 		if err != nil {
 			return 0, c, err

@@ -58,7 +58,14 @@ func acceptanceTable(all []accepted.Acceptance, width int) string {
 		rows[i] = []string{a.ID, cmp.Or(a.CVE, "any"), a.Package, a.Agent, a.Group, until, a.Author, a.Reason}
 	}
 	return command.SparseTable([]screen.Column{
-		{Title: "id"}, {Title: "CVE"}, {Title: "package"}, {Title: "agent"}, {Title: "group"}, {Title: "until"}, {Title: "author"}, {Title: "reason"},
+		{Title: "id"},
+		{Title: "CVE"},
+		{Title: "package"},
+		{Title: "agent"},
+		{Title: "group"},
+		{Title: "until"},
+		{Title: "author"},
+		{Title: "reason"},
 	}, rows, width)
 }
 
@@ -68,8 +75,15 @@ func exportAcceptances(w io.Writer, all []accepted.Acceptance) error {
 	sheet.WriteRow(out, []string{"id", "cve", "package", "agent", "group", "author", "reason", "created", "expires"})
 	for _, a := range all {
 		sheet.WriteRow(out, []string{
-			sheet.Text(a.ID), sheet.Text(a.CVE), sheet.Text(a.Package), a.Agent, sheet.Text(a.Group), sheet.Text(a.Author), sheet.Text(a.Reason),
-			a.Created.UTC().Format(time.RFC3339), a.Expires.UTC().Format(time.RFC3339),
+			sheet.Text(a.ID),
+			sheet.Text(a.CVE),
+			sheet.Text(a.Package),
+			a.Agent,
+			sheet.Text(a.Group),
+			sheet.Text(a.Author),
+			sheet.Text(a.Reason),
+			a.Created.UTC().Format(time.RFC3339),
+			a.Expires.UTC().Format(time.RFC3339),
 		})
 	}
 	return out.Flush()

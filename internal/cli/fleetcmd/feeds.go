@@ -100,7 +100,8 @@ func (c *Import) print(e *command.Env, infos []feed.Info, report feedsync.Report
 			fmt.Fprintf(&text, "Kept %s of %s, which is later or much larger; --force replaces it.\n", f.Name, publicationOf(f))
 		default:
 			result.Imported = append(result.Imported, f.Name)
-			fmt.Fprintf(&text, "Imported %s of %s (%s old); advisories: %d.\n%s", f.Name, publicationOf(f), ageOfFeed(f), f.Advisories, limitsOfFeed(f))
+			fmt.Fprintf(&text, "Imported %s of %s (%s old); advisories: %d.\n%s",
+				f.Name, publicationOf(f), ageOfFeed(f), f.Advisories, limitsOfFeed(f))
 		}
 	}
 	return e.Report(c.JSON, result, text.String()+supplyNotes(&report), len(result.Imported) > 0)
@@ -180,7 +181,13 @@ func describeSupply(e *command.Env, r *feedsync.Report) string {
 		if f.IsOld {
 			age += " (old)"
 		}
-		rows[i] = []string{screen.Printable(string(f.Name)), publicationOf(f), age, fmt.Sprint(f.Advisories), screen.OrDash(screen.Printable(f.Source))}
+		rows[i] = []string{
+			screen.Printable(string(f.Name)),
+			publicationOf(f),
+			age,
+			fmt.Sprint(f.Advisories),
+			screen.OrDash(screen.Printable(f.Source)),
+		}
 		notes.WriteString(limitsOfFeed(f))
 	}
 	for _, d := range r.Downloads {
@@ -189,7 +196,13 @@ func describeSupply(e *command.Env, r *feedsync.Report) string {
 	notes.WriteString(supplyNotes(r))
 	table := "No feed is installed.\n"
 	if len(rows) > 0 {
-		columns := []screen.Column{{Title: "Feed"}, {Title: "Published"}, {Title: "Age"}, {Title: "Advisories"}, {Title: "Source"}}
+		columns := []screen.Column{
+			{Title: "Feed"},
+			{Title: "Published"},
+			{Title: "Age"},
+			{Title: "Advisories"},
+			{Title: "Source"},
+		}
 		table = screen.Table(columns, rows, e.Width())
 	}
 	if notes.Len() == 0 {

@@ -13,8 +13,13 @@ var updates = list[fleetapi.Update]{
 	question: fleetapi.Updates,
 	noun:     "update",
 	columns: []screen.Column{
-		{Title: "update"}, {Title: "system"}, {Title: "upgrade to"}, {Title: "agents", Right: true}, {Title: "exploited", Right: true},
-		{Title: "severity", Optional: true}, {Title: "CVEs", Right: true, Optional: true},
+		{Title: "update"},
+		{Title: "system"},
+		{Title: "upgrade to"},
+		{Title: "agents", Right: true},
+		{Title: "exploited", Right: true},
+		{Title: "severity", Optional: true},
+		{Title: "CVEs", Right: true, Optional: true},
 	},
 	cells: func(u fleetapi.Update) []string {
 		fix := describeFix(u.Fixed, u.KB, u.NeedsPro)
@@ -24,7 +29,15 @@ var updates = list[fleetapi.Update]{
 		case u.IsKernel && u.Fixed != "":
 			fix += " (then reboot)"
 		}
-		return []string{u.Name, u.System, fix, strconv.Itoa(u.Agents), countExploited(u.Exploited), u.Severity, strconv.Itoa(u.CVEs)}
+		return []string{
+			u.Name,
+			u.System,
+			fix,
+			strconv.Itoa(u.Agents),
+			countExploited(u.Exploited),
+			u.Severity,
+			strconv.Itoa(u.CVEs),
+		}
 	},
 }
 
@@ -32,7 +45,11 @@ var cves = list[fleetapi.CVE]{
 	question: fleetapi.CVEs,
 	noun:     "CVE",
 	columns: []screen.Column{
-		{Title: "CVE"}, {Title: "severity"}, {Title: "score", Right: true}, {Title: "agents", Right: true}, {Title: "updates"},
+		{Title: "CVE"},
+		{Title: "severity"},
+		{Title: "score", Right: true},
+		{Title: "agents", Right: true},
+		{Title: "updates"},
 		{Title: "title", Optional: true},
 	},
 	cells: func(c fleetapi.CVE) []string {
@@ -40,7 +57,14 @@ var cves = list[fleetapi.CVE]{
 		if c.Score > 0 {
 			score = fmt.Sprintf("%.1f", c.Score)
 		}
-		return []string{c.ID, describeSeverity(c.Severity, c.IsExploited), score, strconv.Itoa(c.Agents), strings.Join(c.Updates, ", "), c.Title}
+		return []string{
+			c.ID,
+			describeSeverity(c.Severity, c.IsExploited),
+			score,
+			strconv.Itoa(c.Agents),
+			strings.Join(c.Updates, ", "),
+			c.Title,
+		}
 	},
 }
 
@@ -48,8 +72,14 @@ var exposures = list[fleetapi.Exposure]{
 	question: fleetapi.Exposed,
 	noun:     "agent",
 	columns: []screen.Column{
-		{Title: "id"}, {Title: "name"}, {Title: "system"}, {Title: "installed"}, {Title: "CVEs", Right: true}, {Title: "exploited", Right: true},
-		{Title: "critical", Right: true, Optional: true}, {Title: "high", Right: true, Optional: true},
+		{Title: "id"},
+		{Title: "name"},
+		{Title: "system"},
+		{Title: "installed"},
+		{Title: "CVEs", Right: true},
+		{Title: "exploited", Right: true},
+		{Title: "critical", Right: true, Optional: true},
+		{Title: "high", Right: true, Optional: true},
 		{Title: "unfixed findings", Right: true, Optional: true},
 	},
 	cells: func(x fleetapi.Exposure) []string {
@@ -67,8 +97,14 @@ var findings = list[fleetapi.Finding]{
 	question: fleetapi.Findings,
 	noun:     "finding",
 	columns: []screen.Column{
-		{Title: "agent"}, {Title: "name", Optional: true}, {Title: "package"}, {Title: "version", Optional: true}, {Title: "CVE"},
-		{Title: "severity"}, {Title: "fixed in"}, {Title: "vendor", Optional: true},
+		{Title: "agent"},
+		{Title: "name", Optional: true},
+		{Title: "package"},
+		{Title: "version", Optional: true},
+		{Title: "CVE"},
+		{Title: "severity"},
+		{Title: "fixed in"},
+		{Title: "vendor", Optional: true},
 	},
 	cells: func(f fleetapi.Finding) []string {
 		severity := describeSeverity(f.Severity, f.IsExploited)

@@ -111,7 +111,13 @@ type findingFlags struct {
 
 func (f *findingFlags) query() fleetapi.Query {
 	q := fleetapi.Query{
-		System: f.System, CVE: f.CVE, Update: f.Update, Package: f.Package, Severity: f.Severity, IsExploited: f.Exploited, Status: f.Status,
+		System:      f.System,
+		CVE:         f.CVE,
+		Update:      f.Update,
+		Package:     f.Package,
+		Severity:    f.Severity,
+		IsExploited: f.Exploited,
+		Status:      f.Status,
 	}
 	if f.All {
 		q.Status = fleetapi.AnyStatus

@@ -72,7 +72,12 @@ var packageAgents = list[fleetapi.AgentPackage]{
 	question: fleetapi.PackageAgents,
 	noun:     "installation",
 	columns: []screen.Column{
-		{Title: "id"}, {Title: "name"}, {Title: "package"}, {Title: "version"}, {Title: "architecture", Optional: true}, {Title: "vendor", Optional: true},
+		{Title: "id"},
+		{Title: "name"},
+		{Title: "package"},
+		{Title: "version"},
+		{Title: "architecture", Optional: true},
+		{Title: "vendor", Optional: true},
 	},
 	cells: func(p fleetapi.AgentPackage) []string {
 		return []string{p.ID, p.Name, p.Package, p.Version, p.Architecture, p.Vendor}
@@ -111,7 +116,11 @@ var ports = list[fleetapi.Port]{
 	question: fleetapi.Ports,
 	noun:     "port",
 	columns: []screen.Column{
-		{Title: "port", Right: true}, {Title: "protocol"}, {Title: "process"}, {Title: "agents", Right: true}, {Title: "beyond loopback", Right: true},
+		{Title: "port", Right: true},
+		{Title: "protocol"},
+		{Title: "process"},
+		{Title: "agents", Right: true},
+		{Title: "beyond loopback", Right: true},
 	},
 	cells: func(p fleetapi.Port) []string {
 		return []string{strconv.Itoa(p.Number), p.Protocol, p.Process, strconv.Itoa(p.Agents), strconv.Itoa(p.Exposed)}
@@ -121,7 +130,14 @@ var ports = list[fleetapi.Port]{
 var portAgents = list[fleetapi.AgentPort]{
 	question: fleetapi.PortAgents,
 	noun:     "socket",
-	columns:  []screen.Column{{Title: "id"}, {Title: "name"}, {Title: "port", Right: true}, {Title: "protocol"}, {Title: "address"}, {Title: "process"}},
+	columns: []screen.Column{
+		{Title: "id"},
+		{Title: "name"},
+		{Title: "port", Right: true},
+		{Title: "protocol"},
+		{Title: "address"},
+		{Title: "process"},
+	},
 	cells: func(p fleetapi.AgentPort) []string {
 		return []string{p.ID, p.Name, strconv.Itoa(p.Number), p.Protocol, p.Address, p.Process}
 	},
@@ -149,7 +165,12 @@ var systemAgents = list[fleetapi.AgentSystem]{
 	question: fleetapi.SystemAgents,
 	noun:     "agent",
 	columns: []screen.Column{
-		{Title: "id"}, {Title: "name"}, {Title: "system"}, {Title: "version"}, {Title: "kernel"}, {Title: "architecture", Optional: true},
+		{Title: "id"},
+		{Title: "name"},
+		{Title: "system"},
+		{Title: "version"},
+		{Title: "kernel"},
+		{Title: "architecture", Optional: true},
 	},
 	cells: func(s fleetapi.AgentSystem) []string {
 		return []string{s.ID, s.Name, s.System, s.Version, s.Kernel, s.Architecture}
@@ -177,7 +198,13 @@ func (c *checksCmd) Run(e *command.Env) error {
 var checks = list[fleetapi.Check]{
 	question: fleetapi.Checks,
 	noun:     "failed check",
-	columns:  []screen.Column{{Title: "check"}, {Title: "policy"}, {Title: "failed", Right: true}, {Title: "passed", Right: true}, {Title: "title"}},
+	columns: []screen.Column{
+		{Title: "check"},
+		{Title: "policy"},
+		{Title: "failed", Right: true},
+		{Title: "passed", Right: true},
+		{Title: "title"},
+	},
 	cells: func(c fleetapi.Check) []string {
 		return []string{strconv.Itoa(c.ID), c.Policy, strconv.Itoa(c.Failed), strconv.Itoa(c.Passed), c.Title}
 	},
@@ -186,7 +213,13 @@ var checks = list[fleetapi.Check]{
 var checkAgents = list[fleetapi.AgentCheck]{
 	question: fleetapi.CheckAgents,
 	noun:     "failure",
-	columns:  []screen.Column{{Title: "id"}, {Title: "name"}, {Title: "check"}, {Title: "policy"}, {Title: "title", Optional: true}},
+	columns: []screen.Column{
+		{Title: "id"},
+		{Title: "name"},
+		{Title: "check"},
+		{Title: "policy"},
+		{Title: "title", Optional: true},
+	},
 	cells: func(c fleetapi.AgentCheck) []string {
 		return []string{c.ID, c.Name, strconv.Itoa(c.Check), c.Policy, c.Title}
 	},

@@ -170,7 +170,8 @@ func (l list[R]) printMembers(r *report, rowsName, totalName string) error {
 	separator := "\n"
 	total, err := l.read(r, func(row R) error {
 		fmt.Fprint(r.out, head, separator)
-		head, separator = "", ",\n"
+		head = ""
+		separator = ",\n"
 		return writeRow(r.out, row, "")
 	})
 	if err != nil {
@@ -224,7 +225,8 @@ func (l list[R]) printTable(r *report) error {
 		table := command.SparseTable(l.columns, rows, r.width)
 		_, err = fmt.Fprintf(r.out, "%s%s\n%s", table, l.count(shown, total), &footnotes)
 	case covered > 0:
-		_, err = fmt.Fprintf(r.out, "No matching %ss for the %s that the answer covers.\n", l.noun, screen.Plural(covered, "agent"))
+		_, err = fmt.Fprintf(r.out, "No matching %ss for the %s that the answer covers.\n",
+			l.noun, screen.Plural(covered, "agent"))
 	}
 	return err
 }

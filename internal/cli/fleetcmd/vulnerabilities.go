@@ -25,7 +25,8 @@ type Vulnerabilities struct {
 }
 
 // incompleteHelp is the sentence of help about command.ExitIncomplete.
-const incompleteHelp = "The exit code is 3 if a node is absent, a database can't be read, or the answer lacks an agent that --agent names."
+const incompleteHelp = "The exit code is 3 if a node is absent, a database can't be read, " +
+	"or the answer lacks an agent that --agent names."
 
 // summaryCmd implements "testudo vulnerabilities summary".
 type summaryCmd struct{ findingFlags }
@@ -147,7 +148,8 @@ type listCmd struct{ findingFlags }
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*listCmd) Help() string {
-	return "With --json, each line is one finding. Standard error then names the agents that aren't scanned, and gives the feeds' age. " + incompleteHelp
+	return "With --json, each line is one finding. " +
+		"Standard error then names the agents that aren't scanned, and gives the feeds' age. " + incompleteHelp
 }
 
 // Run prints the findings.

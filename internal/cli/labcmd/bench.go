@@ -72,8 +72,14 @@ func (c *benchIntegrityCmd) Run(e *command.Env) error {
 	}
 	s := screen.New(e.Err)
 	o := bench.Options{
-		Tree:    bench.Tree{Files: c.Files, Size: int64(size), Compressible: !c.Incompressible},
-		Workers: c.Workers, Interval: c.Interval, Changes: c.Changes, Rounds: c.Rounds, Runs: c.Runs, Shared: c.SharedKey, Dir: c.Dir,
+		Tree:     bench.Tree{Files: c.Files, Size: int64(size), Compressible: !c.Incompressible},
+		Workers:  c.Workers,
+		Interval: c.Interval,
+		Changes:  c.Changes,
+		Rounds:   c.Rounds,
+		Runs:     c.Runs,
+		Shared:   c.SharedKey,
+		Dir:      c.Dir,
 		Progress: func(text string) { s.Linef("%s", text) },
 	}
 	bar := s.Progress("measuring", int64(o.Parts()), screen.Pieces)

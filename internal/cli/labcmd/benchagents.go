@@ -40,7 +40,14 @@ func (c *benchAgentsCmd) Validate() error {
 // Run runs the benchmark and prints the report.
 func (c *benchAgentsCmd) Run(e *command.Env) error {
 	report, err := bench.Agents(e.Ctx, bench.AgentOptions{
-		Agents: c.Count, Many: c.Many, Parts: c.What, Runs: c.Runs, Rate: c.Rate, RateTime: c.Duration, Samples: c.Samples, Dir: c.Dir,
+		Agents:   c.Count,
+		Many:     c.Many,
+		Parts:    c.What,
+		Runs:     c.Runs,
+		Rate:     c.Rate,
+		RateTime: c.Duration,
+		Samples:  c.Samples,
+		Dir:      c.Dir,
 		Progress: benchProgress(e),
 	})
 	return endBench(e, "agents", report, err, c.JSON)

@@ -24,7 +24,9 @@ type benchAPICmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*benchAPICmd) Help() string {
-	return "With --url, it measures a running Testudo or Wazuh node instead of a new cluster. That node needs an active agent 001, and no limit on requests per minute. A call that the node can't answer is marked as failed, with the reason below the table."
+	return "With --url, it measures a running Testudo or Wazuh node instead of a new cluster. " +
+		"That node needs an active agent 001, and no limit on requests per minute. " +
+		"A call that the node can't answer is marked as failed, with the reason below the table."
 }
 
 // Validate checks the ranges of the flags.
@@ -38,7 +40,13 @@ func (c *benchAPICmd) Validate() error {
 // Run runs the benchmark and prints the report.
 func (c *benchAPICmd) Run(e *command.Env) error {
 	o := bench.APIOptions{
-		Agents: c.Count, Clients: c.Clients, Crowd: c.Crowd, Pagers: c.Pagers, Time: c.Duration, Shared: c.SharedKey, Dir: c.Dir,
+		Agents:   c.Count,
+		Clients:  c.Clients,
+		Crowd:    c.Crowd,
+		Pagers:   c.Pagers,
+		Time:     c.Duration,
+		Shared:   c.SharedKey,
+		Dir:      c.Dir,
 		Progress: benchProgress(e),
 	}
 	if c.IsRemote() {

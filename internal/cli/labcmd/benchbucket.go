@@ -36,7 +36,13 @@ func (c *benchBucketCmd) Validate() error {
 // Run runs the benchmark and prints the report.
 func (c *benchBucketCmd) Run(e *command.Env) error {
 	report, err := bench.Bucket(e.Ctx, bench.BucketOptions{
-		Alerts: c.Alerts, Days: c.Days, Latency: c.Latency, Mix: c.Mix, Time: c.Duration, Dir: c.Dir, Progress: benchProgress(e),
+		Alerts:   c.Alerts,
+		Days:     c.Days,
+		Latency:  c.Latency,
+		Mix:      c.Mix,
+		Time:     c.Duration,
+		Dir:      c.Dir,
+		Progress: benchProgress(e),
 	})
 	return endBench(e, "bucket", report, err, c.JSON)
 }

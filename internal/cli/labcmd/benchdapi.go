@@ -35,7 +35,13 @@ func (c *benchDAPICmd) Validate() error {
 // Run runs the benchmark and prints the report.
 func (c *benchDAPICmd) Run(e *command.Env) error {
 	report, err := bench.DAPI(e.Ctx, bench.DAPIOptions{
-		Agents: c.Count, Many: c.Many, Clients: c.Clients, Time: c.Duration, Sockets: c.Socket, Shared: c.SharedKey, Dir: c.Dir,
+		Agents:   c.Count,
+		Many:     c.Many,
+		Clients:  c.Clients,
+		Time:     c.Duration,
+		Sockets:  c.Socket,
+		Shared:   c.SharedKey,
+		Dir:      c.Dir,
 		Progress: benchProgress(e),
 	})
 	return endBench(e, "dapi", report, err, c.JSON)

@@ -40,7 +40,14 @@ func (c *benchEnrolCmd) Validate() error {
 // Run runs the benchmark and prints the report.
 func (c *benchEnrolCmd) Run(e *command.Env) error {
 	o := bench.EnrolOptions{
-		Many: c.Many, Clients: c.Clients, Rate: c.Rate, Time: c.Duration, Rounds: c.Rounds, Servers: c.Servers, PID: c.PID, Dir: c.Dir,
+		Many:     c.Many,
+		Clients:  c.Clients,
+		Rate:     c.Rate,
+		Time:     c.Duration,
+		Rounds:   c.Rounds,
+		Servers:  c.Servers,
+		PID:      c.PID,
+		Dir:      c.Dir,
 		Progress: benchProgress(e),
 	}
 	if c.PasswordFile != "" {

@@ -64,14 +64,27 @@ func (c *benchEventsCmd) Validate() error {
 func (c *benchEventsCmd) Run(e *command.Env) error {
 	if c.isModule() {
 		report, err := bench.Modules(e.Ctx, bench.ModuleOptions{
-			Homes: c.Home, Ruleset: c.Ruleset, Mix: c.Mix, Agents: c.Agents, Rounds: c.Runs, Dir: c.Dir, Progress: benchProgress(e),
-			Rows: command.ValueOr(c.Rows, defaultEventRows), Count: command.ValueOr(c.Count, defaultEventCount),
+			Homes:    c.Home,
+			Ruleset:  c.Ruleset,
+			Mix:      c.Mix,
+			Agents:   c.Agents,
+			Rounds:   c.Runs,
+			Dir:      c.Dir,
+			Progress: benchProgress(e),
+			Rows:     command.ValueOr(c.Rows, defaultEventRows),
+			Count:    command.ValueOr(c.Count, defaultEventCount),
 		})
 		return endBench(e, "events", report, err, c.JSON)
 	}
 	report, err := bench.Events(e.Ctx, bench.EventOptions{
-		Homes: c.Home, Ruleset: c.Ruleset, Mix: c.Mix, Agents: c.Agents, Rounds: c.Runs, Dir: c.Dir, Progress: benchProgress(e),
-		Time: command.ValueOr(c.Duration, defaultEventDuration),
+		Homes:    c.Home,
+		Ruleset:  c.Ruleset,
+		Mix:      c.Mix,
+		Agents:   c.Agents,
+		Rounds:   c.Runs,
+		Dir:      c.Dir,
+		Progress: benchProgress(e),
+		Time:     command.ValueOr(c.Duration, defaultEventDuration),
 	})
 	return endBench(e, "events", report, err, c.JSON)
 }

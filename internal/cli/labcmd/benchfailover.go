@@ -49,14 +49,26 @@ func (c *benchFailoverCmd) Run(e *command.Env) error {
 		return c.runCost(e)
 	}
 	report, err := bench.Failover(e.Ctx, bench.FailoverOptions{
-		Kills: c.Kills, Enrolments: c.Rate, Uploads: c.Uploads, Agents: c.Agents, Events: c.Events, Dir: c.Dir, Keep: c.Keep, Progress: benchProgress(e),
+		Kills:      c.Kills,
+		Enrolments: c.Rate,
+		Uploads:    c.Uploads,
+		Agents:     c.Agents,
+		Events:     c.Events,
+		Dir:        c.Dir,
+		Keep:       c.Keep,
+		Progress:   benchProgress(e),
 	})
 	return endBench(e, "failover", report, err, c.JSON)
 }
 
 func (c *benchFailoverCmd) runCost(e *command.Env) error {
 	report, err := bench.ElectionCost(e.Ctx, bench.ElectionCostOptions{
-		Rounds: c.Rounds, Clients: c.Clients, Enrolments: c.Count, Changes: c.Changes, Dir: c.Dir, Progress: benchProgress(e),
+		Rounds:     c.Rounds,
+		Clients:    c.Clients,
+		Enrolments: c.Count,
+		Changes:    c.Changes,
+		Dir:        c.Dir,
+		Progress:   benchProgress(e),
 	})
 	return endBench(e, "failover", report, err, c.JSON)
 }

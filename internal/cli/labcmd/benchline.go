@@ -40,7 +40,13 @@ func (c *benchLineCmd) Validate() error {
 // Run runs the benchmark and prints the report.
 func (c *benchLineCmd) Run(e *command.Env) error {
 	report, err := bench.Line(e.Ctx, bench.LineOptions{
-		Agents: c.Agents, Idle: c.Idle, Ruleset: c.Ruleset, Mix: c.Mix, Time: c.Duration, Rounds: c.Runs, Dir: c.Dir,
+		Agents:   c.Agents,
+		Idle:     c.Idle,
+		Ruleset:  c.Ruleset,
+		Mix:      c.Mix,
+		Time:     c.Duration,
+		Rounds:   c.Runs,
+		Dir:      c.Dir,
 		Progress: benchProgress(e),
 	})
 	return endBench(e, "agents-line", report, err, c.JSON)

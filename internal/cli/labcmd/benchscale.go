@@ -44,8 +44,15 @@ func (c *benchScaleCmd) Validate() error {
 // Run runs the benchmark and prints the report.
 func (c *benchScaleCmd) Run(e *command.Env) error {
 	o := bench.ScaleOptions{
-		Rows: c.Rows, Agents: c.Agents, Workers: c.Workers, Groups: c.Groups, Kills: c.Kills, Elected: c.Elected, Window: c.Window,
-		Dir: c.Dir, Progress: benchProgress(e),
+		Rows:     c.Rows,
+		Agents:   c.Agents,
+		Workers:  c.Workers,
+		Groups:   c.Groups,
+		Kills:    c.Kills,
+		Elected:  c.Elected,
+		Window:   c.Window,
+		Dir:      c.Dir,
+		Progress: benchProgress(e),
 	}
 	if len(o.Rows) == 0 {
 		o.Rows = bench.ScaleRows()

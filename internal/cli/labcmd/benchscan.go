@@ -30,7 +30,13 @@ func (c *benchScanCmd) Validate() error {
 // Run runs the benchmark and prints the report.
 func (c *benchScanCmd) Run(e *command.Env) error {
 	report, err := bench.Vulnerabilities(e.Ctx, bench.ScanOptions{
-		Agents: c.Agents, Records: c.Records, Feed: c.Feed, Turns: c.Turns, Time: c.Duration, Dir: c.Dir, Progress: benchProgress(e),
+		Agents:   c.Agents,
+		Records:  c.Records,
+		Feed:     c.Feed,
+		Turns:    c.Turns,
+		Time:     c.Duration,
+		Dir:      c.Dir,
+		Progress: benchProgress(e),
 	})
 	return endBench(e, "vulnerabilities", report, err, c.JSON)
 }

@@ -36,8 +36,14 @@ func (c *benchWazuhCmd) Validate() error {
 // Run runs the benchmark and prints the report.
 func (c *benchWazuhCmd) Run(e *command.Env) (err error) {
 	o := bench.CompareOptions{
-		Wazuh: c.Home, Ruleset: c.Ruleset, Rows: c.Rows, Agents: 100, Runs: command.ValueOr(c.Runs, 0), Scale: c.Scale,
-		Dir: c.Dir, Progress: benchProgress(e),
+		Wazuh:    c.Home,
+		Ruleset:  c.Ruleset,
+		Rows:     c.Rows,
+		Agents:   100,
+		Runs:     command.ValueOr(c.Runs, 0),
+		Scale:    c.Scale,
+		Dir:      c.Dir,
+		Progress: benchProgress(e),
 	}
 	if c.Program != "" {
 		if o.Program, err = findProgram(c.Program); err != nil {

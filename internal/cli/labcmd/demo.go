@@ -34,7 +34,12 @@ func (c *Demo) Run(e *command.Env) error {
 		out = screen.New(e.Err)
 	}
 	result, err := demo.Run(e.Ctx, demo.Options{
-		Screen: out, Workers: c.Workers, Verbose: c.Verbose, Once: c.Once, Keep: c.Keep, Command: command.QuoteArg(programPath(e.Args[0])),
+		Screen:  out,
+		Workers: c.Workers,
+		Verbose: c.Verbose,
+		Once:    c.Once,
+		Keep:    c.Keep,
+		Command: command.QuoteArg(programPath(e.Args[0])),
 	})
 	if c.Once {
 		if err := command.WriteLine(e.Out, result); err != nil {

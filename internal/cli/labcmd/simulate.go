@@ -82,9 +82,20 @@ func parseShare(text string) (float64, error) {
 func (c *simulateAgentsCmd) Run(e *command.Env) error {
 	display := &simulationScreen{out: screen.New(e.Err)}
 	o := simulate.Options{
-		Nodes: c.Nodes, Count: c.Count, Keepalive: c.Keepalive, Light: c.Light, Churn: c.churn, Groups: c.Groups,
-		Duration: c.Duration, Seed: c.Seed, Connections: c.Connections, Patience: c.Patience, Setup: c.Setup,
-		Step: display.step, Progress: display.progress, Status: display.status,
+		Nodes:       c.Nodes,
+		Count:       c.Count,
+		Keepalive:   c.Keepalive,
+		Light:       c.Light,
+		Churn:       c.churn,
+		Groups:      c.Groups,
+		Duration:    c.Duration,
+		Seed:        c.Seed,
+		Connections: c.Connections,
+		Patience:    c.Patience,
+		Setup:       c.Setup,
+		Step:        display.step,
+		Progress:    display.progress,
+		Status:      display.status,
 	}
 	if c.Cleanup {
 		return c.cleanup(e, o, display)
@@ -103,7 +114,8 @@ func (c *simulateAgentsCmd) Run(e *command.Env) error {
 		return err
 	}
 	if err != nil {
-		report.Converged, report.Problem = false, screen.OneLine(err.Error())
+		report.Converged = false
+		report.Problem = screen.OneLine(err.Error())
 	}
 	if c.JSON {
 		if err := command.WriteJSON(e.Out, report); err != nil {
@@ -113,7 +125,8 @@ func (c *simulateAgentsCmd) Run(e *command.Env) error {
 		return fmt.Errorf("write the result: %w", err)
 	}
 	if !c.Remove {
-		display.out.Linef("The agents stay enrolled. To remove them: testudo simulate agents --cleanup --nodes %s", command.QuoteArg(strings.Join(c.Nodes, ",")))
+		display.out.Linef("The agents stay enrolled. To remove them: testudo simulate agents --cleanup --nodes %s",
+			command.QuoteArg(strings.Join(c.Nodes, ",")))
 	}
 	switch {
 	case err != nil:
@@ -133,7 +146,8 @@ func (c *simulateAgentsCmd) cleanup(e *command.Env, o simulate.Options, display 
 	if c.JSON {
 		return command.WriteJSON(e.Out, removed)
 	}
-	_, err = fmt.Fprintf(e.Out, "Removed %s and %s.\n", screen.Plural(removed.Agents, "agent"), screen.Plural(removed.Groups, "group"))
+	_, err = fmt.Fprintf(e.Out, "Removed %s and %s.\n",
+		screen.Plural(removed.Agents, "agent"), screen.Plural(removed.Groups, "group"))
 	for _, name := range removed.Left {
 		fmt.Fprintf(e.Err, "testudo: kept etc/shared/%s because it contains files that the simulation didn't create\n", name)
 	}
@@ -158,7 +172,8 @@ func (s *simulationScreen) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.bar.Done()
-	s.bar, s.what = nil, ""
+	s.bar = nil
+	s.what = ""
 	s.out.Live("")
 }
 
@@ -172,13 +187,15 @@ func (s *simulationScreen) progress(what string, done, total int) {
 	defer s.mu.Unlock()
 	if what != s.what {
 		s.bar.Done()
-		s.bar, s.what = s.out.Progress(what, int64(total), screen.Pieces), what
+		s.bar = s.out.Progress(what, int64(total), screen.Pieces)
+		s.what = what
 	}
 	s.bar.Set(int64(done))
 }
 
 func (s *simulationScreen) status(st simulate.Status) {
-	line := fmt.Sprintf("%4.0fs  %.0f of %.0f keep-alives/s, %d missed; %d moved, %d left, %d back, %d changed groups; lag %s, groups %s; %d pending",
+	line := fmt.Sprintf("%4.0fs  %.0f of %.0f keep-alives/s, %d missed; %d moved, %d left, %d back, %d changed groups; "+
+		"lag %s, groups %s; %d pending",
 		st.Elapsed.Seconds(), st.Achieved, st.Asked, st.Missed, st.Moved, st.Left, st.Returned, st.Groups,
 		lagText(st.StateLag), lagText(st.GroupLag), st.Awaited)
 	if st.Refused > 0 {
@@ -239,7 +256,8 @@ func simulationTable(r simulate.Report, width int) string {
 		{"agents, groups", fmt.Sprintf("%d, %d", r.Agents, r.Groups)},
 		{"registered on all nodes", fmt.Sprintf("%.1f s", r.RegisterSeconds)},
 		{"groups assigned on the master", fmt.Sprintf("%.1f s", r.GroupsSeconds)},
-		{"keep-alives", fmt.Sprintf("%.0f a second of %.0f asked, for %.0f s; %d missed", r.Achieved, r.Asked, r.RunSeconds, r.Missed)},
+		{"keep-alives", fmt.Sprintf("%.0f a second of %.0f asked, for %.0f s; %d missed",
+			r.Achieved, r.Asked, r.RunSeconds, r.Missed)},
 		{"events", fmt.Sprintf("%d moved, %d left, %d came back, %d changed groups", r.Moved, r.Left, r.Returned, r.Regrouped)},
 		{"lag of state, worker to master", lag(r.StateLag)},
 		{"lag of groups, master to workers", lag(r.GroupLag)},

@@ -54,8 +54,18 @@ func (c *simulateEnrolCmd) Run(e *command.Env) error {
 		return c.cleanup(e, display)
 	}
 	o := simulate.EnrolOptions{
-		Servers: c.Servers, Rate: c.Rate, Count: c.Count, Clients: c.Clients, Duration: c.Duration, Tries: c.Tries, Pause: c.Pause,
-		Timeout: c.Timeout, Groups: c.Group, CA: c.CA, Mark: c.Mark, Status: display.enrolStatus,
+		Servers:  c.Servers,
+		Rate:     c.Rate,
+		Count:    c.Count,
+		Clients:  c.Clients,
+		Duration: c.Duration,
+		Tries:    c.Tries,
+		Pause:    c.Pause,
+		Timeout:  c.Timeout,
+		Groups:   c.Group,
+		CA:       c.CA,
+		Mark:     c.Mark,
+		Status:   display.enrolStatus,
 	}
 	if c.PasswordFile != "" {
 		var err error
@@ -111,7 +121,8 @@ func (c *simulateEnrolCmd) cleanup(e *command.Env, display *simulationScreen) er
 
 // enrolStatus prints the status line of an enrolment simulation.
 func (s *simulationScreen) enrolStatus(st simulate.EnrolStatus) {
-	line := fmt.Sprintf("%4.0fs  %d started, %d have keys (%.0f/s), %d in progress; %s", st.Elapsed.Seconds(), st.Begun, st.Enrolled,
+	line := fmt.Sprintf("%4.0fs  %d started, %d have keys (%.0f/s), %d in progress; %s",
+		st.Elapsed.Seconds(), st.Begun, st.Enrolled,
 		float64(st.Enrolled)/st.Elapsed.Seconds(), st.Open, latencyText(st.Latency))
 	if st.Failed > 0 {
 		line += fmt.Sprintf("; %d tries FAILED", st.Failed)
@@ -142,7 +153,10 @@ func enrolTable(r simulate.EnrolReport, width int) string {
 	}
 	if len(r.Servers) > 1 {
 		for _, s := range r.Servers {
-			rows = append(rows, []string{"  at " + s.Server, fmt.Sprintf("%d keys, %d failures; %s", s.Enrolled, s.Failures, latencyText(s.Latency))})
+			rows = append(rows, []string{
+				"  at " + s.Server,
+				fmt.Sprintf("%d keys, %d failures; %s", s.Enrolled, s.Failures, latencyText(s.Latency)),
+			})
 		}
 	}
 	for _, text := range slices.Sorted(maps.Keys(r.Failures)) {

@@ -63,8 +63,18 @@ func (c *simulateFleetCmd) Run(e *command.Env) error {
 		return asUsage(err)
 	}
 	o := simulate.FleetOptions{
-		Keys: keys, ReusesKeys: true, Rate: c.Rate, Duration: c.Duration, Keepalive: c.Keepalive, Ramp: c.Ramp, Retries: c.Retries,
-		RetryInterval: c.RetryInterval, Homes: c.Check, Alerts: c.Alerts, Patience: c.Patience, Status: display.fleetStatus,
+		Keys:          keys,
+		ReusesKeys:    true,
+		Rate:          c.Rate,
+		Duration:      c.Duration,
+		Keepalive:     c.Keepalive,
+		Ramp:          c.Ramp,
+		Retries:       c.Retries,
+		RetryInterval: c.RetryInterval,
+		Homes:         c.Check,
+		Alerts:        c.Alerts,
+		Patience:      c.Patience,
+		Status:        display.fleetStatus,
 	}
 	if c.Blowfish {
 		o.Cipher = envelope.Blowfish
@@ -87,7 +97,8 @@ func (c *simulateFleetCmd) Run(e *command.Env) error {
 		return err
 	}
 	if c.Keys == "" {
-		display.out.Linef("The agents stay enrolled. To use them again: --keys HOME; to remove them: 'testudo simulate enrol --cleanup HOME', with the home of the master")
+		display.out.Linef("The agents stay enrolled. To use them again: --keys HOME; " +
+			"to remove them: 'testudo simulate enrol --cleanup HOME', with the home of the master")
 	}
 	if report.Problem != "" {
 		return errors.New(report.Problem)
@@ -101,7 +112,14 @@ func (c *simulateFleetCmd) keys(e *command.Env, display *simulationScreen) ([]ag
 	if c.Keys != "" {
 		return simulate.EnrolledKeys(c.Keys, c.Count)
 	}
-	o := simulate.EnrolOptions{Servers: c.Enrol, Count: c.Count, Tries: 3, Pause: time.Second, CA: c.CA, Status: display.enrolStatus}
+	o := simulate.EnrolOptions{
+		Servers: c.Enrol,
+		Count:   c.Count,
+		Tries:   3,
+		Pause:   time.Second,
+		CA:      c.CA,
+		Status:  display.enrolStatus,
+	}
 	if c.PasswordFile != "" {
 		var err error
 		if o.Password, err = command.ReadSecret(c.PasswordFile, "password"); err != nil {
@@ -126,7 +144,8 @@ func (c *simulateFleetCmd) keys(e *command.Env, display *simulationScreen) ([]ag
 
 // fleetStatus prints the status line of a fleet simulation.
 func (s *simulationScreen) fleetStatus(st simulate.FleetStatus) {
-	line := fmt.Sprintf("%4.0fs  %d of %d agents connected, %d events sent (%.0f/s)", st.Elapsed.Seconds(), st.Connected, st.Agents, st.Sent,
+	line := fmt.Sprintf("%4.0fs  %d of %d agents connected, %d events sent (%.0f/s)",
+		st.Elapsed.Seconds(), st.Connected, st.Agents, st.Sent,
 		float64(st.Sent)/st.Elapsed.Seconds())
 	if st.Checked {
 		line += fmt.Sprintf(", %d arrived (p50 %.0f, p99 %.0f ms)", st.Arrived, st.Latency.P50, st.Latency.P99)

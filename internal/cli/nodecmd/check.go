@@ -44,10 +44,20 @@ func (c *Node) printCheck(e *command.Env, cfg *config.Config, problems []config.
 }
 
 func (c *Node) checkJSON(e *command.Env, cfg *config.Config, problems []config.Problem) error {
-	report := checkReport{OK: !config.HasErrors(problems), Home: cfg.Home, Problems: []checkProblem{}, Note: ctl.EditNote(e.Ctx, cfg.Home)}
+	report := checkReport{
+		OK:       !config.HasErrors(problems),
+		Home:     cfg.Home,
+		Problems: []checkProblem{},
+		Note:     ctl.EditNote(e.Ctx, cfg.Home),
+	}
 	for _, p := range problems {
 		report.Problems = append(report.Problems, checkProblem{
-			Severity: p.Severity.String(), File: p.File, Line: p.Line, Setting: p.Path, Code: int(p.Code), Text: p.Text,
+			Severity: p.Severity.String(),
+			File:     p.File,
+			Line:     p.Line,
+			Setting:  p.Path,
+			Code:     int(p.Code),
+			Text:     p.Text,
 		})
 	}
 	if c.Verbose {

@@ -24,8 +24,17 @@ const clusterdName = home.Daemon
 // its daemons one by one, and the first one that Testudo replaces has to do the work of
 // the others too.
 var DaemonNames = []string{
-	clusterdName, home.DatabaseDaemon, home.EnrolmentDaemon, home.ListenerDaemon, home.AnalysisDaemon,
-	home.MonitorDaemon, home.MailDaemon, home.IntegrationDaemon, home.SyslogOutputDaemon, home.AgentlessDaemon, home.APIDaemon,
+	clusterdName,
+	home.DatabaseDaemon,
+	home.EnrolmentDaemon,
+	home.ListenerDaemon,
+	home.AnalysisDaemon,
+	home.MonitorDaemon,
+	home.MailDaemon,
+	home.IntegrationDaemon,
+	home.SyslogOutputDaemon,
+	home.AgentlessDaemon,
+	home.APIDaemon,
 }
 
 // Clusterd defines the flags of wazuh-clusterd for the kong parser.
@@ -71,14 +80,21 @@ func RunClusterd(e *command.Env, name string, c Clusterd) error {
 	}
 	_, running := home.LockHolder(dir)
 	n := &serve.Node{
-		Console: console{e}, IsDaemon: e.Daemon != nil, Config: cfg, Problems: slices.Concat(warnings, problems),
-		Debug: c.Debug, StayRoot: c.Root, AsClusterd: true, LogToStderr: c.Foreground,
+		Console:     console{e},
+		IsDaemon:    e.Daemon != nil,
+		Config:      cfg,
+		Problems:    slices.Concat(warnings, problems),
+		Debug:       c.Debug,
+		StayRoot:    c.Root,
+		AsClusterd:  true,
+		LogToStderr: c.Foreground,
 	}
 	switch {
 	case config.HasErrors(problems):
 		return refuse(e, n)
 	case name != clusterdName && (cfg.Cluster.Disabled || !replaced):
-		return fmt.Errorf("the node doesn't do the work of %s; enable the cluster and set the service to embedded in %s, or restore Wazuh's program",
+		return fmt.Errorf("the node doesn't do the work of %s; "+
+			"enable the cluster and set the service to embedded in %s, or restore Wazuh's program",
 			name, layout.Settings)
 	case cfg.Cluster.Disabled:
 		return nil

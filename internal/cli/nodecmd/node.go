@@ -54,7 +54,8 @@ func (c *Node) Run(e *command.Env) error {
 	dir, _ := home.Locate(c.Home)
 	if err := backup.CheckFinished(dir); err != nil {
 		return err
-	} else if c.Conf == "" && localnode.IsWitness(dir) {
+	}
+	if c.Conf == "" && localnode.IsWitness(dir) {
 		return c.runWitness(e, dir)
 	}
 	dirs, standing, err := c.prepare(e)
@@ -85,12 +86,21 @@ func (c *Node) Run(e *command.Env) error {
 	}
 
 	n := &serve.Node{
-		Console: console{e}, IsDaemon: e.Daemon != nil, Config: cfg, Problems: slices.Concat(warnings, problems),
-		Debug: c.Debug, StayRoot: c.Root, Mounted: dirs, Standing: standing, LogToStderr: !c.Quiet && e.Daemon == nil,
+		Console:     console{e},
+		IsDaemon:    e.Daemon != nil,
+		Config:      cfg,
+		Problems:    slices.Concat(warnings, problems),
+		Debug:       c.Debug,
+		StayRoot:    c.Root,
+		Mounted:     dirs,
+		Standing:    standing,
+		LogToStderr: !c.Quiet && e.Daemon == nil,
 	}
 	switch good, cause := lastgood.Substitute(config.LoadOptions{Home: dir}, cfg, problems); {
 	case good != nil && conf == "":
-		n.Config, n.Failure, n.Problems = good, cause, warnings
+		n.Config = good
+		n.Failure = cause
+		n.Problems = warnings
 	case config.HasErrors(problems):
 		return refuse(e, n)
 	case cfg.Cluster.Disabled:

@@ -10,7 +10,8 @@ type Reload struct{ command.HomeFlag }
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*Reload) Help() string {
-	return "Agents stay connected. The exit code is 1 if a change isn't in force afterwards. Nodes that have joined apply the master's changes without this command."
+	return "Agents stay connected. The exit code is 1 if a change isn't in force afterwards. " +
+		"Nodes that have joined apply the master's changes without this command."
 }
 
 // Run makes the node apply its settings.

@@ -17,7 +17,8 @@ type Restart struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (c *Restart) Help() string {
-	return "Without arguments, it checks the settings of this home's node, restarts it and waits until it is ready. The process stays, unless its program was upgraded. " +
+	return "Without arguments, it checks the settings of this home's node, restarts it and waits until it is ready. " +
+		"The process stays, unless its program was upgraded. " +
 		"With names, --all or --needed, it restarts nodes of the cluster one at a time, the master last. " + c.Rollout.Help()
 }
 
@@ -45,7 +46,8 @@ func (c *Restart) Run(e *command.Env) error {
 	p, err := localnode.FindProcess(e.Ctx, dir, e.Caller())
 	if err != nil {
 		return err
-	} else if p == nil {
+	}
+	if p == nil {
 		return fmt.Errorf("no node is running in %s; %s", dir, localnode.HowToStart)
 	}
 	name := localnode.Describe(dir).Node

@@ -28,7 +28,8 @@ type Witness struct {
 func (*Witness) Help() string {
 	return "A witness gives a site with two nodes its third vote. It needs no home and serves no agents. " +
 		"Its directory holds a copy of the replicated state, including the agents' keys. It logs to standard error. " +
-		"A directory that the command join has made needs only --dir. Any other needs --name, --address and --join too, the same at every start."
+		"A directory that the command join has made needs only --dir. " +
+		"Any other needs --name, --address and --join too, the same at every start."
 }
 
 // Run runs the witness until a signal ends it.

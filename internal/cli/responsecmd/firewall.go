@@ -65,7 +65,8 @@ func (c *firewallRemoveCmd) Run(e *command.Env) error {
 	reply, err := askFirewall(e.Ctx, c.HomeFlag, firewall.Request{Address: address})
 	if err != nil {
 		return err
-	} else if !reply.WasBlocked {
+	}
+	if !reply.WasBlocked {
 		return fmt.Errorf("%s isn't blocked", address)
 	}
 	return e.Print(fmt.Sprintf("Unblocked %s. To keep it from being blocked again, add it to <white_list>.\n", address))

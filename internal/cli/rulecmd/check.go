@@ -24,7 +24,8 @@ type rulesetCheckCmd struct {
 func (c *rulesetCheckCmd) Run(e *command.Env) error {
 	for _, name := range c.Ignore {
 		if !slices.Contains(rulecheck.Names(), name) {
-			return command.UsageError{Text: fmt.Sprintf("--ignore: no finding is named %q; the names are %s", name, rulecheck.Names())}
+			return command.UsageError{Text: fmt.Sprintf("--ignore: no finding is named %q; the names are %s",
+				name, rulecheck.Names())}
 		}
 	}
 	rules, err := c.open()
@@ -43,7 +44,8 @@ func findingsText(r *authoring.CheckReport) string {
 		b.WriteString(authoring.FileMessage(f.File, f.Line, text))
 		fmt.Fprintf(&b, "    %s\n", screen.Printable(f.Advice))
 	}
-	fmt.Fprintf(&b, "%s checked: %s, %s.\n", screen.Plural(r.Files, "file"), screen.Plural(r.Errors, "error"), screen.Plural(r.Warnings, "warning"))
+	fmt.Fprintf(&b, "%s checked: %s, %s.\n",
+		screen.Plural(r.Files, "file"), screen.Plural(r.Errors, "error"), screen.Plural(r.Warnings, "warning"))
 	if !r.Loads {
 		b.WriteString("The ruleset doesn't load. Fix these errors and check again: there may be more.\n")
 	} else if r.Hidden > 0 {

@@ -47,7 +47,11 @@ func (c *rulesetImportCmd) Run(e *command.Env) error {
 		return err
 	}
 	o := authoring.ImportOptions{
-		Source: command.InputName(c.Source), Name: c.Name, Choice: sigmaimport.Choice{Level: c.Level, Statuses: c.Status}, Replace: c.Replace, DryRun: c.DryRun,
+		Source:  command.InputName(c.Source),
+		Name:    c.Name,
+		Choice:  sigmaimport.Choice{Level: c.Level, Statuses: c.Status},
+		Replace: c.Replace,
+		DryRun:  c.DryRun,
 	}
 	if command.IsPipe(c.Source) {
 		if o.Piped, err = command.OpenArchive(e, c.Source, dir); err != nil {

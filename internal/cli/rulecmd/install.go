@@ -36,11 +36,13 @@ func (c *rulesetInstallCmd) Run(e *command.Env) error {
 	}
 	switch {
 	case report.Original:
-		b.WriteString("This home uses the ruleset of a 4.7.5 installation. To use Testudo's, move ruleset/decoders and ruleset/rules away and run this command again.\n")
+		b.WriteString("This home uses the ruleset of a 4.7.5 installation. " +
+			"To use Testudo's, move ruleset/decoders and ruleset/rules away and run this command again.\n")
 	case b.Len() == 0:
 		b.WriteString("The ruleset is up to date.\n")
 	default:
-		b.WriteString("The ruleset is installed; a running node reloads it automatically. Nodes that follow the master's settings get\n" +
+		b.WriteString("The ruleset is installed; a running node reloads it automatically. " +
+			"Nodes that follow the master's settings get\n" +
 			"the master's ruleset. Repeat this on the other nodes.\n")
 	}
 	return e.Print(b.String())

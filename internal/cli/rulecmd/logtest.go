@@ -120,7 +120,8 @@ func (s *logtestSession) tryLines(in io.Reader, prefix string) (isWhole bool, er
 	}
 	if s.partial != "" {
 		s.Note("%sline %d: the Windows event wasn't analysed: it has no </Event>", prefix, first)
-		s.partial, isWhole = "", false
+		s.partial = ""
+		isWhole = false
 	}
 	return isWhole, nil
 }

@@ -114,7 +114,8 @@ func (s *logtestSession) command(line string) bool {
 		s.Explain, s.All = false, false
 		s.Note("Steps are hidden.")
 	case name == ":explain", name == ":all":
-		s.Explain, s.All = true, name == ":all"
+		s.Explain = true
+		s.All = name == ":all"
 		s.Note("Steps are shown.")
 	case name == ":rule" && argument == "":
 		s.Rule = ""

@@ -54,7 +54,8 @@ func (s *logtestSession) finish() error {
 		defer s.Note("WARNING: The time stamps of these lines span %v, but logtest takes all lines as arriving now. "+
 			"To see what would have fired at their own times, run 'testudo replay FILE'.", span)
 	}
-	s.partial, s.span = "", logtime.Span{}
+	s.partial = ""
+	s.span = logtime.Span{}
 	a, err := s.client.End(s.Ctx)
 	switch {
 	case err != nil || a.Data.Sigma == nil:
@@ -95,7 +96,8 @@ func (s *logtestSession) try(line string, number int) error {
 func (s *logtestSession) ask(line string) (*logtest.Answer, error) {
 	q := explain.Question{Steps: s.Explain || s.All, Sigma: s.Rule}
 	if id, err := strconv.Atoi(s.Rule); err == nil {
-		q.Rule, q.Sigma = &id, ""
+		q.Rule = &id
+		q.Sigma = ""
 	}
 	return s.client.Ask(s.Ctx, s.Location, line, q)
 }

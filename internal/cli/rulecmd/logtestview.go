@@ -79,7 +79,8 @@ func resultLines(out *logtest.Output, report *explain.Report) []string {
 	for _, name := range report.GaveUp {
 		lines = append(lines, "limit    a pattern of "+name+" gave up and counts as no match; a node adds an alert of rule 12")
 	}
-	rule, explained := &out.Rule, report.Predecoding != nil
+	rule := &out.Rule
+	explained := report.Predecoding != nil
 	if rule.ID == "" {
 		lines = append(lines, "rule     none")
 	} else {

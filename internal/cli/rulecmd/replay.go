@@ -99,7 +99,8 @@ func (c *Replay) Run(e *command.Env) error {
 	summaryTo := e.Out
 	alerts := bufio.NewWriterSize(e.Out, 64<<10)
 	if c.JSON {
-		summaryTo, o.Alert = e.Err, alertWriter(alerts, o.Renderer)
+		summaryTo = e.Err
+		o.Alert = alertWriter(alerts, o.Renderer)
 		if screen.New(e.Out).Terminal() {
 			progress = nil // the bar would overwrite alerts
 		}
@@ -123,7 +124,8 @@ func (c *Replay) readTimes(o *replay.Options) (err error) {
 	if o.Zone, err = time.LoadLocation(cmp.Or(c.Zone, "Local")); err != nil {
 		t, err := time.Parse("-07:00", c.Zone)
 		if err != nil {
-			return command.UsageError{Text: fmt.Sprintf("--zone: this machine doesn't know %q; give a name such as Europe/Berlin, which needs the package tzdata, or an offset such as +02:00", c.Zone)}
+			return command.UsageError{Text: fmt.Sprintf("--zone: this machine doesn't know %q; "+
+				"give a name such as Europe/Berlin, which needs the package tzdata, or an offset such as +02:00", c.Zone)}
 		}
 		_, offset := t.Zone()
 		o.Zone = time.FixedZone(c.Zone, offset)
@@ -169,7 +171,8 @@ func (c *Replay) open(e *command.Env) (inputs []replay.Input, size int64, err er
 
 // load sets the rulesets and the settings of a replay, and says where they are from.
 func (c *Replay) load(e *command.Env, o *replay.Options) error {
-	rules, from := authoring.ShippedRules(), "the shipped rules; --home selects those of a node"
+	rules := authoring.ShippedRules()
+	from := "the shipped rules; --home selects those of a node"
 	if c.Home != "" {
 		dir, err := command.HomeFlag{Home: c.Home}.Locate("")
 		if err != nil {
@@ -182,7 +185,8 @@ func (c *Replay) load(e *command.Env, o *replay.Options) error {
 	}
 	rules.Level = command.ValueOr(c.Level, rules.Level)
 	if c.FailLevel != nil && *c.FailLevel < rules.Level {
-		return command.UsageError{Text: fmt.Sprintf("alerts begin at level %d; add --level %d to fail on lower ones", rules.Level, *c.FailLevel)}
+		return command.UsageError{Text: fmt.Sprintf("alerts begin at level %d; add --level %d to fail on lower ones",
+			rules.Level, *c.FailLevel)}
 	}
 	e.Note("Using %s.", from)
 	remarks, err := rules.Load(e.Ctx, c.Rules, o)

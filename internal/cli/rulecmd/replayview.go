@@ -29,7 +29,8 @@ func (c *Replay) summary(r *replay.Report, width int) string {
 	if c.Rules != nil {
 		v.WriteString(" with the draft")
 	}
-	fmt.Fprintf(v, ".\nRead %s. Events without a time: %d; without a decoder: %d.\n", screen.Plural(r.Lines, "line"), r.Untimed.Total, r.Undecoded.Total)
+	fmt.Fprintf(v, ".\nRead %s. Events without a time: %d; without a decoder: %d.\n",
+		screen.Plural(r.Lines, "line"), r.Untimed.Total, r.Undecoded.Total)
 	v.alerts(r)
 	v.kinds(r.Untimed, "Without a time, and so at that of the line before")
 	v.kinds(r.Undecoded, "Without a decoder")
@@ -57,7 +58,8 @@ func numberColumn(title string) screen.Column { return screen.Column{Title: titl
 // alerts adds the tables by level, rule and address.
 func (v *replayView) alerts(r *replay.Report) {
 	var levels [][]string
-	rules, addresses := make([][]string, 0, len(r.Rules)), make([][]string, 0, len(r.Addresses.Entries))
+	rules := make([][]string, 0, len(r.Rules))
+	addresses := make([][]string, 0, len(r.Addresses.Entries))
 	for level := maxLevel; level > 0; level-- {
 		if n := countAlerts(r.Rules, level) - countAlerts(r.Rules, level+1); n > 0 {
 			levels = append(levels, []string{strconv.Itoa(level), strconv.Itoa(n)})
@@ -65,10 +67,21 @@ func (v *replayView) alerts(r *replay.Report) {
 	}
 	v.table([]screen.Column{numberColumn("LEVEL"), numberColumn("ALERTS")}, levels, 0)
 	// The highest levels come first, so that --top never hides a break-in behind noise.
-	for _, c := range slices.SortedStableFunc(slices.Values(r.Rules), func(a, b replay.RuleCount) int { return b.Rule.Level - a.Rule.Level }) {
-		rules = append(rules, []string{strconv.Itoa(c.Rule.ID), strconv.Itoa(c.Rule.Level), strconv.Itoa(c.Count), c.Rule.Description})
+	highestFirst := func(a, b replay.RuleCount) int { return b.Rule.Level - a.Rule.Level }
+	for _, c := range slices.SortedStableFunc(slices.Values(r.Rules), highestFirst) {
+		rules = append(rules, []string{
+			strconv.Itoa(c.Rule.ID),
+			strconv.Itoa(c.Rule.Level),
+			strconv.Itoa(c.Count),
+			c.Rule.Description,
+		})
 	}
-	v.table([]screen.Column{numberColumn("RULE"), numberColumn("LEVEL"), numberColumn("ALERTS"), {Title: "DESCRIPTION"}}, rules, v.top)
+	v.table([]screen.Column{
+		numberColumn("RULE"),
+		numberColumn("LEVEL"),
+		numberColumn("ALERTS"),
+		{Title: "DESCRIPTION"},
+	}, rules, v.top)
 	for _, a := range r.Addresses.Entries {
 		addresses = append(addresses, []string{a.Key, strconv.Itoa(a.Count), strconv.Itoa(a.Level)})
 	}
@@ -98,16 +111,29 @@ func (v *replayView) noteRough(r replay.Ranking) {
 
 // changes adds the table of alerts that a draft adds or removes.
 func (v *replayView) changes(r *replay.Report) {
-	fmt.Fprintf(v, "\nThe draft adds %s and removes %d.\n", screen.Plural(countAlerts(r.Added, 0), "alert"), countAlerts(r.Removed, 0))
+	fmt.Fprintf(v, "\nThe draft adds %s and removes %d.\n",
+		screen.Plural(countAlerts(r.Added, 0), "alert"), countAlerts(r.Removed, 0))
 	rows := make([][]string, 0, len(r.Added)+len(r.Removed))
 	for i, c := range slices.Concat(r.Added, r.Removed) {
 		sign := "+"
 		if i >= len(r.Added) {
 			sign = "-"
 		}
-		rows = append(rows, []string{sign + strconv.Itoa(c.Count), strconv.Itoa(c.Rule.ID), strconv.Itoa(c.Rule.Level), cmp.Or(c.Place, "-"), c.Rule.Description})
+		rows = append(rows, []string{
+			sign + strconv.Itoa(c.Count),
+			strconv.Itoa(c.Rule.ID),
+			strconv.Itoa(c.Rule.Level),
+			cmp.Or(c.Place, "-"),
+			c.Rule.Description,
+		})
 	}
-	v.table([]screen.Column{numberColumn("ALERTS"), numberColumn("RULE"), numberColumn("LEVEL"), {Title: "FIRST"}, {Title: "DESCRIPTION"}}, rows, 0)
+	v.table([]screen.Column{
+		numberColumn("ALERTS"),
+		numberColumn("RULE"),
+		numberColumn("LEVEL"),
+		{Title: "FIRST"},
+		{Title: "DESCRIPTION"},
+	}, rows, 0)
 }
 
 // table adds a line break and the first rows of a table, or all rows if top is 0.

@@ -80,12 +80,16 @@ const exampleLine = "Jan  1 00:00:00 web1 sshd[1]: Failed password for root from
 
 // example returns a command that sends a line. It keeps the token out of the process list.
 func (c *addCmd) example(token, where string) string {
-	url, certificate, title := strings.TrimSuffix(c.URL, "/"), c.CA, "Send a failed login"
+	url := strings.TrimSuffix(c.URL, "/")
+	certificate := c.CA
+	title := "Send a failed login"
 	switch {
 	case c.Fingerprint != "":
-		certificate, title = "server.crt", "With a copy of the node's "+config.APITLSDir+"/server.crt, send a failed login"
+		certificate = "server.crt"
+		title = "With a copy of the node's " + config.APITLSDir + "/server.crt, send a failed login"
 	case !c.IsRemote() && os.Getenv(serviceVariable) != "":
-		url, certificate = os.Getenv(serviceVariable), "tls.crt"
+		url = os.Getenv(serviceVariable)
+		certificate = "tls.crt"
 		title = "With a copy of the Secret's tls.crt, send a failed login from another pod"
 	case !c.IsRemote():
 		dir, _ := filepath.Abs(where)
@@ -93,13 +97,15 @@ func (c *addCmd) example(token, where string) string {
 		if !cfg.ServesAPI() {
 			return "Logs arrive at the port of the API, which this node doesn't serve. Send to another node, or see docs/api.md.\n"
 		}
-		url, certificate = cfg.API.URL(), cfg.API.HTTPS.Certificate
+		url = cfg.API.URL()
+		certificate = cfg.API.HTTPS.Certificate
 	}
 	trust := ""
 	if certificate != "" && strings.HasPrefix(url, "https:") {
 		trust = " --cacert " + command.QuoteArg(certificate)
 	}
-	return fmt.Sprintf("%s:\n\n  echo 'Authorization: Bearer %s' | curl -sS -H @-%s %s --data-binary '%s'\n\nOpenTelemetry's exporters take the endpoint %s.\n",
+	return fmt.Sprintf("%s:\n\n  echo 'Authorization: Bearer %s' | curl -sS -H @-%s %s --data-binary '%s'\n\n"+
+		"OpenTelemetry's exporters take the endpoint %s.\n",
 		title, token, trust, command.QuoteArg(url+httpinput.EventsPath), exampleLine, url)
 }
 
@@ -111,12 +117,15 @@ type removeCmd struct {
 
 // Run ends tokens.
 func (c *removeCmd) Run(e *command.Env) error {
-	r, done := senders.Request{Op: senders.OpRemove, Sender: httpinput.Sender{Name: c.Name}}, "Removed sender "+c.Name+".\n"
+	r := senders.Request{Op: senders.OpRemove, Sender: httpinput.Sender{Name: c.Name}}
+	done := "Removed sender " + c.Name + ".\n"
 	if c.Old {
-		r.Op, done = senders.OpRemoveOld, "Sender "+c.Name+" has only its newest token.\n"
+		r.Op = senders.OpRemoveOld
+		done = "Sender " + c.Name + " has only its newest token.\n"
 	}
 	return send(e, &c.ClusterFlags, r, func(report senders.Report, _ string) string {
-		return done + note("These nodes didn't answer, and accept the removed tokens until they reach the master", report.Unreached)
+		return done + note("These nodes didn't answer, and accept the removed tokens until they reach the master",
+			report.Unreached)
 	})
 }
 
@@ -144,20 +153,40 @@ func table(list []senders.Entry, width int) string {
 			last = screen.FormatTime(&s.LastEvent)
 		}
 		name := screen.Printable(s.Name)
-		rows[i] = []string{name, screen.OrDash(screen.Printable(s.Field)), fmt.Sprint(s.Tokens), fmt.Sprint(s.Events), last, fmt.Sprint(s.Deferred), fmt.Sprint(s.Refused)}
+		rows[i] = []string{
+			name,
+			screen.OrDash(screen.Printable(s.Field)),
+			fmt.Sprint(s.Tokens),
+			fmt.Sprint(s.Events),
+			last,
+			fmt.Sprint(s.Deferred),
+			fmt.Sprint(s.Refused),
+		}
 		refusals.WriteString(lastRefusal(name, s.Counts))
 	}
-	columns := []screen.Column{{Title: "Name"}, {Title: "Field"}, {Title: "Tokens"}, {Title: "Events"}, {Title: "Last event"}, {Title: "Deferred"}, {Title: "Refused"}}
-	return screen.Table(columns, rows, width) + "\nEach node counts from its start. Shippers repeat a deferred request, and drop a refused one.\n" + refusals.String()
+	columns := []screen.Column{
+		{Title: "Name"},
+		{Title: "Field"},
+		{Title: "Tokens"},
+		{Title: "Events"},
+		{Title: "Last event"},
+		{Title: "Deferred"},
+		{Title: "Refused"},
+	}
+	return screen.Table(columns, rows, width) + "\nEach node counts from its start. " +
+		"Shippers repeat a deferred request, and drop a refused one.\n" + refusals.String()
 }
 
 func lastRefusal(who string, c httpinput.Counts) string {
-	count, outcome := c.Refused, "refused"
+	count := c.Refused
+	outcome := "refused"
 	if count == 0 {
-		count, outcome = c.Deferred, "deferred"
+		count = c.Deferred
+		outcome = "deferred"
 	}
 	if count == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s: %d %s, last at %s: %s\n", who, count, outcome, screen.FormatTime(&c.LastRefusal), screen.Printable(c.Cause))
+	return fmt.Sprintf("%s: %d %s, last at %s: %s\n",
+		who, count, outcome, screen.FormatTime(&c.LastRefusal), screen.Printable(c.Cause))
 }

@@ -65,7 +65,8 @@ func (c *Init) Validate() error {
 	r, err := release.Parse(c.Version)
 	isSupported := err == nil && r.IsSupported()
 	if c.Version != release.Auto && !isSupported {
-		return fmt.Errorf("--version: give auto or a version such as %s; Testudo supports %s", release.Newest, release.SupportedRange)
+		return fmt.Errorf("--version: give auto or a version such as %s; Testudo supports %s",
+			release.Newest, release.SupportedRange)
 	}
 	_, err = c.list()
 	return cmp.Or(c.checkSecrets(), c.checkPorts(), err)
@@ -90,8 +91,18 @@ func (c *Init) Run(e *command.Env) error {
 		return command.UsageError{Text: "--retention: " + err.Error()}
 	}
 	o := setup.Init{
-		Role: c.Role, Name: c.Name, Cluster: c.Cluster, Master: c.Master, Version: c.Version, Logs: c.Logs, Force: c.Force, Retention: retention,
-		Masters: masters, MastersKeyFile: c.MastersKeyFile, Ports: setup.Ports(c.initPortFlags), Secrets: setup.Secrets(c.initSecretFlags),
+		Role:           c.Role,
+		Name:           c.Name,
+		Cluster:        c.Cluster,
+		Master:         c.Master,
+		Version:        c.Version,
+		Logs:           c.Logs,
+		Force:          c.Force,
+		Retention:      retention,
+		Masters:        masters,
+		MastersKeyFile: c.MastersKeyFile,
+		Ports:          setup.Ports(c.initPortFlags),
+		Secrets:        setup.Secrets(c.initSecretFlags),
 	}
 
 	dir, _ := home.Locate(c.Home)
@@ -107,8 +118,15 @@ func (c *Init) Run(e *command.Env) error {
 	}
 	if c.JSON {
 		return command.WriteJSON(e.Out, initReport{
-			Home: dir, Created: command.OrEmpty(made.Created), Kept: command.OrEmpty(made.Kept), Key: made.Key, Fingerprint: made.Fingerprint,
-			API: apiURL(made.Config), Users: made.Users, EnrolPassword: made.EnrolPassword.Reveal(), OpenEnrolment: made.Config.IsEnrolmentOpen(),
+			Home:          dir,
+			Created:       command.OrEmpty(made.Created),
+			Kept:          command.OrEmpty(made.Kept),
+			Key:           made.Key,
+			Fingerprint:   made.Fingerprint,
+			API:           apiURL(made.Config),
+			Users:         made.Users,
+			EnrolPassword: made.EnrolPassword.Reveal(),
+			OpenEnrolment: made.Config.IsEnrolmentOpen(),
 		})
 	}
 	e.Hints.SetHome(dir) // check again whether hints need --home: the new home may now be the default

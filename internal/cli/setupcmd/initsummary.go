@@ -38,7 +38,8 @@ func (m madeHome) summary(verbose bool) string {
 // unattendedSummary returns the output of "testudo init --unattended".
 func (m madeHome) unattendedSummary() string {
 	cluster := &m.Config.Cluster
-	title := fmt.Sprintf("Created %s for %s %s. The cluster's key is in its %s.", m.Config.Home, cluster.Role, cluster.NodeName, config.ConfPath)
+	title := fmt.Sprintf("Created %s for %s %s. The cluster's key is in its %s.",
+		m.Config.Home, cluster.Role, cluster.NodeName, config.ConfPath)
 	var passwords string
 	if m.PasswordsFile != "" {
 		passwords = "The passwords of the API's users are in " + m.PasswordsFile + "."
@@ -108,14 +109,17 @@ func (m madeHome) fileList() string {
 
 // enrolment returns the summary text that says who can enrol, and at which address.
 func (m madeHome) enrolment() string {
-	auth, address := &m.Config.Auth, m.Config.EnrolmentAddress()
+	auth := &m.Config.Auth
+	address := m.Config.EnrolmentAddress()
 	switch {
 	case !m.Config.Enrols() || !auth.RemoteEnrollment:
 		return ""
 	case m.Config.IsEnrolmentOpen():
-		return "Enrolment is open to everyone who reaches " + address + ". To require a password, set <use_password> in " + config.ConfPath + "."
+		return "Enrolment is open to everyone who reaches " + address + ". " +
+			"To require a password, set <use_password> in " + config.ConfPath + "."
 	case m.EnrolPassword != "":
-		return fmt.Sprintf("Agents enrol at %s with the password in %s: %s", address, layout.EnrolPassword, m.EnrolPassword.Reveal())
+		return fmt.Sprintf("Agents enrol at %s with the password in %s: %s",
+			address, layout.EnrolPassword, m.EnrolPassword.Reveal())
 	case auth.UsePassword:
 		return fmt.Sprintf("Agents enrol at %s with the password in %s.", address, layout.EnrolPassword)
 	}
@@ -133,7 +137,8 @@ func (m madeHome) otherPorts() string {
 		ports = append(ports, address+" for workers")
 	}
 	for i := range m.Config.Remote.Syslog {
-		port, protocol := &m.Config.Remote.Syslog[i], "TCP"
+		port := &m.Config.Remote.Syslog[i]
+		protocol := "TCP"
 		if port.UDP {
 			protocol = "UDP"
 		}
@@ -178,7 +183,8 @@ func (m madeHome) retention() string {
 	case !m.IsNew:
 		return ""
 	case limits == nil:
-		return "Alerts are kept until the disk is full. To limit them, set " + config.MaxSizeSetting + " in " + layout.Settings + ", such as to 70%."
+		return "Alerts are kept until the disk is full. " +
+			"To limit them, set " + config.MaxSizeSetting + " in " + layout.Settings + ", such as to 70%."
 	}
 	return "The oldest alerts are deleted beyond " + config.JoinLimits(limits) + "."
 }
@@ -194,7 +200,8 @@ func (m madeHome) secrets() string {
 		fmt.Fprintf(&b, "  %-9s  %s\n", c.User, c.Password)
 	}
 	if m.Key != "" {
-		fmt.Fprintf(&b, "New key of cluster %s, shown only once (it is stored in etc/ossec.conf); only workers that can't join need it:\n  %s\n", m.Config.Cluster.Name, m.Key)
+		fmt.Fprintf(&b, "New key of cluster %s, shown only once (it is stored in etc/ossec.conf); "+
+			"only workers that can't join need it:\n  %s\n", m.Config.Cluster.Name, m.Key)
 	}
 	if m.Fingerprint != "" {
 		fmt.Fprintf(&b, "SHA-256 fingerprint of the new certificate for agents, etc/sslmanager.cert:\n  %s\n", m.Fingerprint)
@@ -212,7 +219,8 @@ func homeArgument(dir string) string {
 
 // next returns the commands to run next.
 func (m madeHome) next() string {
-	flag, invite := homeArgument(m.Config.Home), ""
+	flag := homeArgument(m.Config.Home)
+	invite := ""
 	if m.Config.Cluster.Role == config.Master && !ctl.IsEligible(m.Config) {
 		invite = "  testudo ctl invite" + flag + "       # print a token with which another node joins"
 	}
@@ -237,6 +245,7 @@ func mastersSummary(cfg *config.Config) string {
 	if cfg.Cluster.Role != config.Master {
 		return "This node joins the other master-eligible nodes when it starts."
 	}
-	return "This node founds the cluster once a majority of --masters runs; if that cluster exists, it joins, and the cluster's passwords apply. " +
+	return "This node founds the cluster once a majority of --masters runs; " +
+		"if that cluster exists, it joins, and the cluster's passwords apply. " +
 		"Create the others with --role worker, the same --masters, and --masters-key-file with a copy of " + layout.MastersKey + "."
 }

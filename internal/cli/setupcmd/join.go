@@ -60,7 +60,10 @@ func RefuseTokenArgument(args []string) error {
 	for _, arg := range args {
 		value := arg[strings.IndexByte(arg, '=')+1:] // all of arg, unless it has the form --flag=value
 		if _, err := identity.ParseToken(value); err == nil {
-			return command.UsageError{Command: "join", Text: "other users can see a token on the command line; give it in --token-file or $" + tokenVariable}
+			return command.UsageError{
+				Command: "join",
+				Text:    "other users can see a token on the command line; give it in --token-file or $" + tokenVariable,
+			}
 		}
 	}
 	return nil
@@ -127,7 +130,8 @@ func (c *Join) report(e *command.Env, dir string, j *setup.Joined) error {
 	text := fmt.Sprintf("Joined cluster %s, whose master is %s, through %s.\n",
 		screen.Printable(j.Identity.Cluster), screen.Printable(j.Master), screen.Printable(j.Via))
 	text += fmt.Sprintf("Home of %s %s: %s\n", roleNames[j.Self.Role], screen.Printable(j.Self.Name), dir)
-	report, next := joinReport{Home: dir, Peer: j.Self, Master: j.Master}, "# start the witness"
+	report := joinReport{Home: dir, Peer: j.Self, Master: j.Master}
+	next := "# start the witness"
 	if j.Self.Role != identity.Witness {
 		cfg, problems := config.Load(config.LoadOptions{Home: dir})
 		made := madeHome{Home: &setup.Home{Config: cfg}, votes: j.Self.Role.Votes()}
@@ -138,12 +142,15 @@ func (c *Join) report(e *command.Env, dir string, j *setup.Joined) error {
 		if j.SavedIn != "" {
 			text += "Its previous settings are in " + j.SavedIn + ".\n"
 		}
-		report.API, next = apiURL(cfg), "# start the node"
+		report.API = apiURL(cfg)
+		next = "# start the node"
 		warnOfProblems(e, cfg, problems)
 	}
 	if len(j.Secrets) > 0 {
-		fmt.Fprintf(e.Err, "This plain worker still has a master's secrets, in %s.\nDelete them once you are sure that the cluster has all its data. "+
-			"If others may have read them, run 'testudo ctl rotate authority' on the master, and revoke all tokens.\n", strings.Join(j.Secrets, ", "))
+		fmt.Fprintf(e.Err, "This plain worker still has a master's secrets, in %s.\n"+
+			"Delete them once you are sure that the cluster has all its data. "+
+			"If others may have read them, run 'testudo ctl rotate authority' on the master, and revoke all tokens.\n",
+			strings.Join(j.Secrets, ", "))
 	}
 
 	flag := homeArgument(dir)

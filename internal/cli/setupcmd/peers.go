@@ -29,7 +29,8 @@ func (f *PeerFlags) CheckPeers() error {
 		return errors.New("--peers and --secrets need each other")
 	}
 	for i, host := range f.Peers {
-		if _, err := config.MasterAddress(host, localnode.DefaultClusterPort); err != nil || strings.Contains(host, ":") || net.ParseIP(host) != nil {
+		_, err := config.MasterAddress(host, localnode.DefaultClusterPort)
+		if err != nil || strings.Contains(host, ":") || net.ParseIP(host) != nil {
 			return fmt.Errorf("--peers: %.80q isn't a host name without a port", host)
 		}
 		name, _, _ := strings.Cut(host, ".")

@@ -24,7 +24,8 @@ const restartTime = 2 * time.Minute
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*Readdress) Help() string {
 	return "It saves the addresses, and restarts the node or witness if that runs. The node keeps its identity and its data. " +
-		"You need it only for addresses that the node can't find out: its own name or address behind NAT, and the master's if all nodes that it knew have moved."
+		"You need it only for addresses that the node can't find out: " +
+		"its own name or address behind NAT, and the master's if all nodes that it knew have moved."
 }
 
 // Validate rejects a call that would change nothing.

@@ -16,7 +16,9 @@ import (
 // addCluster adds what a running node knows about its cluster, and sets Well.
 func (r *statusReport) addCluster(ctx context.Context) {
 	defer func() {
-		r.Conditions, r.Nodes, r.Problems = command.OrEmpty(r.Conditions), command.OrEmpty(r.Nodes), command.OrEmpty(r.Problems)
+		r.Conditions = command.OrEmpty(r.Conditions)
+		r.Nodes = command.OrEmpty(r.Nodes)
+		r.Problems = command.OrEmpty(r.Problems)
 	}()
 	r.Well = r.ready()
 	if !r.answers() {

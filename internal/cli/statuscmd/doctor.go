@@ -108,6 +108,7 @@ func (c *Doctor) text(r doctor.Report) string {
 		fmt.Fprintf(&b, "%s is fine.\n", screen.Printable(r.Home))
 		return b.String()
 	}
-	fmt.Fprintf(&b, "%s: %s, %s.\n", screen.Printable(r.Home), screen.Plural(count[doctor.Error], "error"), screen.Plural(count[doctor.Warning], "warning"))
+	fmt.Fprintf(&b, "%s: %s, %s.\n",
+		screen.Printable(r.Home), screen.Plural(count[doctor.Error], "error"), screen.Plural(count[doctor.Warning], "warning"))
 	return b.String()
 }

@@ -87,14 +87,22 @@ func (c *sourcesListCmd) describe(list source.List, width int) string {
 
 func sourceTable(items []source.Item, width int) string {
 	columns := []screen.Column{
-		{Title: "source"}, {Title: "kind", Optional: true}, {Title: "per min", Right: true}, {Title: "last event (UTC)"},
-		{Title: "understood", Right: true}, {Title: "state"}, {Title: "node", Optional: true}, {Title: "id", Optional: true},
+		{Title: "source"},
+		{Title: "kind", Optional: true},
+		{Title: "per min", Right: true},
+		{Title: "last event (UTC)"},
+		{Title: "understood", Right: true},
+		{Title: "state"},
+		{Title: "node", Optional: true},
+		{Title: "id", Optional: true},
 	}
 	rows := make([][]string, len(items))
 	for i, item := range items {
-		rate, last := fmt.Sprintf("%.1f", item.PerMinute), item.Last.UTC().Format(time.DateTime)
+		rate := fmt.Sprintf("%.1f", item.PerMinute)
+		last := item.Last.UTC().Format(time.DateTime)
 		if item.Events == 0 {
-			rate, last = "-", last+" or later"
+			rate = "-"
+			last += " or later"
 		}
 		cells := []string{item.Title(), string(item.Kind), rate, last, item.Share(), string(item.State), item.Node, item.ID}
 		for _, cell := range cells {

@@ -34,7 +34,8 @@ type Status struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*Status) Help() string {
-	return "Exit codes follow the convention for init scripts: 0 running, 1 not running but a pid file remains, 3 not running, 4 unknown. " +
+	return "Exit codes follow the convention for init scripts: " +
+		"0 running, 1 not running but a pid file remains, 3 not running, 4 unknown. " +
 		"With --wait, 150 means running but not ready. To fail on any problem, use 'testudo doctor', or the field well of --json."
 }
 
@@ -101,7 +102,8 @@ func (c *Status) watch(e *command.Env, read func() (statusReport, error)) error 
 	fetch := func() statusReport {
 		r, err := read()
 		if err != nil {
-			r.State, r.Error = "unknown", screen.OneLine(err.Error())
+			r.State = "unknown"
+			r.Error = screen.OneLine(err.Error())
 		}
 		r.addCluster(e.Ctx)
 		return r

@@ -65,14 +65,16 @@ func (c *Why) explain(e *command.Env) ([]why.Report, error) {
 		all, _ := client.Why(e.Ctx, "") // ignore the error: the report on this node shows a missing master
 		others = ctl.OthersText(all, name)
 	case fault.Has(err, fault.NotRunning):
-		reports, err = ctl.StoppedReport(dir, name), nil
+		reports = ctl.StoppedReport(dir, name)
+		err = nil
 		if name == cfg.Cluster.NodeName {
 			cfg, problems = preflight.ReadAgain(e.Ctx, cfg, problems)
 			problems = preflight.StartProblems(e.Ctx, cfg, problems, false)
 			reports[0].Findings = append(reports[0].Findings, ctl.StartErrors(problems)...)
 		}
 	case errors.Is(err, ctl.ErrSilent):
-		reports, err = ctl.SilentReport(dir, name), nil
+		reports = ctl.SilentReport(dir, name)
+		err = nil
 	}
 	if err != nil {
 		return nil, command.WithRemedy(err, dir)
@@ -112,11 +114,19 @@ func describeWitness(ctx context.Context, client *ctl.Client, r *why.Report) boo
 	if !m.Witness {
 		return false
 	}
-	*r = why.Report{Node: m.Name, ToldBy: election.Node, State: why.Well, Summary: m.Name + " is a witness, and answers.", Findings: []why.Finding{}}
+	*r = why.Report{
+		Node:     m.Name,
+		ToldBy:   election.Node,
+		State:    why.Well,
+		Summary:  m.Name + " is a witness, and answers.",
+		Findings: []why.Finding{},
+	}
 	if !m.Reachable {
-		r.State, r.Summary = why.Gone, m.Name+" is a witness, but doesn't answer; run 'testudo doctor' there."
+		r.State = why.Gone
+		r.Summary = m.Name + " is a witness, but doesn't answer; run 'testudo doctor' there."
 	} else if m.Trouble() != "" {
-		r.State, r.Findings = why.Behind, []why.Finding{why.MemberTrouble(m)}
+		r.State = why.Behind
+		r.Findings = []why.Finding{why.MemberTrouble(m)}
 	}
 	return true
 }
@@ -140,7 +150,8 @@ func addStoredFindings(ctx context.Context, client *ctl.Client, r *why.Report) e
 		}
 		f := why.Finding{
 			Severity: why.Note, Since: command.OptionalTime(n.ConnectedSince),
-			Text: fmt.Sprintf("According to this node's records, %s was last connected as a %s of version %s at %s.", n.Node, n.Role, n.Version, cmp.Or(n.Address, "this machine")),
+			Text: fmt.Sprintf("According to this node's records, %s was last connected as a %s of version %s at %s.",
+				n.Node, n.Role, n.Version, cmp.Or(n.Address, "this machine")),
 		}
 		if !n.LastSync.IsZero() {
 			f.Text += fmt.Sprintf(" It was last sent files at %s.", n.LastSync.UTC().Format(time.DateTime+" MST"))

@@ -69,7 +69,12 @@ func Open(ctx context.Context, node ctl.Target) (*Admin, error) {
 	if way == ctl.ByFiles {
 		return &Admin{Agents: homeAgents{node}, node: node, groups: homeGroups{node}}, nil
 	}
-	return &Admin{Agents: &apiAgents{node: node}, node: node, groups: &apiGroups{node: node}, remoteKeys: apiKeys{node.Client}}, nil
+	return &Admin{
+		Agents:     &apiAgents{node: node},
+		node:       node,
+		groups:     &apiGroups{node: node},
+		remoteKeys: apiKeys{node.Client},
+	}, nil
 }
 
 // FindOrManager is like Find, but also knows agent 000, which isn't in client.keys.
@@ -117,7 +122,15 @@ func masterAgents(ctx context.Context, node ctl.Target) (*agentreader.Reader, er
 	listed, err := node.ListAgents(ctx)
 	agents := make([]agentreader.Agent, len(listed))
 	for i, a := range listed {
-		agents[i] = agentreader.Agent{ID: a.ID, Name: a.Name, IP: a.IP, Status: a.Status, Node: a.Node, Version: a.Version, Groups: a.Groups}
+		agents[i] = agentreader.Agent{
+			ID:      a.ID,
+			Name:    a.Name,
+			IP:      a.IP,
+			Status:  a.Status,
+			Node:    a.Node,
+			Version: a.Version,
+			Groups:  a.Groups,
+		}
 		agents[i].System = strings.TrimSpace(a.OS.Name + " " + a.OS.Version)
 		if !a.Keepalive.IsZero() {
 			agents[i].LastKeepalive = a.Keepalive.Unix()

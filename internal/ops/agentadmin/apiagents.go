@@ -50,10 +50,12 @@ func (s *apiAgents) Find(ctx context.Context, word string, by keyadmin.By) (agen
 	}
 
 	if len(matches) > 1 {
-		return found, fmt.Errorf("%w %s: %s; choose one with its id and --by id", keyadmin.ErrAmbiguous, word, strings.Join(matches, ", "))
+		return found, fmt.Errorf("%w %s: %s; choose one with its id and --by id",
+			keyadmin.ErrAmbiguous, word, strings.Join(matches, ", "))
 	}
 	if len(matches) == 0 {
-		return found, fmt.Errorf("agent %s: %w, or you lack agent:read for it%s", word, keyadmin.ErrUnknown, spelling.Suggest(word, names))
+		return found, fmt.Errorf("agent %s: %w, or you lack agent:read for it%s",
+			word, keyadmin.ErrUnknown, spelling.Suggest(word, names))
 	}
 	return found, nil
 }

@@ -108,7 +108,8 @@ type Rows struct {
 }
 
 // ErrInDoubt is the error of a command that has shown data in doubt.
-var ErrInDoubt = errors.New("the agent's data may be incomplete or outdated, because it isn't synchronised yet after a move or a loss; " +
+var ErrInDoubt = errors.New("the agent's data may be incomplete or outdated, " +
+	"because it isn't synchronised yet after a move or a loss; " +
 	"that needs a connected agent. 'testudo status' shows whether a node with newer data is absent")
 
 // Data asks the node that an agent reports to for rows of the agent's data.
@@ -126,10 +127,13 @@ func (a *Admin) Data(ctx context.Context, id string, q DataQuery) (rows Rows, er
 			return Rows{}, nil
 		}
 		if isInDoubt(outcome.Failed[id]) {
-			rows.InDoubt, err = true, nil
+			rows.InDoubt = true
+			err = nil
 		}
 		page, err := ctl.Items[result.Object](outcome, err)
-		rows.Items, rows.Total, rows.AsOf = append(rows.Items, page...), outcome.Total, outcome.AsOf[id]
+		rows.Items = append(rows.Items, page...)
+		rows.Total = outcome.Total
+		rows.AsOf = outcome.AsOf[id]
 		if err != nil || len(page) < ctl.MaxPage || len(rows.Items) == q.Limit {
 			return rows, a.node.Advise(err)
 		}

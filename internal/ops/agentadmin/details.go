@@ -79,8 +79,13 @@ func (a *Admin) Details(ctx context.Context, id string) (*Details, error) {
 	}
 
 	d := &Details{
-		ID: id, Name: row.Name, Address: row.IP, State: row.Status, Version: row.Version, Groups: append([]string{}, row.Group...),
-		System: System{row.OS.Name, row.OS.Version, row.OS.Arch},
+		ID:      id,
+		Name:    row.Name,
+		Address: row.IP,
+		State:   row.Status,
+		Version: row.Version,
+		Groups:  append([]string{}, row.Group...),
+		System:  System{row.OS.Name, row.OS.Version, row.OS.Arch},
 	}
 	if row.DateAdd.Unix() > 0 {
 		d.Enrolled = row.DateAdd.UTC()
@@ -88,7 +93,9 @@ func (a *Admin) Details(ctx context.Context, id string) (*Details, error) {
 	if id == agent.Manager.String() {
 		d.Node = row.Node
 	} else if row.Status != "never_connected" {
-		d.Node, d.LastKeepalive, d.Configuration = row.Node, row.LastKeepAlive.UTC(), "behind"
+		d.Node = row.Node
+		d.LastKeepalive = row.LastKeepAlive.UTC()
+		d.Configuration = "behind"
 		if row.Sync == "synced" {
 			d.Configuration = "in sync"
 		}

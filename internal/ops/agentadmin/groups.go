@@ -103,7 +103,8 @@ func (a *Admin) RemoveGroup(ctx context.Context, name string) (members *int, err
 func (a *Admin) wayToGroups(ctx context.Context) (ctl.Way, error) {
 	way, err := a.node.Way(ctx, ctl.ToChange)
 	if errors.Is(err, ctl.ErrWorker) {
-		err = fmt.Errorf("groups belong to the master, and %s is the home of a worker; %s", a.node.Where, ctl.RunOnMaster(ctx, a.node.Where))
+		err = fmt.Errorf("groups belong to the master, and %s is the home of a worker; %s",
+			a.node.Where, ctl.RunOnMaster(ctx, a.node.Where))
 	}
 	return way, err
 }

@@ -107,7 +107,9 @@ func KeyedAgents(ctx context.Context, node ctl.Target, removed bool) ([]agentrea
 	agents := make([]agentreader.Agent, len(keys))
 	for i, k := range keys {
 		a := stored[k.ID.String()]
-		a.ID, a.Name, a.IP = k.Text, k.Name, k.Address
+		a.ID = k.Text
+		a.Name = k.Name
+		a.IP = k.Address
 		if removed {
 			a.Status = "removed"
 		}

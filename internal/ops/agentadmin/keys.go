@@ -35,15 +35,18 @@ func OpenHomeKeys(ctx context.Context, node ctl.Target) (*keyadmin.Keys, error) 
 	dir := node.Where
 	switch way, err := node.Way(ctx, ctl.ToChange); {
 	case errors.Is(err, ctl.ErrWorker):
-		return nil, fmt.Errorf("%w, and %s is the home of a worker; %s. Agents can enrol at any node ('testudo enrol --server ADDR')", keyadmin.ErrWorker, dir, ctl.RunOnMaster(ctx, dir))
+		return nil, fmt.Errorf("%w, and %s is the home of a worker; %s. Agents can enrol at any node ('testudo enrol --server ADDR')",
+			keyadmin.ErrWorker, dir, ctl.RunOnMaster(ctx, dir))
 	case err != nil:
 		return nil, err
 	case way == ctl.ByStandby:
-		return nil, fmt.Errorf("%w, and the node in %s isn't the master at the moment; run this on the master, which 'testudo ctl masters' names", keyadmin.ErrWorker, dir)
+		return nil, fmt.Errorf("%w, and the node in %s isn't the master at the moment; "+
+			"run this on the master, which 'testudo ctl masters' names", keyadmin.ErrWorker, dir)
 	case way == ctl.ByNode:
 		keys, err := keyadmin.OpenSocket(ctx, dir)
 		if errors.Is(err, keyadmin.ErrNoService) {
-			return nil, fmt.Errorf("%w; an elected master changes keys only through it, so set <disabled> to no in <auth> of %s; <remote_enrollment> can keep the port closed", err, config.ConfPath)
+			return nil, fmt.Errorf("%w; an elected master changes keys only through it, "+
+				"so set <disabled> to no in <auth> of %s; <remote_enrollment> can keep the port closed", err, config.ConfPath)
 		}
 		return keys, err
 	}
@@ -63,7 +66,11 @@ type apiKeys struct{ node *ctl.Client }
 // Remove removes an agent.
 func (k apiKeys) Remove(ctx context.Context, id string, purge bool) error {
 	inAnyState := ctl.Args{"status": "all", "older_than": "0s"}
-	removed, err := k.node.Call(ctx, "deleteAgents", ctl.Args{"agent_list": []string{id}, "purge": purge, "filters": inAnyState})
+	removed, err := k.node.Call(ctx, "deleteAgents", ctl.Args{
+		"agent_list": []string{id},
+		"purge":      purge,
+		"filters":    inAnyState,
+	})
 	if err == nil && len(removed.Items) == 0 {
 		return fmt.Errorf("agent %s: %w", id, keyadmin.ErrUnknown)
 	}
@@ -72,7 +79,14 @@ func (k apiKeys) Remove(ctx context.Context, id string, purge bool) error {
 
 // Add registers an agent. The result lacks the secret.
 func (k apiKeys) Add(ctx context.Context, a keyadmin.Addition) (agent.Key, error) {
-	request := remotectl.NewAgent{ID: a.ID, Name: a.Name, Address: a.Address, Key: a.Key.Reveal(), Groups: a.Groups, Replace: a.Replace}
+	request := remotectl.NewAgent{
+		ID:      a.ID,
+		Name:    a.Name,
+		Address: a.Address,
+		Key:     a.Key.Reveal(),
+		Groups:  a.Groups,
+		Replace: a.Replace,
+	}
 	added, err := ctl.Send(ctx, k.node, remotectl.Add, request)
 	return agent.Key{Text: added.ID, Name: added.Name, Address: added.Address}, err
 }

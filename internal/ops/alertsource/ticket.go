@@ -56,7 +56,8 @@ func IDOf(g *alertsearch.Group, state inbox.State) GroupID {
 }
 
 func (id GroupID) String() string {
-	first, length := strconv.FormatInt(id.first, 36), strconv.FormatInt(id.last-id.first, 36)
+	first := strconv.FormatInt(id.first, 36)
+	length := strconv.FormatInt(id.last-id.first, 36)
 	return fmt.Sprintf("%s.%s.%.1s%d.%s.%s.%s%s", id.rule, id.agent, id.state, id.count, first, length, id.name, id.owner)
 }
 
@@ -107,7 +108,8 @@ func (s *Source) AddGroup(ctx context.Context, r *inbox.Request, text, query str
 	case hasOtherAlerts && len(gaps) > 0:
 		return fmt.Errorf("%s has other alerts now; list the groups again. %s", text, strings.Join(gaps, " "))
 	case hasOtherAlerts:
-		return fmt.Errorf("%s has %d alerts now, not %d; list the groups again, or repeat the list's query with --query", text, g.Count, id.count)
+		return fmt.Errorf("%s has %d alerts now, not %d; list the groups again, or repeat the list's query with --query",
+			text, g.Count, id.count)
 	}
 	hasNewOwner := IDOf(g, id.state).owner != id.owner
 	if hasNewOwner && (r.Action == inbox.Take || r.Action == inbox.Release) {
@@ -121,8 +123,13 @@ func (s *Source) AddGroup(ctx context.Context, r *inbox.Request, text, query str
 func (s *Source) findGroup(ctx context.Context, id GroupID, query string) (_ *alertsearch.Group, gaps []string, _ error) {
 	stamp := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339Nano) }
 	r := alertsearch.Request{
-		Operation: alertsearch.Groups, State: id.state, Since: stamp(id.first), Until: stamp(id.last + 1), Limit: alertapi.MaxGroups, Progress: true,
-		Query: alertquery.All(query, alertquery.Term(alertquery.RuleID, id.rule), alertquery.Term(alertquery.AgentID, id.agent)),
+		Operation: alertsearch.Groups,
+		State:     id.state,
+		Since:     stamp(id.first),
+		Until:     stamp(id.last + 1),
+		Limit:     alertapi.MaxGroups,
+		Progress:  true,
+		Query:     alertquery.All(query, alertquery.Term(alertquery.RuleID, id.rule), alertquery.Term(alertquery.AgentID, id.agent)),
 	}
 	a, err := alertsearch.Finish(ctx, s.Ask, &r, func(float64) {})
 	if err != nil {

@@ -26,7 +26,13 @@ func (c Cluster) Alerts(ctx context.Context, r alertsearch.Request) (*alertsearc
 	}
 	query := url.Values{}
 	for name, value := range map[string]string{
-		"query": r.Query, "since": r.Since, "until": r.Until, "state": string(r.State), "cursor": r.Cursor, "now": r.Now, "fields": strings.Join(r.Fields, ","),
+		"query":  r.Query,
+		"since":  r.Since,
+		"until":  r.Until,
+		"state":  string(r.State),
+		"cursor": r.Cursor,
+		"now":    r.Now,
+		"fields": strings.Join(r.Fields, ","),
 	} {
 		if value != "" {
 			query.Set(name, value)
@@ -37,7 +43,8 @@ func (c Cluster) Alerts(ctx context.Context, r alertsearch.Request) (*alertsearc
 			query.Set(name, strconv.Itoa(value))
 		}
 	}
-	for name, value := range map[string]bool{"archives": r.Archives, "progress": r.Progress, "wait_for_complete": r.Operation == alertsearch.Get} {
+	flags := map[string]bool{"archives": r.Archives, "progress": r.Progress, "wait_for_complete": r.Operation == alertsearch.Get}
+	for name, value := range flags {
 		if value {
 			query.Set(name, "true")
 		}

@@ -67,5 +67,10 @@ func (c Cluster) CountAgents(ctx context.Context) (map[string]int, error) {
 		return nil, err
 	}
 	n := answer.Data.Connection
-	return map[string]int{"active": n.Active, "disconnected": n.Disconnected, "pending": n.Pending, "never_connected": n.NeverConnected}, nil
+	return map[string]int{
+		"active":          n.Active,
+		"disconnected":    n.Disconnected,
+		"pending":         n.Pending,
+		"never_connected": n.NeverConnected,
+	}, nil
 }

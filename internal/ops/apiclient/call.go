@@ -48,7 +48,13 @@ func decodeOutcome(op *contract.Operation, text []byte) (ctl.Outcome, error) {
 	if err := json.Unmarshal(text, &answer); err != nil {
 		return ctl.Outcome{}, fmt.Errorf("decode the answer to %s: %w", op, err)
 	}
-	o := ctl.Outcome{IsList: answer.Data.Items != nil, Total: answer.Data.Total, Failed: map[string]error{}, AsOf: answer.Data.AsOf, Body: text}
+	o := ctl.Outcome{
+		IsList: answer.Data.Items != nil,
+		Total:  answer.Data.Total,
+		Failed: map[string]error{},
+		AsOf:   answer.Data.AsOf,
+		Body:   text,
+	}
 	for _, item := range answer.Data.Items {
 		o.Items = append(o.Items, utcOffset.ReplaceAll(item, []byte(`${1}Z"`)))
 	}

@@ -45,7 +45,12 @@ func (s *Ruleset) Coverage(ctx context.Context, o CoverageOptions) (*CoverageRep
 	if err != nil {
 		return nil, err
 	}
-	report := &CoverageReport{Untested: []UntestedRule{}, FailedCases: tests.Failed, Errors: tests.Errors, IsLoaded: tests.IsLoaded()}
+	report := &CoverageReport{
+		Untested:    []UntestedRule{},
+		FailedCases: tests.Failed,
+		Errors:      tests.Errors,
+		IsLoaded:    tests.IsLoaded(),
+	}
 	if !report.IsLoaded {
 		return report, nil
 	}

@@ -91,12 +91,14 @@ func (o *ImportOptions) plan(root confine.Dir, cfg *config.Config) (*sigmaimport
 	update, err := release.Plan(sigmaimport.Options{Choice: o.Choice, Home: root, Name: o.Name, Replace: o.Replace})
 	if errors.Is(err, sigmaimport.ErrUnrelated) {
 		return nil, fmt.Errorf("%w, so nothing was changed; give another --name to keep both, or --replace to remove them", err)
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, err
 	}
 	report, err := update.Report(cfg.Home, service.RulesetSettings(&cfg.Analysis))
 	if err == nil && !cfg.Runs(config.AnalysisService) {
-		report.Warnings = append(report.Warnings, "This node doesn't run Testudo's analysis. The rules are active only on nodes that do.")
+		report.Warnings = append(report.Warnings, "This node doesn't run Testudo's analysis. "+
+			"The rules are active only on nodes that do.")
 	}
 	return report, err
 }
@@ -106,7 +108,8 @@ func (o *ImportOptions) plan(root confine.Dir, cfg *config.Config) (*sigmaimport
 func InstallMitre(ctx context.Context, dir, file string, bundle io.Reader) (map[string]int, error) {
 	content, counts, err := mitre.Convert(bundle)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w; get enterprise-attack.json from https://github.com/mitre-attack/attack-stix-data", file, err)
+		return nil, fmt.Errorf("%s: %w; get enterprise-attack.json from https://github.com/mitre-attack/attack-stix-data",
+			file, err)
 	}
 	if err := requireMaster(ctx, dir, "the database"); err != nil {
 		return nil, err

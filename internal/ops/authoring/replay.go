@@ -70,10 +70,18 @@ func (r *ReplayRules) Load(ctx context.Context, drafts []string, o *replay.Optio
 	}
 	a := &r.cfg.Analysis
 	o.Host, _, _ = strings.Cut(host, ".")
-	o.Renderer = alert.New(alert.Options{Manager: host, LogLevel: r.Level, MailLevel: a.EmailAlertLevel, Zone: o.Zone, Techniques: techniques})
+	o.Renderer = alert.New(alert.Options{
+		Manager:    host,
+		LogLevel:   r.Level,
+		MailLevel:  a.EmailAlertLevel,
+		Zone:       o.Zone,
+		Techniques: techniques,
+	})
 	o.Engine = engine.Options{
-		FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize, DropFirewall: a.Options.LogFirewall,
-		MemoryBytes: max(int64(r.cfg.Testudo.Correlation.MemoryBytes), int64(a.MemorySize)<<10),
+		FTSListSize:   a.Options.FTSListSize,
+		FTSMinSizeStr: a.Options.FTSMinSize,
+		DropFirewall:  a.Options.LogFirewall,
+		MemoryBytes:   max(int64(r.cfg.Testudo.Correlation.MemoryBytes), int64(a.MemorySize)<<10),
 	}
 	err = r.compile(drafts, o, &remarks)
 	return remarks, err

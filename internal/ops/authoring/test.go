@@ -34,7 +34,8 @@ func (s *Ruleset) Test(ctx context.Context) (*TestReport, error) {
 		return nil, err
 	}
 	if len(report.Cases)+len(report.Errors) == 0 {
-		report.Errors = append(report.Errors, ruletest.Mistake{Text: "There are no tests. Write them into NAME.ini beside NAME.xml or NAME.yml."})
+		const text = "There are no tests. Write them into NAME.ini beside NAME.xml or NAME.yml."
+		report.Errors = append(report.Errors, ruletest.Mistake{Text: text})
 	}
 	report.OK = report.Failed+len(report.Errors) == 0
 	return report, nil
@@ -63,7 +64,10 @@ func (s *Ruleset) runTests(ctx context.Context, files []string) (*TestReport, er
 
 	cases, mistakes := ruletest.ReadFiles(files)
 	report.Errors = append(report.Errors, mistakes...)
-	options := ruletest.Options{Settings: &s.cfg.Analysis, NewDatabase: func() ruletest.Database { return new(agenttable.Memory) }}
+	options := ruletest.Options{
+		Settings:    &s.cfg.Analysis,
+		NewDatabase: func() ruletest.Database { return new(agenttable.Memory) },
+	}
 	if report.Cases, err = ruletest.Run(ctx, rules, options, cases); err != nil {
 		return nil, err
 	}

@@ -92,7 +92,8 @@ type entry struct {
 // appendSum appends a line of sha256sum's output.
 func appendSum(sums []byte, name string, sum []byte) []byte {
 	if strings.ContainsAny(name, "\\\n") {
-		sums, name = append(sums, '\\'), strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace(name)
+		sums = append(sums, '\\')
+		name = strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace(name)
 	}
 	return fmt.Appendf(sums, "%x  %s\n", sum, name)
 }
@@ -102,7 +103,8 @@ func eachMember(ctx context.Context, r io.Reader, visit func(name string, h *tar
 	unzipped, err := gzip.NewReader(bufio.NewReaderSize(contextReader{ctx, r}, 256<<10))
 	if errors.Is(err, gzip.ErrHeader) {
 		return errForeign
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	for archive := tar.NewReader(unzipped); ; {
@@ -110,7 +112,8 @@ func eachMember(ctx context.Context, r io.Reader, visit func(name string, h *tar
 		if errors.Is(err, io.EOF) {
 			_, err = io.Copy(io.Discard, unzipped) //nolint:gosec // nothing is stored; gzip's checksum comes last
 			return err
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 		name := strings.TrimSuffix(h.Name, "/")
@@ -203,7 +206,8 @@ func (c *Contents) add(name string, size int64, data io.Reader) (err error) {
 	case manifestName:
 		if err := json.NewDecoder(io.LimitReader(data, maxManifest)).Decode(&c.Manifest); err != nil {
 			return fmt.Errorf("%s is damaged: %w", name, err)
-		} else if c.Format != format {
+		}
+		if c.Format != format {
 			return fmt.Errorf("it has format %d, which this release can't read; upgrade Testudo", c.Format)
 		}
 	case omittedName:

@@ -301,7 +301,8 @@ func (r *restorer) checkLinks() error {
 		for dir := path.Dir(name); !checked[dir]; dir = path.Dir(dir) {
 			checked[dir] = true
 			if link := filepath.Join(r.Dir, dir); isUsersLink(link) {
-				return fmt.Errorf("the link %s doesn't belong to root; remove it, or check where it leads and run chown -h root on it", link)
+				return fmt.Errorf("the link %s doesn't belong to root; "+
+					"remove it, or check where it leads and run chown -h root on it", link)
 			}
 		}
 	}
@@ -499,7 +500,8 @@ func (r *restorer) sync() error {
 			continue // a witness lacks most of them
 		}
 		if err = unix.Fstat(int(f.Fd()), &stat); err == nil && !synced[stat.Dev] {
-			synced[stat.Dev], err = true, unix.Syncfs(int(f.Fd()))
+			synced[stat.Dev] = true
+			err = unix.Syncfs(int(f.Fd()))
 		}
 		if err = errors.Join(err, f.Close()); err != nil {
 			return fmt.Errorf("sync %s: %w", d.Path, err)

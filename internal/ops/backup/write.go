@@ -136,7 +136,8 @@ func (w *writer) addHome(ctx context.Context) error {
 func (w *writer) addEntry(ctx context.Context, name string, info fs.FileInfo) error {
 	h := &tar.Header{Name: name, Mode: int64(info.Mode().Perm()), ModTime: info.ModTime()}
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-		h.Uid, h.Gid = int(stat.Uid), int(stat.Gid)
+		h.Uid = int(stat.Uid)
+		h.Gid = int(stat.Gid)
 	}
 	switch {
 	case w.isExcludedHistory(name):
@@ -146,7 +147,8 @@ func (w *writer) addEntry(ctx context.Context, name string, info fs.FileInfo) er
 	case info.Mode().Type() == fs.ModeSymlink:
 		w.omitted.Links = append(w.omitted.Links, name)
 	case info.IsDir():
-		h.Typeflag, h.Name = tar.TypeDir, name+"/"
+		h.Typeflag = tar.TypeDir
+		h.Name = name + "/"
 		return w.archive.WriteHeader(h)
 	case isDatabase(name):
 		copied := filepath.Join(w.TempDir, "snapshot")
@@ -191,7 +193,8 @@ func (w *writer) addFile(ctx context.Context, h *tar.Header, open openfile.Opene
 		if err != nil {
 			return err
 		}
-		h.Size, data = int64(len(text)), bytes.NewReader(text)
+		h.Size = int64(len(text))
+		data = bytes.NewReader(text)
 	}
 	return w.add(h, data)
 }

@@ -43,7 +43,10 @@ func (c *Client) listAgents(ctx context.Context, args Args) (all []ListedAgent, 
 	}
 	args["limit"] = limit
 	args["sort"] = Sort{Fields: []string{"id"}, Order: "asc"}
-	args["select"] = []string{"id", "name", "ip", "registerIP", "status", "node_name", "version", "group", "lastKeepAlive", "os.name", "os.version"}
+	args["select"] = []string{
+		"id", "name", "ip", "registerIP", "status", "node_name",
+		"version", "group", "lastKeepAlive", "os.name", "os.version",
+	}
 	for {
 		page, err := Items[ListedAgent](c.Call(ctx, "listAgents", args))
 		all = append(all, page...)

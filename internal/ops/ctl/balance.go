@@ -63,7 +63,8 @@ func (m *Mover) Drain(ctx context.Context, name string, force bool) error {
 		return fmt.Errorf("%w; the drain goes on until 'testudo ctl undrain %s'", err, name)
 	}
 	m.Progress(fmt.Sprintf("%s is drained, until 'testudo ctl undrain %[1]s'. Agents so far: %s.", name, m.counts()))
-	m.Progress("Agents that list several servers reach the next in about a minute, or in 5 s with the settings of 'testudo agents setup'. Those that know no other node wait for this one.")
+	m.Progress("Agents that list several servers reach the next in about a minute, " +
+		"or in 5 s with the settings of 'testudo agents setup'. Those that know no other node wait for this one.")
 	return nil
 }
 
@@ -101,7 +102,8 @@ func (m *Mover) Undrain(ctx context.Context, name string) error {
 		return fmt.Errorf("can't undrain %s: %w", name, err)
 	}
 	if s, _ := m.Report.Find(name); s.Closed != "" {
-		return fmt.Errorf("%s isn't drained any more, but takes no agents, because %s; see 'testudo doctor %[1]s'", name, s.Closed)
+		return fmt.Errorf("%s isn't drained any more, but takes no agents, because %s; see 'testudo doctor %[1]s'",
+			name, s.Closed)
 	}
 	m.Progress(name + " takes agents again.")
 	return m.AwaitReturn(ctx)
@@ -249,7 +251,8 @@ func (m *Mover) sayProgress(wait string) {
 	asked := screen.Plural(p.Asked, "agent")
 	switch {
 	case isNewRound && p.Refusing:
-		m.Progress(fmt.Sprintf("Round %d: refusing %s until they try their next server, which takes about a minute.", p.Round, asked))
+		m.Progress(fmt.Sprintf("Round %d: refusing %s until they try their next server, which takes about a minute.",
+			p.Round, asked))
 	case isNewRound:
 		m.Progress(fmt.Sprintf("Round %d: asking %s to reconnect.", p.Round, asked))
 	case time.Since(m.lastSaid) >= sayInterval && wait != m.lastWait, time.Since(m.lastSaid) >= repeatInterval:

@@ -146,7 +146,8 @@ func (c *Client) Nodes(ctx context.Context, names []string) ([]nodeinfo.Node, er
 	answer, err := c.ask(ctx, localsock.GetNodes, argument)
 	if c.needsOperation(err) {
 		return c.remote.Nodes(ctx, names)
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, err
 	}
 	nodes, _, err := nodeinfo.ParseNodes(answer)
@@ -162,7 +163,8 @@ func (c *Client) Health(ctx context.Context, names []string) (nodeinfo.Health, e
 	answer, err := c.ask(ctx, localsock.GetHealth, argument)
 	if c.needsOperation(err) {
 		return c.remote.Health(ctx, names)
-	} else if err != nil {
+	}
+	if err != nil {
 		return nodeinfo.Health{}, err
 	}
 	return nodeinfo.ParseHealth(answer)
@@ -237,7 +239,12 @@ func overviewRequest(nodes, states []string) ([]byte, error) {
 		return strings.Join(list, ",")
 	}
 	request, err := json.Marshal(overview{
-		Function: result.Callable{Name: "get_agents_overview", Module: "wazuh.core.agent", Qualname: "Agent.get_agents_overview", Type: "function"},
+		Function: result.Callable{
+			Name:     "get_agents_overview",
+			Module:   "wazuh.core.agent",
+			Qualname: "Agent.get_agents_overview",
+			Type:     "function",
+		},
 		Args: overviewArgs{
 			Filters: overviewFilters{Status: orAll(states), Node: orAll(nodes)},
 			Select:  []string{"id", "ip", "name", "status", "node_name", "version"},

@@ -64,7 +64,8 @@ func (t Target) ImportFeeds(ctx context.Context, scratch string, inputs []feed.I
 	}
 	defer dir.Close()
 	if _, err := t.Way(ctx, ToChange); errors.Is(err, ErrWorker) && cfg.HasIdentity {
-		return nil, errors.New("this node is a plain worker, from which the master takes no feeds; run the command on the master, or use --url")
+		return nil, errors.New("this node is a plain worker, from which the master takes no feeds; " +
+			"run the command on the master, or use --url")
 	}
 	lock, err := home.Reserve(t.Where)
 	if err != nil {

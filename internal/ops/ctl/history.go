@@ -64,7 +64,12 @@ func HistoryText(r history.Report, width int) string {
 		}
 		rows[i] = []string{strconv.Itoa(e.Number), e.Time.Local().Format(time.DateTime), authorText(e.By), text}
 	}
-	text := screen.Table([]screen.Column{{Title: "entry", Right: true}, {Title: "when"}, {Title: "by"}, {Title: "what"}}, rows, width)
+	text := screen.Table([]screen.Column{
+		{Title: "entry", Right: true},
+		{Title: "when"},
+		{Title: "by"},
+		{Title: "what"},
+	}, rows, width)
 	if shortened {
 		text += "--json names all files of each entry.\n"
 	}
@@ -103,9 +108,14 @@ func authorText(by history.Author) string {
 		return "rollback by API user " + by.User
 	}
 	return map[string]string{
-		history.ByStart: "-", history.ByEdit: "file edit", history.ByOffline: "file edit, found at start",
-		history.ByAPI: "API user " + by.User, history.ByCommand: "local command", history.ByRollback: "rollback",
-		history.ByMount: "mounted file", history.ByExpiry: "expiry",
+		history.ByStart:    "-",
+		history.ByEdit:     "file edit",
+		history.ByOffline:  "file edit, found at start",
+		history.ByAPI:      "API user " + by.User,
+		history.ByCommand:  "local command",
+		history.ByRollback: "rollback",
+		history.ByMount:    "mounted file",
+		history.ByExpiry:   "expiry",
 	}[by.Kind]
 }
 

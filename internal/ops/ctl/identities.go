@@ -32,9 +32,21 @@ func (c *Client) Identities(ctx context.Context, request authority.Request) (rep
 func InvitationsTable(list []authority.Invitation, now time.Time, width int) string {
 	rows := make([][]string, len(list))
 	for i, v := range list {
-		rows[i] = []string{v.ID, string(v.Role), expiry(now, v.Expires), strconv.Itoa(v.Uses - len(v.UsedBy)), cmp.Or(strings.Join(v.UsedBy, ", "), "-")}
+		rows[i] = []string{
+			v.ID,
+			string(v.Role),
+			expiry(now, v.Expires),
+			strconv.Itoa(v.Uses - len(v.UsedBy)),
+			cmp.Or(strings.Join(v.UsedBy, ", "), "-"),
+		}
 	}
-	return screen.Table([]screen.Column{{Title: "id"}, {Title: "for"}, {Title: "expires"}, {Title: "uses left", Right: true}, {Title: "used by"}}, rows, width)
+	return screen.Table([]screen.Column{
+		{Title: "id"},
+		{Title: "for"},
+		{Title: "expires"},
+		{Title: "uses left", Right: true},
+		{Title: "used by"},
+	}, rows, width)
 }
 
 // IdentitiesTable formats the nodes with identities, with times relative to now.
@@ -52,7 +64,12 @@ func IdentitiesTable(nodes []authority.Node, now time.Time, width int) string {
 		}
 		rows[i] = []string{n.Name, string(n.Role), expiry(now, n.Expires), state}
 	}
-	return screen.Table([]screen.Column{{Title: "node"}, {Title: "joined as"}, {Title: "certificate expires"}, {Title: "state"}}, rows, width)
+	return screen.Table([]screen.Column{
+		{Title: "node"},
+		{Title: "joined as"},
+		{Title: "certificate expires"},
+		{Title: "state"},
+	}, rows, width)
 }
 
 func expiry(now, t time.Time) string {

@@ -9,7 +9,13 @@ import (
 
 // Triage applies an action to groups of alerts.
 func (c *Client) Triage(ctx context.Context, r inbox.Request) (*inbox.Outcome, error) {
-	args := Args{"action": r.Action, "tickets": r.Tickets, "text": r.Text, "keep_owner": r.KeepsOwner, "author": Implied{r.Author}}
+	args := Args{
+		"action":     r.Action,
+		"tickets":    r.Tickets,
+		"text":       r.Text,
+		"keep_owner": r.KeepsOwner,
+		"author":     Implied{r.Author},
+	}
 	return Data[inbox.Outcome](c.Call(ctx, "triageAlerts", args))
 }
 

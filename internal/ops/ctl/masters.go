@@ -117,7 +117,8 @@ func outsiderText(r failover.Report, width int) string {
 	var text string
 	switch {
 	case r.Replica != nil:
-		text = fmt.Sprintf("%s was removed from the master-eligible nodes, and is a plain worker. 'testudo ctl masters add %[1]s' on the master adds it again.\n", name)
+		text = fmt.Sprintf("%s was removed from the master-eligible nodes, and is a plain worker. "+
+			"'testudo ctl masters add %[1]s' on the master adds it again.\n", name)
 	case len(r.Masters) > 0:
 		text = name + " is a plain worker. The master is elected among these nodes; run this command on one of them for details.\n"
 	case r.Mode == failover.ModeSingle:
@@ -145,18 +146,27 @@ func listTable(list []findmaster.Master, width int) string {
 func membersTable(members []replica.Member, now time.Time, width int) string {
 	rows := make([][]string, len(members))
 	for i, m := range members {
-		votes, term, lag := "no", "-", "-"
+		votes := "no"
+		term := "-"
+		lag := "-"
 		if m.Voter {
 			votes = "yes"
 		}
 		if m.Reachable {
-			term, lag = strconv.FormatUint(m.Term, 10), strconv.FormatUint(m.Lag, 10)
+			term = strconv.FormatUint(m.Term, 10)
+			lag = strconv.FormatUint(m.Lag, 10)
 		}
 		rows[i] = []string{m.Name, memberRole(m), votes, m.Address, term, lag, Ago(now, m.LastContact), memberHealth(m)}
 	}
 	return screen.Table([]screen.Column{
-		{Title: "node"}, {Title: "role"}, {Title: "votes"}, {Title: "address", Optional: true}, {Title: "term", Right: true},
-		{Title: "lag", Right: true}, {Title: "contact", Right: true}, {Title: "health"},
+		{Title: "node"},
+		{Title: "role"},
+		{Title: "votes"},
+		{Title: "address", Optional: true},
+		{Title: "term", Right: true},
+		{Title: "lag", Right: true},
+		{Title: "contact", Right: true},
+		{Title: "health"},
 	}, rows, width)
 }
 
@@ -190,7 +200,12 @@ func changesTable(changes []replica.Change, now time.Time, width int) string {
 	for i, c := range changes {
 		rows[len(rows)-1-i] = []string{c.Master, strconv.FormatUint(c.Term, 10), Ago(now, c.Time) + " ago", c.Reason}
 	}
-	return screen.Table([]screen.Column{{Title: "master"}, {Title: "term", Right: true}, {Title: "took over", Right: true}, {Title: "reason"}}, rows, width)
+	return screen.Table([]screen.Column{
+		{Title: "master"},
+		{Title: "term", Right: true},
+		{Title: "took over", Right: true},
+		{Title: "reason"},
+	}, rows, width)
 }
 
 // AreMastersHealthy reports whether an election, if there is one, has a master and only

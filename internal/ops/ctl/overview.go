@@ -45,7 +45,12 @@ func (c *Client) Overview(ctx context.Context, own Status) (Overview, error) {
 		return Overview{}, err
 	}
 	verdict := why.Assess(reports)
-	o := Overview{Nodes: []NodeState{{Node: own.Node, Role: own.Role}}, Problems: asFindings(verdict.Problems), Notes: verdict.Notes, Unchecked: verdict.Unchecked}
+	o := Overview{
+		Nodes:     []NodeState{{Node: own.Node, Role: own.Role}},
+		Problems:  asFindings(verdict.Problems),
+		Notes:     verdict.Notes,
+		Unchecked: verdict.Unchecked,
+	}
 	for name, standing := range verdict.Nodes {
 		o.node(name).State = standing
 	}
@@ -68,7 +73,10 @@ func (o *Overview) addDetails(ctx context.Context, c *Client) {
 	health, _ := c.Health(ctx, nil)
 	for _, h := range health.Nodes {
 		n := o.node(h.Name)
-		n.Role, n.Address, n.Version, n.Agents = h.Type, h.Address, h.Version, &h.ActiveAgents
+		n.Role = h.Type
+		n.Address = h.Address
+		n.Version = h.Version
+		n.Agents = &h.ActiveAgents
 	}
 	loads, _ := c.Balance(ctx, balance.Request{})
 	for _, s := range loads.Nodes { // these counts are current, while the master's database lags
@@ -118,7 +126,8 @@ func compareNodes(a, b NodeState) int {
 func (o *Overview) node(name string) *NodeState {
 	i := slices.IndexFunc(o.Nodes, func(n NodeState) bool { return n.Node == name })
 	if i < 0 {
-		i, o.Nodes = len(o.Nodes), append(o.Nodes, NodeState{Node: name})
+		i = len(o.Nodes)
+		o.Nodes = append(o.Nodes, NodeState{Node: name})
 	}
 	return &o.Nodes[i]
 }
@@ -170,11 +179,23 @@ func (o Overview) NodesText(width int) string {
 			agents = strconv.Itoa(*n.Agents)
 		}
 		if len(o.Nodes) <= maxRows || n.Role != "worker" || n.State != why.IsWell {
-			rows = append(rows, []string{n.Node, cmp.Or(n.Role, "-"), string(cmp.Or(n.State, why.IsUnknown)), cmp.Or(n.Address, "-"), cmp.Or(n.Version, "-"), agents})
+			rows = append(rows, []string{
+				n.Node,
+				cmp.Or(n.Role, "-"),
+				string(cmp.Or(n.State, why.IsUnknown)),
+				cmp.Or(n.Address, "-"),
+				cmp.Or(n.Version, "-"),
+				agents,
+			})
 		}
 	}
 	columns := []screen.Column{
-		{Title: "node"}, {Title: "role"}, {Title: "state"}, {Title: "address", Optional: true}, {Title: "version", Optional: true}, {Title: "active agents", Right: true},
+		{Title: "node"},
+		{Title: "role"},
+		{Title: "state"},
+		{Title: "address", Optional: true},
+		{Title: "version", Optional: true},
+		{Title: "active agents", Right: true},
 	}
 	b.WriteString("\n" + screen.Table(columns, rows, width))
 	if hidden := len(o.Nodes) - len(rows); hidden > 0 {

@@ -22,7 +22,9 @@ func PromotionText(s *replica.Status, now time.Time, width int) string {
 			"   founds a new cluster from the files in this home. Make sure that no other master runs.\n"
 	}
 	own, _ := s.Member(s.Name)
-	fmt.Fprintf(&b, "%s\nA forced promotion makes %s the only member and the master, with the newest log among the nodes that answer.\n", logsTable(s.Members, now, width), name)
+	fmt.Fprintf(&b, "%s\nA forced promotion makes %s the only member and the master, "+
+		"with the newest log among the nodes that answer.\n",
+		logsTable(s.Members, now, width), name)
 	var silent, unread, lost []string
 	newest := own
 	for _, m := range s.Members {
@@ -41,20 +43,23 @@ func PromotionText(s *replica.Status, now time.Time, width int) string {
 		fmt.Fprintf(&b, "%s has a newer log, so %s copies it first.\n", printable(newest.Name), name)
 	}
 	if len(unread) > 0 {
-		fmt.Fprintf(&b, " ! The log of %s can't be read, and may be the newest. The promotion is refused until that node is repaired or stopped.\n", strings.Join(unread, ", "))
+		fmt.Fprintf(&b, " ! The log of %s can't be read, and may be the newest. "+
+			"The promotion is refused until that node is repaired or stopped.\n", strings.Join(unread, ", "))
 	}
 	if len(lost) > 0 {
 		fmt.Fprintf(&b, " ! The log of %s was damaged or deleted, and may have been the newest.\n", strings.Join(lost, ", "))
 	}
 	for _, m := range s.Members {
 		if m.MovedTo != "" {
-			fmt.Fprintf(&b, " ! %s has moved to %s. Make sure that this is its newest home, and that no copy of it runs at %s.\n", printable(m.Name), printable(m.MovedTo), printable(m.Address))
+			fmt.Fprintf(&b, " ! %s has moved to %s. Make sure that this is its newest home, and that no copy of it runs at %s.\n",
+				printable(m.Name), printable(m.MovedTo), printable(m.Address))
 		}
 	}
 	if len(silent)+len(lost) == 0 {
 		return b.String()
 	}
-	fmt.Fprintf(&b, " ! Keys, groups, files and users that were acknowledged but haven't reached %s will be lost.\n", printable(newest.Name))
+	fmt.Fprintf(&b, " ! Keys, groups, files and users that were acknowledged but haven't reached %s will be lost.\n",
+		printable(newest.Name))
 	if !newest.LastContact.IsZero() {
 		fmt.Fprintf(&b, "   Its last contact with a master was at %s.\n", formatMoment(now, newest.LastContact))
 	}
@@ -79,11 +84,17 @@ func logsTable(members []replica.Member, now time.Time, width int) string {
 	for i, m := range members {
 		log, lag := "-", "-"
 		if m.Reachable && m.LastIndex > 0 {
-			log, lag = fmt.Sprintf("%d (term %d)", m.LastIndex, m.LastTerm), strconv.FormatUint(m.Lag, 10)
+			log = fmt.Sprintf("%d (term %d)", m.LastIndex, m.LastTerm)
+			lag = strconv.FormatUint(m.Lag, 10)
 		}
 		rows[i] = []string{m.Name, memberRole(m), log, lag, Ago(now, m.LastContact), memberHealth(m)}
 	}
 	return screen.Table([]screen.Column{
-		{Title: "node"}, {Title: "role"}, {Title: "last entry", Right: true}, {Title: "lag", Right: true}, {Title: "contact", Right: true}, {Title: "health"},
+		{Title: "node"},
+		{Title: "role"},
+		{Title: "last entry", Right: true},
+		{Title: "lag", Right: true},
+		{Title: "contact", Right: true},
+		{Title: "health"},
 	}, rows, width)
 }

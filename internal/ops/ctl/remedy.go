@@ -16,11 +16,14 @@ func WithRemedy(err error, dir string) error {
 	case fault.Has(err, fault.NotRunning):
 		return fmt.Errorf("no node answers in %s: start it, or run 'testudo doctor' to find the problem", dir)
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("can't connect to the node in %s (%w): run this as root, or as the account that runs the node", dir, fs.ErrPermission)
+		return fmt.Errorf("can't connect to the node in %s (%w): run this as root, or as the account that runs the node",
+			dir, fs.ErrPermission)
 	case errors.Is(err, ErrSilent):
-		return fmt.Errorf("%w. The node in %s accepted the request but didn't answer: 'testudo doctor' shows whether it is suspended; also check the machine's load and logs/cluster.log", err, dir)
+		return fmt.Errorf("%w. The node in %s accepted the request but didn't answer: "+
+			"'testudo doctor' shows whether it is suspended; also check the machine's load and logs/cluster.log", err, dir)
 	case errors.Is(err, ErrClosed):
-		return fmt.Errorf("%w. The node in %s closed the connection without an answer: it is shutting down or has too many clients (local.connections in etc/testudo.yaml); see its log", err, dir)
+		return fmt.Errorf("%w. The node in %s closed the connection without an answer: "+
+			"it is shutting down or has too many clients (local.connections in etc/testudo.yaml); see its log", err, dir)
 	case fault.Has(err, fault.NotConnected):
 		return fmt.Errorf("%w; 'testudo doctor' shows the reason", err)
 	case fault.Has(err, fault.NodeAbsent):

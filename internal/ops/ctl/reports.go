@@ -31,7 +31,8 @@ func WhyText(reports []why.Report, now time.Time) string {
 
 // OthersText lists the problems of the connected nodes other than self, or returns "".
 func OthersText(reports []why.Report, self string) string {
-	problems := slices.DeleteFunc(asFindings(why.Assess(reports).Problems), func(f why.Finding) bool { return f.Node == self || f.Kind != "" || f.Election })
+	problems := asFindings(why.Assess(reports).Problems)
+	problems = slices.DeleteFunc(problems, func(f why.Finding) bool { return f.Node == self || f.Kind != "" || f.Election })
 	if len(problems) == 0 {
 		return ""
 	}
@@ -63,7 +64,8 @@ func writeFinding(b *strings.Builder, f why.Finding, now time.Time) {
 func StatesTable(reports []why.Report, now time.Time, width int) string {
 	rows := make([][]string, 0, len(reports))
 	for _, r := range reports {
-		since, worst := "-", ""
+		since := "-"
+		worst := ""
 		if r.Since != nil {
 			since = Ago(now, *r.Since)
 		}
@@ -72,5 +74,11 @@ func StatesTable(reports []why.Report, now time.Time, width int) string {
 		}
 		rows = append(rows, []string{r.Node, string(r.State), since, r.ToldBy, worst})
 	}
-	return screen.Table([]screen.Column{{Title: "node"}, {Title: "state"}, {Title: "for", Right: true}, {Title: "told by"}, {Title: "what is wrong"}}, rows, width)
+	return screen.Table([]screen.Column{
+		{Title: "node"},
+		{Title: "state"},
+		{Title: "for", Right: true},
+		{Title: "told by"},
+		{Title: "what is wrong"},
+	}, rows, width)
 }

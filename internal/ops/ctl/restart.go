@@ -51,13 +51,15 @@ func (r *Rollout) Run(ctx context.Context) error {
 	}
 	if wait := blocked(report, names); wait != "" {
 		r.Progress("Waiting, because " + wait + ".")
-		if err := r.poll(ctx, rollout.Request{Settle: true}, func(now rollout.Report) string { return blocked(now, names) }); err != nil {
+		obstacle := func(now rollout.Report) string { return blocked(now, names) }
+		if err := r.poll(ctx, rollout.Request{Settle: true}, obstacle); err != nil {
 			return fmt.Errorf("nothing was restarted: %w", err)
 		}
 	}
 	err = r.restartEach(ctx, report, names)
 	if now, err := r.Client.Restart(ctx, rollout.Request{}); err == nil && now.Nodes[0].Node != report.Nodes[0].Node {
-		r.Progress(fmt.Sprintf("The master is now %s. Edit settings and rules there; an edit on %s would be undone.", now.Nodes[0].Node, report.Nodes[0].Node))
+		r.Progress(fmt.Sprintf("The master is now %s. Edit settings and rules there; an edit on %s would be undone.",
+			now.Nodes[0].Node, report.Nodes[0].Node))
 	}
 	if err != nil || len(names) == 0 {
 		return err
@@ -111,7 +113,8 @@ func (r *Rollout) choose(report rollout.Report) (names []string, _ error) {
 	for _, name := range r.Names {
 		if slices.Contains(report.Witnesses, name) {
 			return nil, fmt.Errorf("%s is a witness, so nothing was restarted; run 'testudo restart' on its machine", name)
-		} else if _, connected := stateOf(report, name); !connected {
+		}
+		if _, connected := stateOf(report, name); !connected {
 			return nil, fmt.Errorf("no node %s is connected, so nothing was restarted; 'testudo ctl nodes' lists the nodes", name)
 		}
 	}
@@ -123,11 +126,13 @@ func (r *Rollout) choose(report rollout.Report) (names []string, _ error) {
 			return nil, fmt.Errorf("%s doesn't report its state, so nothing was restarted: %s", s.Node, s.Unknown)
 		case s.Unsupported != "":
 			r.Skipped[s.Node] = s.Unsupported
-			r.Progress(fmt.Sprintf("Can't restart %s, because %s; restart it on its machine if it needs that.", s.Node, s.Unsupported))
+			r.Progress(fmt.Sprintf("Can't restart %s, because %s; restart it on its machine if it needs that.",
+				s.Node, s.Unsupported))
 		case r.All || len(r.Names) > 0 || s.IsDue():
 			names = append(names, s.Node)
 		case s.Behind != "":
-			r.Progress(fmt.Sprintf("%s doesn't have the master's current settings, and a restart wouldn't help: %s.", s.Node, s.Behind))
+			r.Progress(fmt.Sprintf("%s doesn't have the master's current settings, and a restart wouldn't help: %s.",
+				s.Node, s.Behind))
 		}
 	}
 	return names, nil
@@ -135,7 +140,8 @@ func (r *Rollout) choose(report rollout.Report) (names []string, _ error) {
 
 // restart restarts the node that had the state before, and waits until it is ready.
 func (r *Rollout) restart(ctx context.Context, before rollout.State) error {
-	name, lastWait := before.Node, ""
+	name := before.Node
+	lastWait := ""
 	err := r.poll(ctx, rollout.Request{Restart: name, Run: before.Run}, func(report rollout.Report) string {
 		if report.Wait != "" && report.Wait != lastWait {
 			lastWait = report.Wait
@@ -163,7 +169,8 @@ func (r *Rollout) restart(ctx context.Context, before rollout.State) error {
 	case err != nil:
 		return fmt.Errorf("%s hasn't come back: %w; see its log, and 'testudo doctor %[1]s'", name, err)
 	case after.Failure != "":
-		return fmt.Errorf("%s can't start with its new settings, and runs with its last good ones: %s", name, strings.TrimSuffix(after.Failure, "."))
+		return fmt.Errorf("%s can't start with its new settings, and runs with its last good ones: %s",
+			name, strings.TrimSuffix(after.Failure, "."))
 	}
 	return nil
 }

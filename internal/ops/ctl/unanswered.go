@@ -28,7 +28,11 @@ func StartErrors(problems []config.Problem) (findings []why.Finding) {
 			continue
 		}
 		if len(findings) == maxStartErrors {
-			return append(findings, why.Finding{Severity: why.Critical, Text: "There are more errors.", Remedy: "'testudo node -t' lists them."})
+			return append(findings, why.Finding{
+				Severity: why.Critical,
+				Text:     "There are more errors.",
+				Remedy:   "'testudo node -t' lists them.",
+			})
 		}
 		findings = append(findings, why.Finding{Severity: why.Critical, Text: "Prevents the start: " + p.String()})
 	}
@@ -40,8 +44,10 @@ func StartErrors(problems []config.Problem) (findings []why.Finding) {
 func SilentReport(dir, name string) []why.Report {
 	summary := fmt.Sprintf("The node in %s doesn't answer, so the state of %s is unknown.", dir, name)
 	return localReport(name, summary, why.Finding{
-		Severity: why.Critical, Text: "The local node accepts requests but doesn't answer them.", Code: fault.RequestTimeout,
-		Remedy: "'testudo doctor' shows whether it is suspended; also check the machine's load and logs/cluster.log.",
+		Severity: why.Critical,
+		Text:     "The local node accepts requests but doesn't answer them.",
+		Code:     fault.RequestTimeout,
+		Remedy:   "'testudo doctor' shows whether it is suspended; also check the machine's load and logs/cluster.log.",
 	})
 }
 

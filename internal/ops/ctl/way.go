@@ -61,7 +61,8 @@ func (t Target) Way(ctx context.Context, p Purpose) (Way, error) {
 	}
 	cfg, problems := config.Load(config.LoadOptions{Home: t.Where})
 	if p == ToChange && config.HasErrors(problems) {
-		return 0, fmt.Errorf("can't determine the role of the node in %s because its configuration has errors; 'testudo node -t' shows them", t.Where)
+		return 0, fmt.Errorf("can't determine the role of the node in %s because its configuration has errors; "+
+			"'testudo node -t' shows them", t.Where)
 	}
 	switch role, elected, err := FindRole(ctx, cfg); {
 	case p == ToChange && errors.Is(err, ErrStoppedMember):

@@ -33,7 +33,13 @@ import (
 // asideSuffix ends the files that an earlier release has restored beside the home's own.
 const asideSuffix = ".restored"
 
-var allSeries = []dayfile.Series{dayfile.AlertsJSON, dayfile.AlertsLog, dayfile.ArchivesJSON, dayfile.ArchivesLog, dayfile.FirewallLog}
+var allSeries = []dayfile.Series{
+	dayfile.AlertsJSON,
+	dayfile.AlertsLog,
+	dayfile.ArchivesJSON,
+	dayfile.ArchivesLog,
+	dayfile.FirewallLog,
+}
 
 // File describes a file in a backup.
 type File struct {

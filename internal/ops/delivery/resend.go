@@ -61,13 +61,17 @@ func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, er
 		return nil, err
 	}
 	if d.Mirror != nil {
-		return nil, errors.New("the node uploads all its files to the bucket by itself. If the bucket has lost objects, stop the node, delete " + layout.BucketStates + " and start it")
+		return nil, errors.New("the node uploads all its files to the bucket by itself. " +
+			"If the bucket has lost objects, stop the node, delete " + layout.BucketStates + " and start it")
 	}
 	if d.Bulk != nil && !o.Force {
-		if sign, err := indexer.FindCopies(ctx, index, noun, o.Since, o.Until); err != nil {
+		sign, err := indexer.FindCopies(ctx, index, noun, o.Since, o.Until)
+		if err != nil {
 			return nil, fmt.Errorf("check the indexer as user %s: %w. %s", s.user, err, opensearch.Remedy(err))
-		} else if sign != "" {
-			return nil, fmt.Errorf("nothing was sent, because %s could be added twice: %s. To send them anyway, add --force", noun, sign)
+		}
+		if sign != "" {
+			return nil, fmt.Errorf("nothing was sent, because %s could be added twice: %s. To send them anyway, add --force",
+				noun, sign)
 		}
 	}
 
@@ -77,16 +81,25 @@ func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, er
 		if n := got.Failed + got.Unreadable; n > 0 {
 			givenUp = fmt.Sprintf(", and %d refused or unreadable", n)
 		}
-		return nil, fmt.Errorf("stopped after %d alerts to %s%s: %w. To send the rest, and perhaps some twice, repeat the command with --since %s",
+		return nil, fmt.Errorf("stopped after %d alerts to %s%s: %w. "+
+			"To send the rest, and perhaps some twice, repeat the command with --since %s",
 			got.Delivered, d.Name, givenUp, err, stop.Oldest.UTC().Format(time.RFC3339Nano))
-	} else if ctx.Err() != nil {
+	}
+	if ctx.Err() != nil {
 		return nil, fmt.Errorf("stopped after %d %s; repeat the command to send the rest", got.Delivered, noun)
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, fmt.Errorf("send the %s as user %s: %w. %s", noun, s.user, err, forward.Remedy(err))
 	}
 	return &ResendReport{
-		OK: got.Failed+got.Unreadable == 0, Destination: d.Name, Added: got.Delivered - got.Known, Known: got.Known,
-		Failed: got.Failed, Unreadable: got.Unreadable, Fallbacks: got.Fallbacks, Notes: s.notesOn(o),
+		OK:          got.Failed+got.Unreadable == 0,
+		Destination: d.Name,
+		Added:       got.Delivered - got.Known,
+		Known:       got.Known,
+		Failed:      got.Failed,
+		Unreadable:  got.Unreadable,
+		Fallbacks:   got.Fallbacks,
+		Notes:       s.notesOn(o),
 	}, nil
 }
 
@@ -124,18 +137,22 @@ func (s *Sender) findDestination(o ResendOptions, index indexer.Options) (*forwa
 	case len(chosen) == 0:
 		return nil, fmt.Errorf("no destination is named %q; the names are: %s", o.Destination, strings.Join(names, ", "))
 	}
-	return nil, fmt.Errorf("%q fits %d destinations; give one of these names: %s", o.Destination, len(chosen), strings.Join(names, ", "))
+	return nil, fmt.Errorf("%q fits %d destinations; give one of these names: %s",
+		o.Destination, len(chosen), strings.Join(names, ", "))
 }
 
 func findIndexer(o ResendOptions, index indexer.Options) (*forward.Destination, error) {
-	name, alternative := indexer.AlertsName, ", or name another destination"
+	name := indexer.AlertsName
+	alternative := ", or name another destination"
 	if o.Archives {
-		name, alternative = indexer.ArchivesName, ""
+		name = indexer.ArchivesName
+		alternative = ""
 	}
 	all := indexer.Destinations(index)
 	at := slices.IndexFunc(all, func(d forward.Destination) bool { return d.Name == name })
 	if at < 0 {
-		return nil, fmt.Errorf("the node sends no %s to an indexer; set indexer.%s to true in %s%s", o.Noun(), o.Noun(), layout.Settings, alternative)
+		return nil, fmt.Errorf("the node sends no %s to an indexer; set indexer.%s to true in %s%s",
+			o.Noun(), o.Noun(), layout.Settings, alternative)
 	}
 	return &all[at], nil
 }

@@ -68,7 +68,8 @@ func (r *SampleReport) noDestinationError(asked string, names []string) error {
 	if len(names) > 0 {
 		lines = append(lines, fmt.Sprintf("no destination is named %q; the names are: %s", asked, strings.Join(names, ", ")))
 	} else if r.Off == nil {
-		lines = append(lines, "the node has no destination of alerts; add one to "+config.ConfPath+", or an indexer to "+layout.Settings)
+		lines = append(lines, "the node has no destination of alerts; "+
+			"add one to "+config.ConfPath+", or an indexer to "+layout.Settings)
 	}
 	text := strings.Join(lines, "\n")
 	return errors.New(strings.ReplaceAll(text, ".\n", "\n")) // the lines are printed as one
@@ -102,7 +103,9 @@ func forEachHost(cfg *config.Config, chosen []forward.Destination) (all []forwar
 		}
 		for _, host := range cfg.Indexer.Client.Hosts {
 			set := cfg.Indexer
-			set.Client.Hosts, set.Alerts, set.Archives = []string{host}, d.Name == indexer.AlertsName, d.Name == indexer.ArchivesName
+			set.Client.Hosts = []string{host}
+			set.Alerts = d.Name == indexer.AlertsName
+			set.Archives = d.Name == indexer.ArchivesName
 			// With the host as Node, each sample has its own id and isn't taken for a repetition.
 			options := indexer.Options{Settings: &set, Node: host, Log: slog.New(slog.DiscardHandler)}
 			one := indexer.Destinations(options)[0]
@@ -142,7 +145,8 @@ func (r *SampleReport) addUntested(cfg *config.Config, asked string, isFound boo
 	}
 	for _, s := range []config.Service{config.MailService, config.IntegrationService, config.SyslogOutputService} {
 		if !cfg.Runs(s) {
-			r.Notes = append(r.Notes, fmt.Sprintf("The destinations of %s aren't tested, because %s is external.", s.Daemon(), s.Setting()))
+			r.Notes = append(r.Notes, fmt.Sprintf("The destinations of %s aren't tested, because %s is external.",
+				s.Daemon(), s.Setting()))
 		}
 	}
 }
@@ -158,10 +162,17 @@ func sampleAlert(cfg *config.Config, level int) (forward.Sample, error) {
 	if err := e.Parse("1:testudo-alerts-test:"+text, time.Now(), host); err != nil {
 		return forward.Sample{}, err
 	}
-	rule := &event.Rule{ID: SampleRule, Level: level, Description: "TEST: sample alert from Testudo. No action is needed.", Groups: "testudo_test,"}
+	rule := &event.Rule{
+		ID:          SampleRule,
+		Level:       level,
+		Description: "TEST: sample alert from Testudo. No action is needed.",
+		Groups:      "testudo_test,",
+	}
 	verdict := &event.Verdict{Rule: rule, Description: rule.Description, Fired: 1}
 	r := alert.New(alert.Options{
-		Manager: host, Cluster: &alert.Cluster{Name: cfg.Cluster.Name, Node: cfg.Cluster.NodeName}, MailLevel: cfg.Analysis.EmailAlertLevel,
+		Manager:   host,
+		Cluster:   &alert.Cluster{Name: cfg.Cluster.Name, Node: cfg.Cluster.NodeName},
+		MailLevel: cfg.Analysis.EmailAlertLevel,
 	})
 	object, objectGap := r.AppendJSON(nil, &e, verdict, nil, alert.Alert)
 	lines, linesGap := r.AppendText(nil, &e, verdict, nil)

@@ -47,7 +47,8 @@ func (x *exam) alerts(ctx context.Context) {
 			x.warn(remedy, "Alerts wait for %s since %s, in %s of files. Those older than %s will be skipped (notifications.max_age).",
 				b.Destination, b.Oldest.Local().Format(time.DateTime), screen.Size(b.Bytes), x.cfg.Testudo.Notifications.MaxAge)
 		default:
-			x.warn(remedy, "Alerts wait for %s since %s, in %s of files.", b.Destination, b.Oldest.Local().Format(time.DateTime), screen.Size(b.Bytes))
+			x.warn(remedy, "Alerts wait for %s since %s, in %s of files.",
+				b.Destination, b.Oldest.Local().Format(time.DateTime), screen.Size(b.Bytes))
 		}
 	}
 }
@@ -59,9 +60,11 @@ func (x *exam) indexer(context.Context) {
 	switch filebeat := findProcess(filebeatName); {
 	case set.Alerts && filebeat > 0:
 		x.warn("Stop and disable Filebeat, or turn off the alerts of its Wazuh module; or set indexer.alerts to false.",
-			"Filebeat is running as process %d, and indexer.alerts is true: if it ships alerts.json, every alert is indexed twice.", filebeat)
+			"Filebeat is running as process %d, and indexer.alerts is true: if it ships alerts.json, every alert is indexed twice.",
+			filebeat)
 	case set.Enabled && !set.Alerts && filebeat == 0:
-		x.warn("Set indexer.alerts to true in "+layout.Settings+" and run 'testudo reload', unless a program that doctor can't see ships alerts.json.",
+		x.warn("Set indexer.alerts to true in "+layout.Settings+" and run 'testudo reload', "+
+			"unless a program that doctor can't see ships alerts.json.",
 			"No alerts reach the indexer: <indexer> is enabled, but indexer.alerts is off and no Filebeat runs on this machine.")
 	case set.Alerts:
 		x.fine("Only the node is set to send alerts to the indexer: no Filebeat runs on this machine.")
@@ -91,7 +94,8 @@ func (x *exam) credentialFile(path string, isSecret bool) {
 		open()
 	}
 	if err != nil {
-		x.fail(fmt.Sprintf("Put a copy below etc/ in the home, with the owner %s and mode 0640, and name it in the section indexer of %s.", home.UserName(x.uid), layout.Settings),
+		x.fail(fmt.Sprintf("Put a copy below etc/ in the home, with the owner %s and mode 0640, "+
+			"and name it in the section indexer of %s.", home.UserName(x.uid), layout.Settings),
 			"Nothing reaches the indexer, because %s can't read %s: %s.", reader, path, reason(err))
 	} else if info, err := os.Stat(path); err == nil && isSecret && info.Mode().Perm()&0o004 != 0 {
 		x.warn("chmod o-r "+path+".", "Any user can read %s, which holds a secret for the indexer.", path)

@@ -23,13 +23,15 @@ func (x *exam) api(ctx context.Context) {
 	}
 	settings := &x.cfg.API
 	for _, port := range settings.Ports() {
-		x.port(ctx, "API", port.Address, Warning, "Stop the other program, or set another port in "+config.APIConfPath+".", "api-unserved")
+		x.port(ctx, "API", port.Address, Warning, "Stop the other program, or set another port in "+config.APIConfPath+".",
+			"api-unserved")
 	}
 	if !settings.HTTPS.Enabled {
 		return
 	}
 	if info, err := certificate.ReadInfo("", settings.HTTPS.Certificate); err == nil {
-		x.fine("The API's certificate is valid until %s, fingerprint %s.", info.NotAfter.UTC().Format(time.DateOnly), info.Fingerprint)
+		x.fine("The API's certificate is valid until %s, fingerprint %s.",
+			info.NotAfter.UTC().Format(time.DateOnly), info.Fingerprint)
 		x.apiAddress(info)
 	}
 	if key, err := os.Stat(settings.HTTPS.Key); err == nil && key.Mode().Perm()&0o004 != 0 {

@@ -24,7 +24,8 @@ func (x *exam) cluster(ctx context.Context) {
 	states, _ := x.client.Restart(ctx, rollout.Request{}) // an older node has no states
 	for _, s := range states.Nodes {
 		if s.Own && s.Node != x.Node {
-			x.fine("Node %s keeps its own settings, so the master's changes don't reach it; see %s.", logging.Quote(s.Node), config.FollowSetting)
+			x.fine("Node %s keeps its own settings, so the master's changes don't reach it; see %s.",
+				logging.Quote(s.Node), config.FollowSetting)
 		}
 	}
 	x.sharedKey(ctx, states.Nodes)
@@ -40,7 +41,8 @@ func (x *exam) standbysRefuseKey(ctx context.Context, states []rollout.State) {
 		isMember := slices.ContainsFunc(report.Replica.Members, func(m replica.Member) bool { return m.Name == s.Node })
 		if s.Own && !s.RefusesKey && isMember {
 			x.warn("Set "+config.RefuseKeySetting+": true in its "+layout.Settings+", and reload it.",
-				"Node %s keeps its own settings, and would accept the shared key again if it became the master.", logging.Quote(s.Node))
+				"Node %s keeps its own settings, and would accept the shared key again if it became the master.",
+				logging.Quote(s.Node))
 		}
 	}
 }
@@ -61,9 +63,11 @@ func (x *exam) sharedKey(ctx context.Context, states []rollout.State) {
 		x.standbysRefuseKey(ctx, states)
 	case !r.HasIdentity || len(r.Nodes) > 0:
 	case r.WasShared:
-		x.warn("Set "+config.RefuseKeySetting+": true in "+layout.Settings+".", "No node needs the shared key any more, but whoever has it is still trusted like the master.")
+		x.warn("Set "+config.RefuseKeySetting+": true in "+layout.Settings+".",
+			"No node needs the shared key any more, but whoever has it is still trusted like the master.")
 	default:
-		x.fine("No node needs the shared key any more: to refuse it, set %s: true in %s.", config.RefuseKeySetting, layout.Settings)
+		x.fine("No node needs the shared key any more: to refuse it, set %s: true in %s.",
+			config.RefuseKeySetting, layout.Settings)
 	}
 }
 

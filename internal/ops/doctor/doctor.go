@@ -113,11 +113,13 @@ func examine(ctx context.Context, dir string, timeout time.Duration) Report {
 		_, err = os.Stat(filepath.Join(dir, config.ConfPath))
 	}
 	if errors.Is(err, fs.ErrPermission) {
-		x.add("home", Error, fmt.Sprintf("This user has no access to %s, so it can't be checked.", dir), "Run doctor as root, or as the account that runs the node.")
+		x.add("home", Error, fmt.Sprintf("This user has no access to %s, so it can't be checked.",
+			dir), "Run doctor as root, or as the account that runs the node.")
 		return x.done()
 	}
 	if info == nil || !info.IsDir() {
-		x.add("home", Error, fmt.Sprintf("There is no home in %s.", dir), "Create one with 'testudo init', or give its path with --home.")
+		x.add("home", Error, fmt.Sprintf("There is no home in %s.",
+			dir), "Create one with 'testudo init', or give its path with --home.")
 		return x.done()
 	}
 	x.load(ctx)
@@ -136,7 +138,8 @@ func examine(ctx context.Context, dir string, timeout time.Duration) Report {
 func (x *exam) load(ctx context.Context) {
 	var isKnown bool
 	if x.uid, x.gid, isKnown = home.NodeIdentity(x.Home); !isKnown {
-		x.uid, x.gid = os.Geteuid(), os.Getegid()
+		x.uid = os.Geteuid()
+		x.gid = os.Getegid()
 	}
 	asking, cancel := context.WithTimeout(ctx, x.timeout)
 	x.Running = x.client.Running(asking) == nil
@@ -149,7 +152,8 @@ func (x *exam) load(ctx context.Context) {
 	x.cfg, x.problems = home.ReadConfig(x.Home, as)
 	x.problems = append(lastgood.Check(x.cfg), x.problems...)
 	x.cfg, x.problems = preflight.ReadAgain(ctx, x.cfg, x.problems)
-	x.Node, x.Role = x.cfg.Cluster.NodeName, string(x.cfg.Cluster.Role)
+	x.Node = x.cfg.Cluster.NodeName
+	x.Role = string(x.cfg.Cluster.Role)
 	x.eligible = ctl.IsEligible(x.cfg)
 	if x.eligible {
 		x.Role = ctl.RoleEligible // until the node reports its role
@@ -197,7 +201,8 @@ func (x *exam) isWorker() bool { return x.Role == string(config.Worker) }
 
 // configuration reports the errors and warnings from loading the configuration.
 func (x *exam) configuration(context.Context) {
-	n, hasOpenMetrics := len(x.Findings), false
+	before := len(x.Findings)
+	hasOpenMetrics := false
 	for _, p := range x.problems {
 		if checkup.IsOpenMetrics(p) {
 			hasOpenMetrics = true
@@ -206,10 +211,11 @@ func (x *exam) configuration(context.Context) {
 		x.addConfigProblem(p)
 	}
 	if x.cfg.Cluster.Disabled && !config.HasErrors(x.problems) {
-		x.fail("Edit etc/ossec.conf; "+preflight.EnableHint(x.cfg)+".", "The cluster is disabled: no node runs with this configuration.").
+		x.fail("Edit etc/ossec.conf; "+preflight.EnableHint(x.cfg)+".",
+			"The cluster is disabled: no node runs with this configuration.").
 			about(thisNode, checkup.SettingsInvalid.Name, "settings-held")
 	}
-	if len(x.Findings) == n {
+	if len(x.Findings) == before {
 		x.fine("The configuration is valid: %s %s of cluster %s.", ctl.ConfiguredRole(x.cfg), x.Node, x.cfg.Cluster.Name)
 	}
 	if hasOpenMetrics {
@@ -222,7 +228,8 @@ func (x *exam) addConfigProblem(p config.Problem) {
 	text := strings.TrimSuffix(p.String(), ".") + "."
 	switch {
 	case checkup.IsMissingKey(p) && !identity.Exists(x.Home):
-		remedy := "If the node joined with a token, restore " + identity.Path + " from a backup. Otherwise correct " + p.File + "; 'testudo node -t' checks it again."
+		remedy := "If the node joined with a token, restore " + identity.Path + " from a backup. " +
+			"Otherwise correct " + p.File + "; 'testudo node -t' checks it again."
 		x.fail(remedy, "%s", text).
 			quoting(p.Text).about(thisNode, checkup.SettingsInvalid.Name, "settings-held", checkup.StartBlocked.Name)
 	case p.Severity == config.SeverityError:
@@ -265,7 +272,8 @@ func (x *exam) key(context.Context) {
 		distinct[c] = true
 	}
 	if len(distinct) < minDistinct {
-		x.warn("Replace it with 'testudo ctl rotate key' on the master.", "The cluster's key has only %d different characters and is easily guessed.", len(distinct))
+		x.warn("Replace it with 'testudo ctl rotate key' on the master.",
+			"The cluster's key has only %d different characters and is easily guessed.", len(distinct))
 		return
 	}
 	x.fine("The cluster's key has the right form.")
@@ -301,10 +309,12 @@ func (x *exam) process(ctx context.Context) {
 	}
 	switch {
 	case errors.Is(err, ctl.ErrClosed):
-		x.fail("Check logs/cluster.log for too many connections; stop the programs that hold them, or raise local.connections in "+layout.Settings+".",
+		x.fail("Check logs/cluster.log for too many connections; "+
+			"stop the programs that hold them, or raise local.connections in "+layout.Settings+".",
 			"The node closes the connection without an answer: it is stopping, or has too many local connections.")
 	case x.stuck && pid > 0 && isSuspended(pid):
-		x.fail(fmt.Sprintf("Resume it with 'kill -CONT %d', and find out what suspended it.", pid), "The node, process %d, is suspended by a signal such as SIGSTOP.", pid)
+		x.fail(fmt.Sprintf("Resume it with 'kill -CONT %d', and find out what suspended it.",
+			pid), "The node, process %d, is suspended by a signal such as SIGSTOP.", pid)
 	case x.stuck:
 		x.fail("Check logs/cluster.log and the machine's load; restart the node if it doesn't recover.",
 			"The node accepts connections, but has not answered in %s.", x.timeout)
@@ -331,10 +341,12 @@ func (x *exam) compareRunning(cfg ctl.Config, err error) {
 	case err != nil:
 		x.fail("See logs/cluster.log.", "The node answers with an error: %s.", err)
 	case x.isUnusable(): // such a configuration may have only default names
-		x.Node, x.Role = cfg.Node, cfg.Type
+		x.Node = cfg.Node
+		x.Role = cfg.Type
 	case cfg.Node != x.Node || cfg.Type != x.Role || cfg.Cluster != x.cfg.Cluster.Name:
 		x.warn("Restart the node to apply the current etc/ossec.conf.",
-			"The node is running as %s %s of cluster %s, but etc/ossec.conf says %s %s of cluster %s.", cfg.Type, cfg.Node, cfg.Cluster, x.Role, x.Node, x.cfg.Cluster.Name)
+			"The node is running as %s %s of cluster %s, but etc/ossec.conf says %s %s of cluster %s.",
+			cfg.Type, cfg.Node, cfg.Cluster, x.Role, x.Node, x.cfg.Cluster.Name)
 	}
 }
 

@@ -37,7 +37,8 @@ func (x *exam) enrolment(ctx context.Context) {
 	}
 	if x.answers() {
 		if err := x.dial(ctx, "unix", filepath.Join(x.Home, layout.EnrolSocket)); err != nil {
-			x.fail("See logs/cluster.log, then restart the node.", "The node is running, but no process answers at %s: %s.", layout.EnrolSocket, dialReason(err))
+			x.fail("See logs/cluster.log, then restart the node.",
+				"The node is running, but no process answers at %s: %s.", layout.EnrolSocket, dialReason(err))
 		} else {
 			x.fine("Enrolment answers at %s.", layout.EnrolSocket)
 		}
@@ -47,7 +48,8 @@ func (x *exam) enrolment(ctx context.Context) {
 		return
 	}
 	x.port(ctx, "enrolment", x.cfg.EnrolmentAddress(), Error,
-		"Stop the other program, set another <port> in the section <auth>, or leave enrolment to it: services.enrolment: external in etc/testudo.yaml.")
+		"Stop the other program, set another <port> in the section <auth>, or leave enrolment to it: services.enrolment: "+
+			"external in etc/testudo.yaml.")
 	x.certificate(time.Now())
 	if auth.UsePassword {
 		x.password()
@@ -68,7 +70,8 @@ func (x *exam) openEnrolment() {
 func (x *exam) externalEnrolment(ctx context.Context) {
 	if err := x.dial(ctx, "unix", filepath.Join(x.Home, layout.EnrolSocket)); err != nil {
 		x.warn("Start it if agents should enrol here, or set services.enrolment to embedded in etc/testudo.yaml.",
-			"Enrolment is left to another program (services.enrolment: external), and no process answers at %s: %s.", layout.EnrolSocket, dialReason(err))
+			"Enrolment is left to another program (services.enrolment: external), and no process answers at %s: %s.",
+			layout.EnrolSocket, dialReason(err))
 		return
 	}
 	x.fine("The program that enrols agents answers at %s.", layout.EnrolSocket)
@@ -88,7 +91,8 @@ func (x *exam) certificate(now time.Time) {
 	case err != nil:
 		x.fail(remedy, "The certificate for agents cannot be read: %s.", err)
 	case !x.expiry(now, checkup.Certificate{File: auth.Certificate, Effect: checkup.EnrolmentFails, Info: info}):
-		x.fine("The certificate for agents is valid until %s, fingerprint %s.", info.NotAfter.UTC().Format(time.DateOnly), info.Fingerprint)
+		x.fine("The certificate for agents is valid until %s, fingerprint %s.",
+			info.NotAfter.UTC().Format(time.DateOnly), info.Fingerprint)
 	}
 	if auth.AgentCA != "" {
 		if _, err := certificate.ReadChain(x.Home, auth.AgentCA); err != nil {

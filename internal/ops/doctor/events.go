@@ -28,7 +28,8 @@ func (x *exam) agents(ctx context.Context) {
 			return
 		}
 		x.port(ctx, "agents'", secure.Address(), Error,
-			"Stop the other program, set another <port> in the section <remote>, or leave agents to it: services.listener: external in etc/testudo.yaml.")
+			"Stop the other program, set another <port> in the section <remote>, or leave agents to it: services.listener: "+
+				"external in etc/testudo.yaml.")
 	}
 }
 
@@ -68,21 +69,25 @@ func (x *exam) analysis(ctx context.Context) {
 	}
 	if err != nil {
 		if len(problems) == 0 {
-			x.fail("Correct it, on the master if this is a worker.", "The ruleset can't be used: %v.", err).about(thisNode, "ruleset-broken")
+			x.fail("Correct it, on the master if this is a worker.",
+				"The ruleset can't be used: %v.", err).about(thisNode, "ruleset-broken")
 		}
 		return
 	}
 	if set := rules.Sigma; len(set.Rules)+len(set.LeftOut) > 0 {
-		x.fine("The ruleset is valid: %d rules and %d Sigma rules; %d more are left out.", len(rules.Rules.Rules), len(set.Rules), len(set.LeftOut))
+		x.fine("The ruleset is valid: %d rules and %d Sigma rules; %d more are left out.",
+			len(rules.Rules.Rules), len(set.Rules), len(set.LeftOut))
 	} else {
 		x.fine("The ruleset is valid: %d rules.", len(rules.Rules.Rules))
 	}
 	if x.cfg.IsBuiltIn("correlation.event_time") {
-		x.fine("Rules count lines by their arrival, so late lines can look like an attack; to count them by their own time, set correlation.event_time: true in etc/testudo.yaml on the master.")
+		x.fine("Rules count lines by their arrival, so late lines can look like an attack; " +
+			"to count them by their own time, set correlation.event_time: true in etc/testudo.yaml on the master.")
 	}
 	if x.answers() {
 		if err := x.dial(ctx, "unix", filepath.Join(x.Home, layout.AnalysisSocket)); err != nil {
-			x.fail("See logs/cluster.log, then restart the node.", "The node is running, but its analysis doesn't answer at %s: %s.", layout.AnalysisSocket, dialReason(err))
+			x.fail("See logs/cluster.log, then restart the node.",
+				"The node is running, but its analysis doesn't answer at %s: %s.", layout.AnalysisSocket, dialReason(err))
 		}
 	}
 }
@@ -103,7 +108,8 @@ func (x *exam) isImplicitlyExternal(ctx context.Context, setting, socket string)
 func (x *exam) externalService(ctx context.Context, what, setting, socket string) {
 	if err := x.dial(ctx, "unix", filepath.Join(x.Home, socket)); err != nil {
 		x.warn("Start it, or set "+setting+" to embedded in etc/testudo.yaml.",
-			"%s is left to another program (%s: external), and no process answers at %s: %s.", what, setting, socket, dialReason(err)).
+			"%s is left to another program (%s: external), and no process answers at %s: %s.",
+			what, setting, socket, dialReason(err)).
 			about(thisNode, report.ExternalDown.For(setting).Name)
 		return
 	}

@@ -63,7 +63,8 @@ func (x *exam) mastersKey() {
 	switch _, err := masterport.ReadKey(filepath.Join(x.Home, layout.MastersKey)); {
 	case identity.Exists(x.Home): // the node votes with its certificate
 	case errors.Is(err, fs.ErrNotExist):
-		x.fail("Copy it from another master-eligible node, with the same owner and mode.", "%s is missing, and a master-eligible node doesn't start without it.", layout.MastersKey)
+		x.fail("Copy it from another master-eligible node, with the same owner and mode.",
+			"%s is missing, and a master-eligible node doesn't start without it.", layout.MastersKey)
 	case errors.Is(err, fs.ErrPermission): // the "files" check reports it
 	case err != nil:
 		x.fail("Copy it from another master-eligible node.", "%s isn't a key of 64 hexadecimal digits.", layout.MastersKey)
@@ -79,7 +80,8 @@ func (x *exam) ownEntry(removed bool) {
 		return
 	}
 	if removed {
-		x.warn("Delete its entry, and run 'testudo ctl masters disable'. To add it again, run 'testudo ctl masters add "+x.Node+"' on the master.",
+		x.warn("Delete its entry, and run 'testudo ctl masters disable'. "+
+			"To add it again, run 'testudo ctl masters add "+x.Node+"' on the master.",
 			"This node was removed from the election, but %s still lists it.", layout.Settings)
 	} else if f, ok := why.CheckMemberCount(len(x.cfg.Testudo.Masters)); !ok {
 		x.addFinding(f)
@@ -111,7 +113,8 @@ func (x *exam) compareList(members []replica.Member) {
 		}
 	}
 	if len(differences) > 0 {
-		x.warn("Start the listed nodes that should join, and correct the list: a node that loses its state finds the others through it.",
+		x.warn("Start the listed nodes that should join, and correct the list: "+
+			"a node that loses its state finds the others through it.",
 			"The list of masters in %s differs from the members: %s.", layout.Settings, strings.Join(differences, "; "))
 	}
 }
@@ -119,7 +122,8 @@ func (x *exam) compareList(members []replica.Member) {
 func (x *exam) unwellMembers(members []replica.Member, hasMaster bool) {
 	for _, m := range members {
 		if !m.Reachable {
-			x.warn("Start it or repair the network; 'testudo ctl masters' shows all members.", "The member %s (%s) doesn't answer this node.", m.Name, m.Address).
+			x.warn("Start it or repair the network; 'testudo ctl masters' shows all members.",
+				"The member %s (%s) doesn't answer this node.", m.Name, m.Address).
 				about(m.Name, why.NodeDown.Name)
 		} else if m.Name != x.Node && m.Trouble() != "" && !hasMaster {
 			x.addFinding(why.MemberTrouble(m))
@@ -144,10 +148,13 @@ func (x *exam) compareEnrolment(ctx context.Context, members []replica.Member) {
 		other, err := x.client.EnrolmentSettings(ctx, m.Name)
 		switch differences := own.Differences(other); {
 		case err != nil:
-			x.warn("Check that it is connected, and that <auth> is enabled in its "+config.ConfPath+".", "%s doesn't tell its enrolment settings: %s.", m.Name, err)
+			x.warn("Check that it is connected, and that <auth> is enabled in its "+config.ConfPath+".",
+				"%s doesn't tell its enrolment settings: %s.", m.Name, err)
 		case len(differences) > 0:
-			x.warn("Set "+config.FollowSetting+" to true in "+layout.Settings+" of all master-eligible nodes, and look for <auth> in their "+layout.Overrides+".",
-				"Enrolment on %s differs from this node's in %s, so a change of master may change who gets a key.", m.Name, strings.Join(differences, ", "))
+			x.warn("Set "+config.FollowSetting+" to true in "+layout.Settings+" of all master-eligible nodes, "+
+				"and look for <auth> in their "+layout.Overrides+".",
+				"Enrolment on %s differs from this node's in %s, so a change of master may change who gets a key.",
+				m.Name, strings.Join(differences, ", "))
 		default:
 			equal = append(equal, m.Name)
 		}

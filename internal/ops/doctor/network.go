@@ -36,9 +36,11 @@ func (x *exam) sockets(ctx context.Context) {
 		x.fine("The agent database answers at %s.", layout.DatabaseSocket)
 	case external:
 		x.fail("Start the daemon that serves it, or set services.agentdb to embedded in etc/testudo.yaml.",
-			"The agent database is left to another program (services.agentdb: external), and no process answers at %s: %s.", layout.DatabaseSocket, dialReason(err))
+			"The agent database is left to another program (services.agentdb: external), and no process answers at %s: %s.",
+			layout.DatabaseSocket, dialReason(err))
 	case x.Running:
-		x.fail("See logs/cluster.log, then restart the node.", "The node is running, but its agent database does not answer at %s: %s.", layout.DatabaseSocket, dialReason(err))
+		x.fail("See logs/cluster.log, then restart the node.",
+			"The node is running, but its agent database does not answer at %s: %s.", layout.DatabaseSocket, dialReason(err))
 	}
 	if x.Running {
 		x.fine("The node answers at %s/%s.", layout.ClusterDir, home.Socket)
@@ -123,7 +125,8 @@ func (x *exam) ports(ctx context.Context) {
 	port := strconv.Itoa(cluster.Port)
 	switch known := x.knownMasters(); {
 	case x.eligible:
-		x.port(ctx, "cluster", failover.ListenAddress(x.cfg), Error, "Stop the other program, or give this node another port under masters in "+layout.Settings+".")
+		x.port(ctx, "cluster", failover.ListenAddress(x.cfg), Error, "Stop the other program, "+
+			"or give this node another port under masters in "+layout.Settings+".")
 	case x.isWorker() && len(known) > 0:
 		x.anyMaster(ctx, known)
 	case x.isWorker():
@@ -134,14 +137,16 @@ func (x *exam) ports(ctx context.Context) {
 			"Stop the other program, or set another <port> on all nodes of the cluster.")
 	}
 	if address := x.cfg.Testudo.Metrics.Address; address != "" {
-		x.port(ctx, "metrics", address, Warning, "Stop the other program, or set another metrics.address in etc/testudo.yaml.", "metrics-unserved")
+		x.port(ctx, "metrics", address, Warning, "Stop the other program, or set another metrics.address in etc/testudo.yaml.",
+			"metrics-unserved")
 	}
 }
 
 // master checks that a worker can connect to its master.
 func (x *exam) master(ctx context.Context, address string) {
 	if err := x.dial(ctx, "tcp", address); err != nil {
-		x.fail("Check that the master is running, that <nodes> and <port> point to it, and that no firewall blocks the port. "+member.MovedRemedy,
+		x.fail("Check that the master is running, that <nodes> and <port> point to it, and that no firewall blocks the port. "+
+			member.MovedRemedy,
 			"The master cannot be reached at %s: %s.", address, dialReason(err)).about(thisNode, why.NoMaster.Name)
 		return
 	}
@@ -156,7 +161,8 @@ func (x *exam) port(ctx context.Context, what, address string, severity Severity
 	}
 	if x.Running {
 		if err := x.dial(ctx, "tcp", dialAddress(address)); err != nil {
-			x.add("", severity, fmt.Sprintf("The node is running, but does not answer on its %s port %s: %s.", what, address, dialReason(err)),
+			x.add("", severity, fmt.Sprintf("The node is running, but does not answer on its %s port %s: %s.",
+				what, address, dialReason(err)),
 				"See logs/cluster.log, then restart the node.").about(thisNode, conditions...)
 			return
 		}
@@ -208,7 +214,8 @@ func (x *exam) clock(ctx context.Context) {
 	now := time.Now()
 	if newest, path := x.newest(); newest.After(now.Add(time.Hour)) {
 		x.warn("Check the system clock; if it is right, 'touch' the file.",
-			"%s was changed at %s, which is in the future: the clock has been set back, or was wrong.", path, newest.UTC().Format(time.DateTime+" MST"))
+			"%s was changed at %s, which is in the future: the clock has been set back, or was wrong.",
+			path, newest.UTC().Format(time.DateTime+" MST"))
 	}
 	if x.answers() && x.isWorker() {
 		asked := time.Now()
@@ -242,7 +249,8 @@ func (x *exam) skew(master string, d time.Duration) {
 	const remedy = "Synchronise the clocks of all nodes with NTP."
 	switch ahead := d.Abs(); {
 	case ahead >= skewError:
-		x.fail(remedy, "The clock of the master %s differs from this one by %s: agents will wrongly appear disconnected or active.", master, ahead.Round(time.Second))
+		x.fail(remedy, "The clock of the master %s differs from this one by %s: agents will wrongly appear disconnected or active.",
+			master, ahead.Round(time.Second))
 	case ahead >= skewWarning:
 		x.warn(remedy, "The clock of the master %s differs from this one by %s.", master, ahead.Round(time.Millisecond))
 	default:

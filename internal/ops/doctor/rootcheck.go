@@ -28,7 +28,8 @@ func (x *exam) rootcheck(ctx context.Context) {
 	missing := slices.DeleteFunc(home.RootcheckLists(), func(name string) bool { return !lacks(home.DefaultGroupDir, name) })
 	if len(missing) > 0 {
 		x.warn("Run 'testudo init --force' on the master; it adds only missing files.",
-			"%s lacks %s, so agents delete their own copies and rootcheck misses known malware.", home.DefaultGroupDir, strings.Join(missing, ", "))
+			"%s lacks %s, so agents delete their own copies and rootcheck misses known malware.",
+			home.DefaultGroupDir, strings.Join(missing, ", "))
 		return
 	}
 	if x.Running && !x.answers() {

@@ -23,13 +23,15 @@ func (x *exam) signOn(ctx context.Context) {
 			"This node can't use the provider of single sign-on: %s.", logging.Quote(err.Error()))
 		return
 	}
-	x.fine("The provider of single sign-on answers. Only a login shows whether it accepts the secret and %s.", settings.RedirectURI())
+	x.fine("The provider of single sign-on answers. Only a login shows whether it accepts the secret and %s.",
+		settings.RedirectURI())
 }
 
 // claims warns if single sign-on can let nobody in.
 func (x *exam) claims(db *userdb.Snapshot) {
 	givesRole := func(id int) bool { return id >= userdb.FirstID && len(db.Rules[id].Roles) > 0 }
 	if x.cfg.SSO.IsUsed() && !slices.ContainsFunc(db.IDs(userdb.Rules), givesRole) {
-		x.warn("Run 'testudo users claims groups=GROUP --add ROLE'.", "Nobody can log in by single sign-on, because no claim gives a role.")
+		x.warn("Run 'testudo users claims groups=GROUP --add ROLE'.",
+			"Nobody can log in by single sign-on, because no claim gives a role.")
 	}
 }

@@ -17,16 +17,28 @@ import (
 // checkOfSetting maps the first component of a [config.Problem]'s Path, such as "auth",
 // to the name of the doctor's check on the same subject.
 var checkOfSetting = map[string]string{
-	"cluster": "ports", "metrics": "ports", "auth": "enrolment", "enrolment": "enrolment", "remote": "agents",
-	"ruleset": "analysis", "files": "files", "sockets": "sockets", "databases": "databases", "content": "content", "api": "api",
-	"masters": "masters", "indexer": "indexer",
+	"cluster":   "ports",
+	"metrics":   "ports",
+	"auth":      "enrolment",
+	"enrolment": "enrolment",
+	"remote":    "agents",
+	"ruleset":   "analysis",
+	"files":     "files",
+	"sockets":   "sockets",
+	"databases": "databases",
+	"content":   "content",
+	"api":       "api",
+	"masters":   "masters",
+	"indexer":   "indexer",
 }
 
 // conditionsOfSetting maps a [config.Problem]'s Path to the conditions that a running node raises for
 // the same fault, in other words.
 var conditionsOfSetting = map[string][]string{
-	"api.logs": {"api-unserved"}, "api.https": {"api-unserved", "api-certificate-unusable"}, "indexer.inventory": {"inventory-index-off"},
-	"backup.url": {"backup-failing", "backup-unprepared"},
+	"api.logs":          {"api-unserved"},
+	"api.https":         {"api-unserved", "api-certificate-unusable"},
+	"indexer.inventory": {"inventory-index-off"},
+	"backup.url":        {"backup-failing", "backup-unprepared"},
 }
 
 func isMainService(setting string) bool {
@@ -46,12 +58,14 @@ func (x *exam) start(ctx context.Context) {
 	own := slices.Clone(x.Findings)
 	for _, p := range preflight.Check(ctx, x.cfg, x.Running) {
 		word, _, _ := strings.Cut(p.Path, ".")
-		check, severity := cmp.Or(checkOfSetting[word], "configuration"), Warning
+		check := cmp.Or(checkOfSetting[word], "configuration")
+		severity := Warning
 		if p.Severity == config.SeverityError {
 			severity = Error
 		}
 		subject := x.subjectOf(p)
-		if check == "configuration" || strings.HasPrefix(p.Path, "ruleset.") { // these may be settings without effect, which no other check finds, so match the whole text
+		// These may be settings without effect, which no other check finds, so match the whole text.
+		if check == "configuration" || strings.HasPrefix(p.Path, "ruleset.") {
 			subject = p.Text
 		} else if p.Path == "indexer" { // p.File only holds the setting
 			subject = cmp.Or(pathOrAddress.FindString(p.Text), p.Text)

@@ -26,7 +26,8 @@ import (
 func (x *exam) newest() (at time.Time, path string) {
 	for _, name := range clockFiles {
 		if info, err := os.Stat(filepath.Join(x.Home, name)); err == nil && info.ModTime().After(at) {
-			at, path = info.ModTime(), name
+			at = info.ModTime()
+			path = name
 		}
 	}
 	return at, path
@@ -35,9 +36,13 @@ func (x *exam) newest() (at time.Time, path string) {
 // secrets maps each file that must not be world-readable to a description of its
 // secret.
 var secrets = map[string]string{
-	config.ConfPath: "the cluster's key", layout.Keys: "the keys of all agents", layout.GlobalDB: "the keys of all agents",
-	layout.EnrolPrivateKey: "the private key of this node's certificate", layout.EnrolPassword: "the enrolment password",
-	layout.MastersKey: "the secret of the master-eligible nodes", identity.Path: "this node's private key",
+	config.ConfPath:                   "the cluster's key",
+	layout.Keys:                       "the keys of all agents",
+	layout.GlobalDB:                   "the keys of all agents",
+	layout.EnrolPrivateKey:            "the private key of this node's certificate",
+	layout.EnrolPassword:              "the enrolment password",
+	layout.MastersKey:                 "the secret of the master-eligible nodes",
+	identity.Path:                     "this node's private key",
 	ledger.StorePath(ledger.Identity): "the key of the certificate authority",
 }
 
@@ -76,7 +81,8 @@ func (x *exam) directory(d home.Directory) {
 	owner, group, known := ownerOf(info)
 	if os.Geteuid() == 0 && x.uid != 0 && known && d.IsWritten() {
 		if !writableBy(info.Mode(), owner == x.uid, group == x.gid) {
-			x.fail(x.chownRemedy(d.Path), "The directory %s does not belong to the account %s, so the node can't write there.", d.Path, home.UserName(x.uid)).
+			x.fail(x.chownRemedy(d.Path), "The directory %s does not belong to the account %s, so the node can't write there.",
+				d.Path, home.UserName(x.uid)).
 				about(thisNode, checkup.StartBlocked.Name)
 		}
 		return
@@ -137,7 +143,9 @@ const databaseTimeout = time.Minute
 
 // databases runs SQLite's quick check on the node's databases, read-only.
 func (x *exam) databases(ctx context.Context) {
-	const restore = "Stop the node and restore a backup with 'testudo restore FILE', or move the file away. A worker then refills its database from the master; a master rebuilds it from etc/client.keys and loses the agents' group assignments."
+	const restore = "Stop the node and restore a backup with 'testudo restore FILE', or move the file away. " +
+		"A worker then refills its database from the master; " +
+		"a master rebuilds it from etc/client.keys and loses the agents' group assignments."
 	x.database(ctx, layout.GlobalDB, restore)
 	x.database(ctx, layout.ClusterDB, "Stop the node and move the file away; the node rebuilds it.")
 }
@@ -159,7 +167,8 @@ func (x *exam) database(ctx context.Context, name, remedy string) {
 	case sqlitedb.IsBroken(err):
 		x.fail(remedy, "The database %s is damaged: %s.", name, err)
 	case errors.Is(err, context.DeadlineExceeded):
-		x.warn("Run 'testudo backup', which checks every database without a time limit.", "The database %s (%s) could not be checked completely within %s.", name, screen.Size(info.Size()), databaseTimeout)
+		x.warn("Run 'testudo backup', which checks every database without a time limit.",
+			"The database %s (%s) could not be checked completely within %s.", name, screen.Size(info.Size()), databaseTimeout)
 	default:
 		x.fail(remedy, "The database %s cannot be read: %s.", name, err)
 	}

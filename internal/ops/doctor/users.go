@@ -29,13 +29,15 @@ func (x *exam) users(ctx context.Context) {
 	}
 	n := len(x.Findings)
 	if mode := info.Mode().Perm(); mode&0o007 != 0 {
-		x.warn("Run 'chmod 640 "+path(userdb.File)+"'.", "%s has mode %04o, so other users of this machine may reach the password hashes.", userdb.File, mode)
+		x.warn("Run 'chmod 640 "+path(userdb.File)+"'.",
+			"%s has mode %04o, so other users of this machine may reach the password hashes.", userdb.File, mode)
 	}
 	if info, err := os.Stat(path(userdb.SettingsFile)); err == nil && info.Mode().Perm()&0o002 != 0 {
 		x.warn("Run 'chmod 640 "+path(userdb.SettingsFile)+"'.", "Every user of this machine may change %s.", userdb.SettingsFile)
 	}
 	if _, err := os.Stat(path(userdb.PasswordsFile)); err == nil {
-		x.warn("Keep the passwords elsewhere, and delete the file.", "%s holds passwords of the API in plain text.", userdb.PasswordsFile)
+		x.warn("Keep the passwords elsewhere, and delete the file.",
+			"%s holds passwords of the API in plain text.", userdb.PasswordsFile)
 	}
 	store := userdb.New(userdb.Config{Home: x.Home}) // NewPassword is unset, so the store won't modify the database
 	defer store.Close()
@@ -43,7 +45,8 @@ func (x *exam) users(ctx context.Context) {
 	if err != nil {
 		failure := fault.From(err)
 		if ctx.Err() == nil {
-			x.fail(userdb.Remedy(failure.Code), "The API's users are unusable: %s.", failure.Err).about(thisNode, "users-unavailable")
+			x.fail(userdb.Remedy(failure.Code), "The API's users are unusable: %s.",
+				failure.Err).about(thisNode, "users-unavailable")
 		}
 		return
 	}
@@ -52,7 +55,8 @@ func (x *exam) users(ctx context.Context) {
 	for _, name := range userdb.DefaultUsers {
 		if u := db.User(name); u != nil {
 			if known, _ := hasher.Verify(ctx, u.Hash, name); known { // an unusable hash matches no password
-				x.warn(fmt.Sprintf("Set another one with 'testudo users password %s'.", name), "The API user %s has Wazuh's default password, which everyone knows.", name)
+				x.warn(fmt.Sprintf("Set another one with 'testudo users password %s'.",
+					name), "The API user %s has Wazuh's default password, which everyone knows.", name)
 			}
 		}
 	}

@@ -128,7 +128,8 @@ func choose(dir, name string) (string, error) {
 	}
 	name = filepath.Base(name)
 	if !slices.ContainsFunc(backups, func(b Entry) bool { return b.Name == name }) {
-		return "", fmt.Errorf("there is no backup %s in %s; 'testudo restore' lists the backups", name, filepath.Join(dir, layout.DatabaseBackupDir))
+		return "", fmt.Errorf("there is no backup %s in %s; 'testudo restore' lists the backups",
+			name, filepath.Join(dir, layout.DatabaseBackupDir))
 	}
 	return name, nil
 }

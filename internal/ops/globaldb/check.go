@@ -89,7 +89,8 @@ func (r *Report) checkIntegrity(c *sqlitedb.Conn) error {
 func (r *Report) checkOrphans(c *sqlitedb.Conn) error {
 	return sqlitedb.Select(c, "PRAGMA foreign_key_check", func(s *sqlitedb.Stmt) error {
 		if len(r.Problems) < maxProblems {
-			r.Problems = append(r.Problems, fmt.Sprintf("row %d of table %s refers to a missing row of table %s", s.ColumnInt64(1), s.ColumnText(0), s.ColumnText(2)))
+			r.Problems = append(r.Problems, fmt.Sprintf("row %d of table %s refers to a missing row of table %s",
+				s.ColumnInt64(1), s.ColumnText(0), s.ColumnText(2)))
 		}
 		return nil
 	})
@@ -128,7 +129,8 @@ func (r *Report) checkContent(c *sqlitedb.Conn) error {
 		groups = `(SELECT count(*) FROM "group")`
 	}
 	err = sqlitedb.Select(c, "SELECT count(*), "+groups+" FROM agent WHERE id > 0", func(s *sqlitedb.Stmt) error {
-		r.Agents, r.Groups = s.ColumnInt(0), s.ColumnInt(1)
+		r.Agents = s.ColumnInt(0)
+		r.Groups = s.ColumnInt(1)
 		return nil
 	})
 	if err != nil || r.Older { // skip the orphan check for an older schema: its upgrade removes such rows

@@ -107,9 +107,17 @@ func (s *Session) useFiles(ctx context.Context, why string) error {
 		s.note("Using the built-in names of techniques (%s: %v).", path, err)
 	}
 	s.Client = logtest.New(logtest.Config{
-		Home: s.dir, Host: short, MaxSessions: 1, Settings: s.settings, Position: func() int64 { return 0 },
-		Alert:  alert.Options{Manager: host, MailLevel: a.EmailAlertLevel, Techniques: techniques},
-		Engine: engine.Options{FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize, DropFirewall: a.Options.LogFirewall},
+		Home:        s.dir,
+		Host:        short,
+		MaxSessions: 1,
+		Settings:    s.settings,
+		Position:    func() int64 { return 0 },
+		Alert:       alert.Options{Manager: host, MailLevel: a.EmailAlertLevel, Techniques: techniques},
+		Engine: engine.Options{
+			FTSListSize:   a.Options.FTSListSize,
+			FTSMinSizeStr: a.Options.FTSMinSize,
+			DropFirewall:  a.Options.LogFirewall,
+		},
 	}).Client()
 	return confErr
 }

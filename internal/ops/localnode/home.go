@@ -46,7 +46,8 @@ func Reserve(dir string) (release func(), err error) {
 	lock, err := home.Reserve(dir)
 	if _, inUse := errors.AsType[*home.InUseError](err); inUse {
 		return nil, fmt.Errorf("a node is running in %s; end it with 'testudo stop' first", dir)
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, err
 	}
 	return sync.OnceFunc(func() { _ = lock.Release() }), nil // closing a lock file loses nothing
@@ -60,7 +61,9 @@ func Describe(dir string) backup.Manifest {
 	holder, _ := identity.Open(dir) // a nil Holder has no identity
 	own, _ := holder.Identity()
 	if self, ok := holder.Self(); ok {
-		m.Key, m.Node, m.Cluster = fmt.Sprintf("%x", self.Key[:]), self.Name, own.Cluster
+		m.Key = fmt.Sprintf("%x", self.Key[:])
+		m.Node = self.Name
+		m.Cluster = own.Cluster
 		if IsWitness(dir) {
 			m.Kind = backup.Witness
 			return m
@@ -72,9 +75,12 @@ func Describe(dir string) backup.Manifest {
 	if _, line := cfg.Source("cluster.node_name"); line == 0 && isDamaged {
 		return m
 	}
-	m.Kind, m.Node, m.Cluster = backup.Master, cfg.Cluster.NodeName, cfg.Cluster.Name
+	m.Kind = backup.Master
+	m.Node = cfg.Cluster.NodeName
+	m.Cluster = cfg.Cluster.Name
 	if ctl.IsEligible(cfg) {
-		m.Kind, m.Address = backup.Eligible, failover.JoinedAddress(cfg)
+		m.Kind = backup.Eligible
+		m.Address = failover.JoinedAddress(cfg)
 	} else if !cfg.Cluster.Disabled && cfg.Cluster.Role == config.Worker {
 		m.Kind = backup.Worker
 	}

@@ -118,7 +118,8 @@ func (p *Process) Start(ctx context.Context) error {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, program, "node", "--daemon", "--home", p.dir) //nolint:gosec // this very program
-	cmd.Args[0], cmd.Stderr = p.caller.Program, p.caller.Stderr
+	cmd.Args[0] = p.caller.Program
+	cmd.Stderr = p.caller.Stderr
 	if p.IsRoot() {
 		cmd.Args = append(cmd.Args, "--root")
 	} else if os.Geteuid() == 0 && home.Owner(p.dir).UID != p.owner.UID { // a node switches only to its home's owner by itself
@@ -129,7 +130,8 @@ func (p *Process) Start(ctx context.Context) error {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: account}
 	}
 	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("the node in %s hasn't started again (%w); remove the cause, and run 'testudo node --daemon'", p.dir, err)
+		return fmt.Errorf("the node in %s hasn't started again (%w); remove the cause, and run 'testudo node --daemon'",
+			p.dir, err)
 	}
 	return nil
 }

@@ -47,7 +47,8 @@ func endTrial(dir string) (warnings []config.Problem, err error) {
 	lock, err := home.Reserve(dir)
 	if _, inUse := errors.AsType[*home.InUseError](err); inUse {
 		return nil, nil // a node is running; the caller reports that when it tries to lock dir
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, lock.Release()) }()
@@ -55,7 +56,8 @@ func endTrial(dir string) (warnings []config.Problem, err error) {
 	if undone {
 		warnings = []config.Problem{{
 			Severity: config.SeverityWarning, File: filepath.Join(dir, config.ConfPath),
-			Text: "The node stopped while it was validating a new configuration. The previous configuration was restored; make the change again.",
+			Text: "The node stopped while it was validating a new configuration. The previous configuration was restored; " +
+				"make the change again.",
 		}}
 	}
 	return warnings, err

@@ -48,7 +48,8 @@ func Reload(ctx context.Context, dir string) error {
 		return errors.Join(ctx.Err(), errors.New("the node hasn't read its settings; see 'testudo doctor'"))
 	}
 	if len(state.NeedsRestart) > 0 {
-		return fmt.Errorf("the node has read its settings, but these need a restart: %s; run 'testudo restart', and 'testudo doctor' if that fails", strings.Join(state.NeedsRestart, ", "))
+		return fmt.Errorf("the node has read its settings, but these need a restart: %s; "+
+			"run 'testudo restart', and 'testudo doctor' if that fails", strings.Join(state.NeedsRestart, ", "))
 	}
 	return nil
 }

@@ -74,7 +74,8 @@ func (p *Process) RestartOnly(ctx context.Context, timeout time.Duration, progre
 	}
 	switch {
 	case p.isStale && !p.CanStart():
-		return errors.New("the node's program has been replaced, and only a new process runs the new one; end it with 'testudo stop', and start it as before")
+		return errors.New("the node's program has been replaced, and only a new process runs the new one; " +
+			"end it with 'testudo stop', and start it as before")
 	case p.isStale:
 		progress("The node's program has been replaced, so it gets a new process.")
 		return p.replace(ctx, progress)
@@ -128,7 +129,8 @@ func restartInPlace(ctx context.Context, dir string, timeout time.Duration) erro
 	case !isBack:
 		return errors.Join(ctx.Err(), fmt.Errorf("the node hasn't come back; see %s", filepath.Join(dir, layout.ClusterLog)))
 	case after.Failure != "":
-		return fmt.Errorf("the node can't start with its new settings, and runs with its last good ones: %s", strings.TrimSuffix(after.Failure, "."))
+		return fmt.Errorf("the node can't start with its new settings, and runs with its last good ones: %s",
+			strings.TrimSuffix(after.Failure, "."))
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func effectiveSettings(cfg *config.Config) []config.Setting {
 // "master" or "own". It returns "" for a value from the files of a node that doesn't follow.
 func origin(cfg *config.Config, s config.Setting, all []config.Setting) string {
 	isIn := func(file string) bool { return strings.HasPrefix(s.Source, filepath.Join(cfg.Home, file)+":") }
-	sharedFiles := append(splice.Files(), config.OptionsPath, layout.LocalInternalOptions)
+	sharedFiles := slices.Concat(splice.Files(), []string{config.OptionsPath, layout.LocalInternalOptions})
 	switch {
 	case s.Source == config.BuiltIn:
 		return "default"

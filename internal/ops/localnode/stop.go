@@ -37,7 +37,8 @@ func Stop(ctx context.Context, dir string, timeout time.Duration, kill bool) (r 
 	r.PID, err = stop(syscall.SIGTERM, timeout)
 	if errors.Is(err, context.DeadlineExceeded) {
 		if !kill {
-			return r, fmt.Errorf("process %d hasn't exited within %s; see %s, or kill it with 'testudo stop --kill'", r.PID, timeout, layout.ClusterLog)
+			return r, fmt.Errorf("process %d hasn't exited within %s; see %s, or kill it with 'testudo stop --kill'",
+				r.PID, timeout, layout.ClusterLog)
 		}
 		r.Killed = true
 		_, err = stop(syscall.SIGKILL, killTimeout)
@@ -68,5 +69,6 @@ func uploadWarning(dir string) string {
 	if left == 0 {
 		return ""
 	}
-	return fmt.Sprintf("The bucket lacks %s of the node's alerts; see %s. Keep its disk, and start it again to upload them.", screen.Size(left), layout.ClusterLog)
+	return fmt.Sprintf("The bucket lacks %s of the node's alerts; see %s. Keep its disk, and start it again to upload them.",
+		screen.Size(left), layout.ClusterLog)
 }

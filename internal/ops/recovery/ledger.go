@@ -47,7 +47,8 @@ func saveLedger(ctx context.Context, s backup.Source, isDaily bool) error {
 // the backup in file doesn't name it.
 func CheckLedger(ctx context.Context, dir, file, cluster string) error {
 	if _, running, err := ctl.FindProcess(ctx, dir); err == nil && !running {
-		return fmt.Errorf("no node is running in %s, and the replicated state needs one; on a new machine, first restore the node without --cluster and start it", dir)
+		return fmt.Errorf("no node is running in %s, and the replicated state needs one; "+
+			"on a new machine, first restore the node without --cluster and start it", dir)
 	}
 	if own := localnode.Describe(dir).Cluster; cluster != "" && own != cluster {
 		return fmt.Errorf("%s is from cluster %s, and this node belongs to %s", file, screen.Printable(cluster), own)

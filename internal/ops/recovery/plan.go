@@ -55,7 +55,8 @@ func NewPlan(ctx context.Context, archive *Archive, o Options) (p *Plan, err err
 		return nil, err
 	}
 	if p.IsRunning() && !p.process.CanStart() {
-		return nil, fmt.Errorf("the node in %s runs in the foreground, in a container or with flags of its own, so this command couldn't start it again; end it with 'testudo stop' first", o.Dir)
+		return nil, fmt.Errorf("the node in %s runs in the foreground, in a container or with flags of its own, "+
+			"so this command couldn't start it again; end it with 'testudo stop' first", o.Dir)
 	}
 	if p.Replaced, p.Deleted, err = archive.Preview(p.target); err != nil {
 		return nil, fmt.Errorf("nothing was changed in %s: %w", o.Dir, err)
@@ -83,7 +84,8 @@ func (p *Plan) MayReviveSenders() bool {
 // that gets its key back. A new disk knows neither.
 func (p *Plan) ChangedAgents() (lost, returning []string) {
 	keys, _ := os.ReadFile(filepath.Join(p.Dir, layout.Keys)) // an empty directory has none
-	newer, restored := agentsIn(keys), p.archive.Keys
+	newer := agentsIn(keys)
+	restored := p.archive.Keys
 	if p.KeysFile != "" {
 		restored = p.target.Extra[layout.Keys]
 	}
@@ -162,12 +164,15 @@ func checkFit(o Options, now presentHome, b *backup.Contents) error {
 	case !home.CanCreate(dir):
 		return fmt.Errorf("can't write to %s; run this as root or as its owner, or give another --home", dir)
 	case now.Node != "" && !isSame && (isUsed || b.Kind == backup.Witness):
-		return fmt.Errorf("%s holds another node, %s of cluster %s; give an empty directory with --home", dir, now.Node, now.Cluster)
+		return fmt.Errorf("%s holds another node, %s of cluster %s; give an empty directory with --home",
+			dir, now.Node, now.Cluster)
 	case b.Kind == backup.Master && hasOtherRole:
-		return errors.New("it was a fixed master then and isn't now, so it would start as a second master; if the whole cluster is lost, give an empty directory with --home")
+		return errors.New("it was a fixed master then and isn't now, so it would start as a second master; " +
+			"if the whole cluster is lost, give an empty directory with --home")
 	case b.Kind != backup.Master && now.Kind == backup.Master && isUsed:
 		return fmt.Errorf("it was a %s then and is a fixed master now, so its cluster would lose its master and the newer keys; "+
-			"use a backup that it made as a fixed master, or, to rebuild the earlier cluster, stop it and give an empty directory with --home", b.Kind)
+			"use a backup that it made as a fixed master, or, to rebuild the earlier cluster, "+
+			"stop it and give an empty directory with --home", b.Kind)
 	case o.KeysFile != "" && b.Kind != backup.Master:
 		return errors.New("--keys is only for a fixed master")
 	}

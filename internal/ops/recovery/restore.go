@@ -89,7 +89,8 @@ func writeHome(ctx context.Context, archive *backup.Contents, content io.ReadSee
 
 // nextSteps lists what the operator must know or do. before is the home's earlier configuration.
 func nextSteps(ctx context.Context, before *config.Config, archive *Archive, staysRoot bool) []string {
-	dir, steps := before.Home, []string{}
+	dir := before.Home
+	steps := []string{}
 	if archive.Kind == backup.Witness {
 		return steps
 	}
@@ -112,7 +113,8 @@ func nextSteps(ctx context.Context, before *config.Config, archive *Archive, sta
 		steps = append(steps, notice)
 	}
 	if lacked := archive.LeftOut.Names(); len(lacked) > 0 {
-		steps = append(steps, fmt.Sprintf("The backup lacks these paths, so they weren't restored (--check lists all): %.300s.", strings.Join(lacked, ", ")))
+		steps = append(steps, fmt.Sprintf("The backup lacks these paths, so they weren't restored (--check lists all): %.300s.",
+			strings.Join(lacked, ", ")))
 	}
 	if !archive.Alerts {
 		steps = append(steps, "The backup has no alerts. On a new machine, their destinations begin with the next alert.")

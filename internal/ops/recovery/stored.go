@@ -43,7 +43,9 @@ func (s *Shelf) List(ctx context.Context) (all []Stored, _ error) {
 		if parts == nil {
 			continue
 		}
-		node, role, zone := parts[1], parts[2], time.UTC
+		node := parts[1]
+		role := parts[2]
+		zone := time.UTC
 		if role == "" {
 			zone = time.Local
 		}
@@ -73,7 +75,8 @@ func (s *Shelf) Newest(ctx context.Context) (Stored, error) {
 		latest[b.origin()] = fmt.Sprintf("%s (%s)", screen.Printable(b.URL), screen.Size(b.Bytes))
 	}
 	if len(latest) > 1 {
-		return Stored{}, fmt.Errorf("%s has backups of %d clusters or nodes, and a later one may be empty; give the URL of one. The newest of each: %s",
+		return Stored{}, fmt.Errorf("%s has backups of %d clusters or nodes, and a later one may be empty; give the URL of one. "+
+			"The newest of each: %s",
 			s.at, len(latest), strings.Join(slices.Sorted(maps.Values(latest)), ", "))
 	}
 	return all[len(all)-1], nil

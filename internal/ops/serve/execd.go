@@ -25,7 +25,8 @@ func Execd(ctx context.Context, dir string) error {
 		return err
 	}
 	if cfg.Testudo.Services.Choice[config.ExecService] != config.External {
-		return fmt.Errorf("the node may run active responses itself; set services.execd to external in %s and restart the node", layout.Settings)
+		return fmt.Errorf("the node may run active responses itself; set services.execd to external in %s and restart the node",
+			layout.Settings)
 	}
 	log, err := logging.Open(logging.Options{Stderr: true, JSON: cfg.Testudo.Log.Format == "json"})
 	if err != nil {

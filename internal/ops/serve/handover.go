@@ -60,7 +60,8 @@ func (r *runner) prepareStop(process context.Context, built *node.Node) {
 // findSuccessor returns which sockets the stopping node may keep open. If the process must exit, it also
 // sets r.deliver.
 func (r *runner) findSuccessor(process context.Context, cfg *config.Config) handover.Scope {
-	ctx, holder := context.WithoutCancel(process), filepath.Join(cfg.Home, layout.HandoverSocket)
+	ctx := context.WithoutCancel(process)
+	holder := filepath.Join(cfg.Home, layout.HandoverSocket)
 	switch {
 	case process.Err() == nil:
 		return handover.Connections
@@ -100,7 +101,8 @@ func keepsAgentPort(running *config.Config) bool {
 	if config.HasErrors(problems) || !next.Listens() {
 		return false
 	}
-	before, after := running.Remote.Secure, next.Remote.Secure
+	before := running.Remote.Secure
+	after := next.Remote.Secure
 	if before == nil || after == nil {
 		return false
 	}
@@ -122,7 +124,8 @@ func (r *runner) build(ctx context.Context, o node.Options) (*node.Node, error) 
 func (r *runner) passOn() {
 	if r.deliver != nil {
 		if err := r.sockets.Export(r.deliver); err != nil {
-			r.log.Logger().Warn("Can't pass the ports to the next process; agents are refused until it has started.", "error", err)
+			r.log.Logger().Warn("Can't pass the ports to the next process; agents are refused until it has started.",
+				"error", err)
 		}
 	}
 	r.sockets.Close()
@@ -131,6 +134,7 @@ func (r *runner) passOn() {
 
 func (r *runner) reportLost() {
 	if lost := r.sockets.TakeLost(); lost > 0 {
-		r.log.Logger().Warn("Closed connections of agents that were kept for a restart; the events in them are lost.", "connections", lost)
+		r.log.Logger().Warn("Closed connections of agents that were kept for a restart; the events in them are lost.",
+			"connections", lost)
 	}
 }

@@ -31,7 +31,9 @@ func (r *runner) setLogLevel(cfg *config.Config) { r.level.Set(logging.Level(cfg
 
 func (r *runner) logProblems() {
 	levels := map[config.Severity]slog.Level{
-		config.SeverityError: slog.LevelError, config.SeverityWarning: slog.LevelWarn, config.SeverityInfo: slog.LevelInfo,
+		config.SeverityError:   slog.LevelError,
+		config.SeverityWarning: slog.LevelWarn,
+		config.SeverityInfo:    slog.LevelInfo,
 	}
 	for _, p := range r.Problems {
 		var where []slog.Attr

@@ -112,7 +112,8 @@ func (r *runner) run(ctx context.Context) (err error) {
 	lock, err := home.LockAs(r.Config.Home, as)
 	if inUse, ok := errors.AsType[*home.InUseError](err); ok {
 		return inUseError(inUse)
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, lock.Release()) }()
@@ -131,7 +132,8 @@ func (r *runner) run(ctx context.Context) (err error) {
 	r.logProblems()
 	defer r.passOn()
 	if inheritErr != nil {
-		r.log.Logger().Warn("Can't take over the sockets of the previous process; the events in them are lost.", "error", inheritErr)
+		r.log.Logger().Warn("Can't take over the sockets of the previous process; the events in them are lost.",
+			"error", inheritErr)
 	}
 	if sized != "" {
 		r.log.Logger().Info(sized)
@@ -192,11 +194,16 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 	}
 	for {
 		ctx, stop := context.WithCancel(process)
-		o.Config, o.Metrics, o.StartFailure = r.Config, r.metrics, r.Failure
+		o.Config = r.Config
+		o.Metrics = r.metrics
+		o.StartFailure = r.Failure
 		o.Guard = newProtected(r.Config, o.Log).guard
 		o.Restart = func(cfg *config.Config, warnings []config.Problem) {
-			r.Config, r.Problems, r.Failure = cfg, warnings, nil
-			r.restarted, r.isProven = true, false
+			r.Config = cfg
+			r.Problems = warnings
+			r.Failure = nil
+			r.restarted = true
+			r.isProven = false
 			stop()
 		}
 		built, err := r.build(ctx, o)
@@ -237,7 +244,14 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 
 // nodeOptions returns the options that don't depend on the node's settings.
 func (r *runner) nodeOptions(lock *home.DirLock) node.Options {
-	o := node.Options{Log: r.log.Logger(), Lock: lock, Sockets: &r.sockets, SetLogLevel: r.setLogLevel, Mounted: r.Mounted, Standing: r.Standing}
+	o := node.Options{
+		Log:         r.log.Logger(),
+		Lock:        lock,
+		Sockets:     &r.sockets,
+		SetLogLevel: r.setLogLevel,
+		Mounted:     r.Mounted,
+		Standing:    r.Standing,
+	}
 	dir := r.Config.Home
 	o.Doctor = func(ctx context.Context, q remotectl.DoctorQuery) any {
 		if q.Glance {
@@ -255,7 +269,8 @@ func (r *runner) nodeOptions(lock *home.DirLock) node.Options {
 func (r *runner) delayRetention() {
 	broken, _ := config.Load(config.LoadOptions{Home: r.Config.Home}) // r.Failure has the problems
 	if err := grace.AddRevived(r.Config, broken); err != nil {
-		r.log.Logger().Warn("Can't delay the retention of the last good settings, so the node deletes no alerts until the files are mended.", "error", err)
+		r.log.Logger().Warn("Can't delay the retention of the last good settings, "+
+			"so the node deletes no alerts until the files are mended.", "error", err)
 		r.Config.Testudo.Retention = config.RetentionSettings{}
 	}
 }
@@ -277,10 +292,13 @@ func (r *runner) fallBack(cause error) bool {
 		return false
 	}
 	if err := grace.AddRevived(cfg, r.Config); err != nil {
-		r.log.Logger().Warn("Can't delay the retention of the last good settings, so the node doesn't return to them.", "error", err)
+		r.log.Logger().Warn("Can't delay the retention of the last good settings, so the node doesn't return to them.",
+			"error", err)
 		return false
 	}
-	r.Config, r.Failure, r.isProven = cfg, errors.Join(r.Failure, cause), true
+	r.Config = cfg
+	r.Failure = errors.Join(r.Failure, cause)
+	r.isProven = true
 	return true
 }
 

@@ -107,7 +107,8 @@ func (p *protected) readSettings() {
 		return
 	}
 	if next, problems := lastgood.Reread(p.cfg); !config.HasErrors(problems) { // the node reports errors
-		p.cfg, p.files = next, files
+		p.cfg = next
+		p.files = files
 	}
 }
 
@@ -134,7 +135,8 @@ func (p *protected) findNodes(ctx context.Context) {
 	}
 	p.known = next
 	if err := p.save(); err != nil {
-		p.failures.Fail(p.log, slog.LevelWarn, "Can't save the nodes' addresses; after a restart, they aren't protected until the master answers.", slog.Any("err", err))
+		p.failures.Fail(p.log, slog.LevelWarn, "Can't save the nodes' addresses; "+
+			"after a restart, they aren't protected until the master answers.", slog.Any("err", err))
 	}
 }
 
@@ -170,7 +172,8 @@ func (p *protected) resolve(ctx context.Context, hosts []string) map[string][]ne
 		}
 		addresses, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 		if err != nil {
-			p.failures.Fail(p.log, slog.LevelWarn, "Can't resolve the name of a node; add its address to <white_list>.", slog.String("name", host))
+			p.failures.Fail(p.log, slog.LevelWarn, "Can't resolve the name of a node; add its address to <white_list>.",
+				slog.String("name", host))
 			continue
 		}
 		slices.SortFunc(addresses, netip.Addr.Compare)
@@ -214,7 +217,8 @@ func (p *protected) askForHosts(ctx context.Context) map[string]string {
 			continue
 		}
 		if reports, err := client.Why(ctx, n.Name); err == nil {
-			hosts, p.absentAt = absentHosts(reports, hosts), time.Now()
+			hosts = absentHosts(reports, hosts)
+			p.absentAt = time.Now()
 		}
 	}
 	for _, n := range nodes {

@@ -15,7 +15,8 @@ func (r *runner) mergeSetAside(ctx context.Context) {
 	}
 	result, err := backup.MergeSetAside(ctx, r.Config.Home)
 	if err != nil {
-		r.log.Logger().Error("Can't merge the files of alerts that end in .restored, so searches skip them. Remove the cause, and start the node again.", "error", err)
+		r.log.Logger().Error("Can't merge the files of alerts that end in .restored, so searches skip them. "+
+			"Remove the cause, and start the node again.", "error", err)
 	} else if files := slices.Concat(result.Merged, result.Repaired); len(files) > 0 {
 		r.log.Logger().Info("Merged the alerts that an earlier restore had set aside.", "files", files)
 	}

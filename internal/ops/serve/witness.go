@@ -47,7 +47,9 @@ func (w *Witness) RunAsNode(ctx context.Context, stayRoot bool) error {
 		return err
 	}
 	return w.run(ctx, logging.Options{
-		Path: filepath.Join(w.Dir, layout.ClusterLog), Archive: filepath.Join(w.Dir, layout.ClusterLogDir), Stderr: w.LogToStderr,
+		Path:    filepath.Join(w.Dir, layout.ClusterLog),
+		Archive: filepath.Join(w.Dir, layout.ClusterLogDir),
+		Stderr:  w.LogToStderr,
 	})
 }
 
@@ -91,7 +93,9 @@ func (w *Witness) runOnce(ctx context.Context, logs logging.Options) (err error)
 		log.Logger().Info(sized)
 	}
 
-	cfg.Log, cfg.Metrics, cfg.Health = log.Logger(), node.NewRegistry(w.Name, "witness"), status.NewBoard()
+	cfg.Log = log.Logger()
+	cfg.Metrics = node.NewRegistry(w.Name, "witness")
+	cfg.Health = status.NewBoard()
 	status.Publish(cfg.Metrics, "conditions", cfg.Health.All)
 	tasks, ctx := errgroup.WithContext(ctx)
 	if w.Metrics != "" {

@@ -84,7 +84,8 @@ func (o *Init) create(dir string, force bool) (made *Home, err error) {
 	if made.IsNew && o.Logs {
 		var hasLogins bool
 		spec.Logs, hasLogins = home.FindLogs()
-		made.Logs, made.LacksLogins = spec.Logs, !hasLogins
+		made.Logs = spec.Logs
+		made.LacksLogins = !hasLogins
 	}
 	if err := o.Secrets.addTo(&spec); err != nil {
 		return nil, err
@@ -97,7 +98,8 @@ func (o *Init) create(dir string, force bool) (made *Home, err error) {
 	}
 	if made.Report, err = home.Init(dir, spec, force); errors.Is(err, home.ErrSpec) {
 		return nil, OptionError(err.Error())
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, err
 	}
 	if o.Password && slices.Contains(made.Created, layout.EnrolPassword) {

@@ -44,7 +44,8 @@ func (o *Join) plan(dir string, token identity.Token) (joinPlan, error) {
 	case forWitness && localnode.HasConf(dir):
 		return joinPlan{}, fmt.Errorf("the token is for a witness, but %s is a node's home; give another --home", dir)
 	case !forWitness && localnode.IsWitness(dir):
-		return joinPlan{}, fmt.Errorf("%s holds a witness; give another --home, or a token of 'testudo ctl invite --witness' on the master", dir)
+		return joinPlan{}, fmt.Errorf("%s holds a witness; "+
+			"give another --home, or a token of 'testudo ctl invite --witness' on the master", dir)
 	case forWitness:
 		return o.planWitness(dir, token)
 	case localnode.HasConf(dir):
@@ -104,7 +105,9 @@ func nodeAddress(address string) string {
 
 // planAgain plans for an existing home, or the remains of an interrupted join.
 func (o *Join) planAgain(cfg *config.Config, token identity.Token) (plan joinPlan, err error) {
-	dir, name, path := cfg.Home, cfg.Cluster.NodeName, filepath.Join(cfg.Home, config.ConfPath)
+	dir := cfg.Home
+	name := cfg.Cluster.NodeName
+	path := filepath.Join(cfg.Home, config.ConfPath)
 	_, listed := cfg.OwnMasterEntry()
 	hasLogsFlag := !o.Logs && os.Getenv("TESTUDO_LOCAL_LOGS") == ""
 	hasPortFlags := !reflect.DeepEqual(o.Ports, Ports{Enrol: defaultEnrolPort})
@@ -114,9 +117,11 @@ func (o *Join) planAgain(cfg *config.Config, token identity.Token) (plan joinPla
 	case o.Name != "" && o.Name != name:
 		return plan, fmt.Errorf("the node in %s is named %s; leave out --name, or change <node_name> in %s", dir, name, path)
 	case cfg.Cluster.Name != token.Cluster:
-		return plan, fmt.Errorf("the token is for cluster %s, but %s belongs to %s; give another --home", token.Cluster, dir, cfg.Cluster.Name)
+		return plan, fmt.Errorf("the token is for cluster %s, but %s belongs to %s; give another --home",
+			token.Cluster, dir, cfg.Cluster.Name)
 	case listed && !token.Role.Votes():
-		return plan, fmt.Errorf("%s is among the masters in its testudo.yaml; delete that list, or use a token of 'testudo ctl invite --master-eligible' on the master", name)
+		return plan, fmt.Errorf("%s is among the masters in its testudo.yaml; "+
+			"delete that list, or use a token of 'testudo ctl invite --master-eligible' on the master", name)
 	case token.Role.Votes():
 		err = cfg.CheckEligible()
 	default:

@@ -22,7 +22,8 @@ func (o *Join) planWitness(dir string, token identity.Token) (plan joinPlan, err
 		return plan, OptionError("the token is for a witness, which has no ports for agents, syslog or the API")
 	}
 	if err := home.CheckUnused(dir); err != nil && !o.Again {
-		return plan, fmt.Errorf("can't keep a witness in %s: the %w; give another --home, or --again if that is a witness's directory", dir, err)
+		return plan, fmt.Errorf("can't keep a witness in %s: the %w; give another --home, or --again if that is a witness's directory",
+			dir, err)
 	}
 
 	o.Name = cmp.Or(o.Name, old.Name)
@@ -37,11 +38,20 @@ func (o *Join) planWitness(dir string, token identity.Token) (plan joinPlan, err
 	}
 	host, _, _ := net.SplitHostPort(old.Listen)
 	bind := cmp.Or(o.Bind, o.Listen, host, "0.0.0.0")
-	listen, metrics := net.JoinHostPort(bind, strconv.Itoa(port)), cmp.Or(o.Metrics, old.Metrics)
+	listen := net.JoinHostPort(bind, strconv.Itoa(port))
+	metrics := cmp.Or(o.Metrics, old.Metrics)
 	if metrics == "off" {
 		metrics = ""
 	}
-	check := localnode.Witness{Dir: dir, Name: plan.name, Address: token.Addresses[0], Join: token.Addresses, Listen: listen, Metrics: metrics, ElectionTimeout: localnode.DefaultElectionTimeout}
+	check := localnode.Witness{
+		Dir:             dir,
+		Name:            plan.name,
+		Address:         token.Addresses[0],
+		Join:            token.Addresses,
+		Listen:          listen,
+		Metrics:         metrics,
+		ElectionTimeout: localnode.DefaultElectionTimeout,
+	}
 	if _, err := check.Settings(); err != nil {
 		return plan, OptionError(err.Error())
 	}
@@ -51,7 +61,8 @@ func (o *Join) planWitness(dir string, token identity.Token) (plan joinPlan, err
 		// A witness has no session, from which the master could take its address.
 		source := net.JoinHostPort(sourceAddress(j.Via), strconv.Itoa(port))
 		j.Identity.Address = cmp.Or(o.ownAddress(bind, port), source)
-		j.Identity.Listen, j.Identity.Metrics = listen, metrics
+		j.Identity.Listen = listen
+		j.Identity.Metrics = metrics
 		if err := setAsideElection(dir); err != nil {
 			return err
 		}

@@ -55,7 +55,9 @@ func (p *Peer) Prepare(ctx context.Context) (_ []*identity.Standing, err error) 
 	role := identity.Worker
 	for i, host := range p.Hosts {
 		if strings.HasPrefix(host+".", p.name()+".") {
-			p.address, p.isFirst, role = host, i == 0, identity.Eligible
+			p.address = host
+			p.isFirst = i == 0
+			role = identity.Eligible
 		} else {
 			p.others = append(p.others, net.JoinHostPort(host, strconv.Itoa(localnode.DefaultClusterPort)))
 		}
@@ -116,7 +118,8 @@ func (p *Peer) joinOrFound(ctx context.Context) error {
 		}
 		if states != reported && ctx.Err() == nil {
 			reported = states
-			p.Notice(fmt.Sprintf("Waiting to join the cluster: %s. A new cluster begins once all of --peers run without a home.", states))
+			p.Notice(fmt.Sprintf("Waiting to join the cluster: %s. "+
+				"A new cluster begins once all of --peers run without a home.", states))
 		}
 		if !lifecycle.Sleep(ctx, peerInterval) {
 			return ctx.Err()
@@ -129,7 +132,8 @@ func (p *Peer) joinOrFound(ctx context.Context) error {
 func (p *Peer) survey(ctx context.Context) (leading []string, unjoined int, states string) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	answers, texts := make([]masterport.Answer, len(p.others)), make([]string, len(p.others))
+	answers := make([]masterport.Answer, len(p.others))
+	texts := make([]string, len(p.others))
 	var probes sync.WaitGroup
 	for i, address := range p.others {
 		probes.Go(func() { answers[i], _ = masterport.Probe(ctx, member.Dial, address, peerCluster) }) // an error leaves the role empty
@@ -158,7 +162,8 @@ func (p *Peer) survey(ctx context.Context) (leading []string, unjoined int, stat
 // the enrolment password must be in force when the port opens.
 func (p *Peer) Found(ctx context.Context) error {
 	o := Init{Cluster: peerCluster, Name: p.name()}
-	o.Enrol, o.Listen = defaultEnrolPort, peerListen
+	o.Enrol = defaultEnrolPort
+	o.Listen = peerListen
 	for _, dir := range []string{p.Mounted.Settings, p.Mounted.Secrets} {
 		file := filepath.Join(dir, filepath.Base(layout.EnrolPassword))
 		if _, err := os.Stat(file); err == nil && dir != "" {
@@ -196,7 +201,8 @@ func (p *Peer) join(ctx context.Context, leading []string, holds identity.Finger
 	o := Join{Name: p.name(), Logs: true, Address: p.address, Again: holds != "", holds: holds}
 	o.Enrol = defaultEnrolPort
 	if !o.Again {
-		o.Port, o.Listen = localnode.DefaultClusterPort, peerListen
+		o.Port = localnode.DefaultClusterPort
+		o.Listen = peerListen
 	}
 	rest := slices.DeleteFunc(slices.Clone(p.others), func(address string) bool { return slices.Contains(leading, address) })
 	token := p.invitations[0].Token(peerCluster, slices.Concat(leading, rest))
@@ -217,6 +223,7 @@ func (p *Peer) comeBack(ctx context.Context) {
 	}
 	self, _ := holder.Self()
 	if err := p.join(ctx, leading, self.Key); err != nil && !errors.Is(err, identity.ErrNotNeeded) {
-		p.Notice(fmt.Sprintf("Can't check this node's identity with the master, and starting with it: %s.", screen.OneLine(err.Error())))
+		p.Notice(fmt.Sprintf("Can't check this node's identity with the master, and starting with it: %s.",
+			screen.OneLine(err.Error())))
 	}
 }

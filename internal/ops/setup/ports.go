@@ -77,12 +77,14 @@ func (p *Ports) syslogNetworks() (networks []netip.Prefix, err error) {
 // instead of the standard ones. For an existing home, the API is enabled only if a flag
 // asks for it.
 func (p *Ports) addTo(spec *home.Spec, isNew bool) (err error) {
-	spec.Port, spec.Bind = p.Port, p.Bind
+	spec.Port = p.Port
+	spec.Bind = p.Bind
 	spec.Metrics = p.Metrics
 	spec.EnrolPort = portOrNone(p.Enrol)
 	spec.SyslogPort = p.SyslogPort
 	if address := p.Listen; address != "" {
-		spec.Bind, spec.AgentBind = cmp.Or(p.Bind, address), address
+		spec.Bind = cmp.Or(p.Bind, address)
+		spec.AgentBind = address
 		if !net.ParseIP(address).IsUnspecified() { // don't pass a wildcard to enrolment, where "::" would exclude IPv4
 			spec.EnrolBind = address
 		}

@@ -97,7 +97,8 @@ func (o Readdress) saveNode(dir string, own identity.Identity) error {
 	}
 	cluster := &cfg.Cluster
 	if _, listed := cfg.OwnMasterEntry(); listed {
-		return fmt.Errorf("this node takes its addresses from the list %q in %s; correct that list, and restart the node", config.MastersSetting, layout.Settings)
+		return fmt.Errorf("this node takes its addresses from the list %q in %s; correct that list, and restart the node",
+			config.MastersSetting, layout.Settings)
 	}
 
 	current := cmp.Or(failover.JoinedAddress(cfg), own.Address)

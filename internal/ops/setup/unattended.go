@@ -56,7 +56,8 @@ func prepareForAccount(dir string) error {
 // file would restart as the master of a new cluster.
 func (o *Init) createUnattended(ctx context.Context, dir string) (*Home, error) {
 	if err := home.CheckUnused(dir); err != nil {
-		return nil, fmt.Errorf("%s has no %s, but the %w; restore ossec.conf, or write a new one with 'testudo init --force' and the flags of this node",
+		return nil, fmt.Errorf("%s has no %s, but the %w; "+
+			"restore ossec.conf, or write a new one with 'testudo init --force' and the flags of this node",
 			dir, config.ConfPath, err)
 	}
 	made, err := o.create(dir, true)

@@ -123,7 +123,8 @@ func (d *Directory) ChangeClaim(ctx context.Context, c Claim, add, remove []stri
 	}
 	for _, role := range removed {
 		if !slices.Contains(rule.Roles, role) {
-			return Grant{}, fmt.Errorf("%.200q doesn't give the role %q; see 'testudo users claims'", c.text, withID(d.Roles, role).Name)
+			return Grant{}, fmt.Errorf("%.200q doesn't give the role %q; see 'testudo users claims'",
+				c.text, withID(d.Roles, role).Name)
 		}
 	}
 

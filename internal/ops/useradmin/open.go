@@ -61,7 +61,8 @@ func withFile(ctx context.Context, t ctl.Target, wazuhHash bool, work func(*Dire
 		return fmt.Errorf("%w; run this as root or as the account of the node", err)
 	}
 	if created {
-		fmt.Fprintf(t.Notes, "Created the API's users; their first passwords are in %s.\n", filepath.Join(cfg.Home, userdb.PasswordsFile))
+		fmt.Fprintf(t.Notes, "Created the API's users; their first passwords are in %s.\n",
+			filepath.Join(cfg.Home, userdb.PasswordsFile))
 	}
 
 	store := userdb.New(node.UsersConfig(cfg, hasher))
@@ -69,7 +70,8 @@ func withFile(ctx context.Context, t ctl.Target, wazuhHash bool, work func(*Dire
 	functions := securityapi.New(store, hasher).Functions()
 	err = withDirectory(ctx, t.WithCaller(inProcess(functions)), work)
 	if err == nil && ctl.IsEligible(cfg) {
-		fmt.Fprintln(t.Notes, "This counts only if this node founds the cluster. If it joins other masters, run this again when it is running.")
+		fmt.Fprintln(t.Notes, "This counts only if this node founds the cluster. "+
+			"If it joins other masters, run this again when it is running.")
 	}
 	return t.Advise(err)
 }
