@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// agentsPerQuestion keeps the URL of a request short.
-	agentsPerQuestion = 500
-	// countingTime is how long the counts of vulnerabilities may delay a list, unless that is an export.
-	countingTime = 2 * time.Second
+	// agentsPerRequest keeps the URL of a request short.
+	agentsPerRequest = 500
+	// countTimeout is how long the counts of vulnerabilities may delay a list, unless that is an export.
+	countTimeout = 2 * time.Second
 )
 
 // exposure is the summary of an agent's vulnerabilities in the list of agents.
@@ -48,7 +48,7 @@ type exposureSource struct {
 	timeLeft time.Duration
 
 	isScanning bool  // the master has answered
-	err        error // ends the questions
+	err        error // the first failure; no further request follows
 	incomplete int   // agents with notes
 	hasFeeds   bool
 	oldestFeed int // in days
@@ -97,7 +97,7 @@ func (s *exposureSource) ask(ctx context.Context, agents []agentreader.Agent, by
 	return nil
 }
 
-// explain prints the limits of the counts. A refusal of the first question needs no word, because
+// explain prints the limits of the counts. A refusal of the first request needs no note, because
 // the list then has no counts: scanning is off, the master is older, or the user lacks the permission.
 func (s *exposureSource) explain(e *command.Env) {
 	const hint = "see 'testudo vulnerabilities agents'"

@@ -15,7 +15,7 @@ import (
 // Groups holds the subcommands of "testudo groups", which manage agent groups.
 type Groups struct {
 	List   groupsListCmd   `cmd:"" default:"withargs" help:"List the groups with their agent and file counts."`
-	Add    groupsCreateCmd `cmd:"" help:"Add a group on the master."`
+	Add    groupsAddCmd    `cmd:"" help:"Add a group on the master."`
 	Remove groupsRemoveCmd `cmd:"" help:"Remove a group and its files on the master. Its agents leave it."`
 }
 
@@ -59,19 +59,19 @@ func (c *groupsListCmd) Run(e *command.Env) error {
 	return e.PrintTable(columns, rows)
 }
 
-// changeFlags are the arguments shared by "groups add" and "groups remove".
-type changeFlags struct {
+// groupFlags are the arguments shared by "groups add" and "groups remove".
+type groupFlags struct {
 	command.HomeFlag
 	command.RemoteFlags
 	Name string `arg:"" placeholder:"GROUP" help:"Name of the group: letters, digits, '.', '_' and '-'."`
 	JSON bool   `name:"json" help:"Write JSON."`
 }
 
-// groupsCreateCmd implements "testudo groups add".
-type groupsCreateCmd struct{ changeFlags }
+// groupsAddCmd implements "testudo groups add".
+type groupsAddCmd struct{ groupFlags }
 
 // Validate checks that the name is allowed for a new group.
-func (c *groupsCreateCmd) Validate() error {
+func (c *groupsAddCmd) Validate() error {
 	if err := groups.CheckName(c.Name); err != nil && c.Name != "" { // the parser reports a missing name
 		return fmt.Errorf("%.64q: %w", c.Name, err)
 	}
@@ -79,7 +79,7 @@ func (c *groupsCreateCmd) Validate() error {
 }
 
 // Run adds the group, and says where its files are.
-func (c *groupsCreateCmd) Run(e *command.Env) error {
+func (c *groupsAddCmd) Run(e *command.Env) error {
 	admin, err := openAdmin(e, &c.RemoteFlags, c.HomeFlag)
 	if err != nil {
 		return err
@@ -99,7 +99,7 @@ func (c *groupsCreateCmd) Run(e *command.Env) error {
 }
 
 // groupsRemoveCmd implements "testudo groups remove".
-type groupsRemoveCmd struct{ changeFlags }
+type groupsRemoveCmd struct{ groupFlags }
 
 // Validate checks the syntax of the group name.
 func (c *groupsRemoveCmd) Validate() error {

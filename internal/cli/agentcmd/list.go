@@ -186,7 +186,7 @@ func (c *agentsListCmd) exposureSource(e *command.Env, node ctl.Target, reader *
 	case c.CSV:
 		return exposureSource{call: e.WaitForFacts(node.Fleet), timeLeft: time.Hour}
 	}
-	return exposureSource{call: node.Fleet, timeLeft: countingTime}
+	return exposureSource{call: node.Fleet, timeLeft: countTimeout}
 }
 
 // warnUnknownNames warns if --group names an unknown group or --node looks misspelt.

@@ -43,7 +43,7 @@ func (v *agentView) each(ctx context.Context, r *agentreader.Reader, visit func(
 	}
 	total, err := r.List(ctx, v.filter, func(a agentreader.Agent) error {
 		batch = append(batch, a)
-		if len(batch) < agentsPerQuestion {
+		if len(batch) < agentsPerRequest {
 			return nil
 		}
 		return flush()
@@ -166,10 +166,10 @@ func agentTable(rows [][]string, width int) string {
 }
 
 func agentRow(a agentreader.Agent, x *exposure) []string {
-	heard := "-"
+	keepalive := "-"
 	if a.LastKeepalive > 0 {
 		t := time.Unix(a.LastKeepalive, 0)
-		heard = screen.FormatTime(&t)
+		keepalive = screen.FormatTime(&t)
 	}
 	cells := []string{
 		a.ID,
@@ -179,7 +179,7 @@ func agentRow(a agentreader.Agent, x *exposure) []string {
 		screen.OrDash(a.Node),
 		screen.OrDash(strings.TrimPrefix(a.Version, "Wazuh ")),
 		screen.OrDash(strings.Join(a.Groups, ",")),
-		heard,
+		keepalive,
 		a.System,
 	}
 	return slices.Concat(cells, x.cells())
@@ -194,9 +194,9 @@ func (v *agentView) writeCSV(ctx context.Context, w io.Writer, r *agentreader.Re
 		"last_keepalive", "system", "fixable_cves", "exploited", "scan_notes",
 	})
 	_, err := v.each(ctx, r, func(a agentreader.Agent, x *exposure) error {
-		heard, notes := "", ""
+		keepalive, notes := "", ""
 		if a.LastKeepalive > 0 {
-			heard = time.Unix(a.LastKeepalive, 0).UTC().Format(time.RFC3339)
+			keepalive = time.Unix(a.LastKeepalive, 0).UTC().Format(time.RFC3339)
 		}
 		if x != nil {
 			notes = cmp.Or(x.NotScanned, strings.Join(x.Notes, "; "))
@@ -210,7 +210,7 @@ func (v *agentView) writeCSV(ctx context.Context, w io.Writer, r *agentreader.Re
 			sheet.Text(a.Node),
 			sheet.Text(a.Version),
 			sheet.Text(strings.Join(a.Groups, ",")),
-			heard,
+			keepalive,
 			sheet.Text(a.System),
 			counts[0],
 			counts[1],

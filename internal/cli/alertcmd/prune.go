@@ -177,7 +177,7 @@ func planLine(n pruning.Result) string {
 	case len(n.Limits) == 0:
 		return " has no retention, and keeps " + screen.Size(n.Stored) + ". To delete old files, give --keep."
 	}
-	line := fmt.Sprintf(" would delete %s of %s.", screen.Size(heapBytes(n)), screen.Size(n.Stored))
+	line := fmt.Sprintf(" would delete %s of %s.", screen.Size(totalBytes(n)), screen.Size(n.Stored))
 	if len(n.Heaps) == 0 {
 		line = " has nothing to delete, and keeps " + screen.Size(n.Stored) + "."
 	}
@@ -194,7 +194,7 @@ func planLine(n pruning.Result) string {
 func prunedText(done pruning.Report) string {
 	var lines strings.Builder
 	for _, n := range done.Nodes {
-		line := fmt.Sprintf("%s has deleted %s.", n.Node, screen.Size(heapBytes(n)))
+		line := fmt.Sprintf("%s has deleted %s.", n.Node, screen.Size(totalBytes(n)))
 		switch {
 		case n.Failure != "" && len(n.Heaps) == 0:
 			line = n.Node + " isn't pruned: " + n.Failure + "."
@@ -208,7 +208,7 @@ func prunedText(done pruning.Report) string {
 	return lines.String()
 }
 
-func heapBytes(n pruning.Result) (sum int64) {
+func totalBytes(n pruning.Result) (sum int64) {
 	for _, h := range n.Heaps {
 		sum += h.Bytes
 	}

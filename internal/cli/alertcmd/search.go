@@ -23,12 +23,12 @@ type alertSearch struct {
 	request alertsearch.Request
 	status  *screen.Screen
 
-	said         map[string]bool // the gaps and notes that have been printed
+	printed      map[string]bool // the gaps and notes that have been printed
 	isIncomplete bool
 }
 
 func newAlertSearch(e *command.Env, source *alertsource.Source, r alertsearch.Request) *alertSearch {
-	return &alertSearch{Env: e, source: source, request: r, status: screen.New(e.Err), said: map[string]bool{}}
+	return &alertSearch{Env: e, source: source, request: r, status: screen.New(e.Err), printed: map[string]bool{}}
 }
 
 // finish runs the search to its end, and shows its progress.
@@ -50,8 +50,8 @@ func (s *alertSearch) warn(a *alertsearch.Answer) {
 		lines = append(lines, alertsearch.GapText(gap))
 	}
 	for _, line := range lines {
-		if !s.said[line] {
-			s.said[line] = true
+		if !s.printed[line] {
+			s.printed[line] = true
 			s.say("testudo: " + line)
 		}
 	}

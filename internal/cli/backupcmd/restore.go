@@ -6,19 +6,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/cli/clustercmd"
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/home"
-	"testudo/internal/installation/layout"
 	"testudo/internal/ops/backup"
-	"testudo/internal/ops/localnode"
 	"testudo/internal/ops/recovery"
 	"testudo/internal/platform/objectstore/storeconfig"
-	"testudo/internal/platform/screen"
 )
 
 // Restore implements "testudo restore".
@@ -157,117 +151,4 @@ func (c *Restore) pipedKeys(e *command.Env) ([]byte, error) {
 	}
 	defer in.Close()
 	return io.ReadAll(in)
-}
-
-// listFiles says what a restore does with files, and names the first of them.
-func listFiles(verb string, names []string) string {
-	const limit = 20
-	if len(names) == 0 {
-		return ""
-	}
-	lines := []string{fmt.Sprintf("The restore %s %s:", verb, screen.Plural(len(names), "file"))}
-	for _, name := range names[:min(limit, len(names))] {
-		lines = append(lines, screen.Printable(name))
-	}
-	if len(names) > limit {
-		lines = append(lines, fmt.Sprintf("and %d more", len(names)-limit))
-	}
-	return strings.Join(lines, "\n  ") + "\n"
-}
-
-// explain says what a restore will change.
-func explain(p *recovery.Plan, archive *recovery.Archive) string {
-	text := fmt.Sprintf("%s becomes %s.\n", p.Dir, origin(archive))
-	if p.IsRunning() {
-		text += "Its node is stopped meanwhile.\n"
-	}
-	if now := localnode.Describe(p.Dir); now.Node == archive.Node && now.Kind != "" && now.Kind != archive.Kind {
-		text += fmt.Sprintf("Its role changes from %s to %s. Make sure that the cluster still has a master then.\n",
-			now.Kind, archive.Kind)
-	}
-	switch archive.Kind {
-	case backup.Eligible:
-		return text + "The cluster's keys, groups, rules and users don't go back: the node gets them from the master. " +
-			"To take those back, use --cluster.\n"
-	case backup.Worker:
-		return text + "The node then catches up with its master.\n"
-	case backup.Witness:
-		return text
-	}
-	return text + explainMaster(p) + explainAgents(p)
-}
-
-// explainMaster says which of a fixed master's data goes back.
-func explainMaster(p *recovery.Plan) (text string) {
-	if !p.IsRunning() {
-		text += "If this machine replaces another, that one must stay off, and no worker may have become the master.\n"
-	}
-	text += "This is a master: it and its workers lose the groups and rules that are newer than the backup.\n" + clustercmd.UsersGoBack
-	if p.MayUndoInbox() {
-		text += "The inbox of alerts goes back too: newer notes are lost, and alerts that were closed since are open again.\n"
-	}
-	if p.UndoesRevocations() {
-		text += clustercmd.NodesGoBack
-	}
-	if p.MayReviveSenders() {
-		text += "Senders that were added since the backup are gone, and removed ones work until a worker connects. " +
-			"Check 'testudo senders list'.\n"
-	}
-	return text
-}
-
-// explainAgents says which agents lose their keys, and which get them back.
-func explainAgents(p *recovery.Plan) (text string) {
-	list := func(names []string) string { return screen.Printable(strings.Join(names, ", ")) }
-	lost, returning := p.ChangedAgents()
-	if len(returning) > 0 {
-		count := screen.Plural(len(returning), "removed agent")
-		text += fmt.Sprintf("The restore brings back %s: %.200s.\n", count, list(returning))
-	} else if len(lost) == 0 && !p.IsSameDisk() {
-		text += clustercmd.LaterChangesUnknown
-	}
-	if len(lost) > 0 {
-		text += fmt.Sprintf("%s must enrol again: %.200s.\n", screen.Plural(len(lost), "newer agent"), list(lost))
-		return text + "To keep them, add --keys " + filepath.Join(p.Dir, layout.Keys) + ".\n"
-	}
-	if p.KeysFile == "" {
-		text += "Agents that have enrolled since then must enrol again. To keep them, give a worker's etc/client.keys with --keys.\n"
-	}
-	return text
-}
-
-func restoredText(r *recovery.Restored) string {
-	written := screen.Plural(r.Written, "file")
-	lines := []string{fmt.Sprintf("Restored %s in %s: wrote and verified %s, and deleted %d.",
-		r.Node, r.Home, written, r.Deleted)}
-	if r.KeptIn != "" {
-		lines = append(lines, "The earlier files are in "+filepath.Join(r.Home, r.KeptIn)+"; delete them when all is well.")
-	}
-	if len(r.Merged) > 0 {
-		where := r.Merged[0]
-		if len(r.Merged) > 1 {
-			where += " and " + screen.Plural(len(r.Merged)-1, "further file")
-		}
-		lines = append(lines, "Merged the backup's days with the home's; the missing records are now in "+where+".")
-	}
-	for _, name := range r.Repaired {
-		lines = append(lines, "Repaired "+name+".")
-	}
-	for _, name := range r.Damaged {
-		lines = append(lines, "Neither the home nor the backup has all of "+name+" undamaged; another backup may have the rest.")
-	}
-	for _, name := range r.Ignored {
-		lines = append(lines, "Ignored the backup's "+name+": that day doesn't fit its checksum, and the home has the original.")
-	}
-	for _, name := range r.ReadOnly {
-		lines = append(lines, name+" is mounted or on a read-only mount, and wasn't restored; change it at its source.")
-	}
-	last := "The node isn't running; " + localnode.HowToStart + "."
-	if r.Running {
-		last = "The node is running, but isn't ready yet; see 'testudo doctor'."
-	}
-	if r.Ready {
-		last = "The node is running and ready."
-	}
-	return screen.PrintableLines(slices.Concat(lines, r.Next, []string{last}))
 }

@@ -52,8 +52,8 @@ func (c *Restore) restoreLedger(e *command.Env, cluster string, made time.Time, 
 	return e.Show(c.JSON, report, screen.Printable(message)+"\n") // no table: the members are still taking up their roles
 }
 
-// errNoFlags is the error for flags that don't apply to a backup of only a part of a node.
-func (c *Restore) errNoFlags() error {
+// flagsError is the error for flags that don't apply to a backup of only a part of a node.
+func (c *Restore) flagsError() error {
 	return fmt.Errorf("%s isn't the archive of a whole node, so give it without flags; the node checks it before it changes anything",
 		c.source())
 }
@@ -61,7 +61,7 @@ func (c *Restore) errNoFlags() error {
 // restoreBareLedger restores a backup of only the replicated state.
 func (c *Restore) restoreBareLedger(e *command.Env, f *os.File) error {
 	if c.Check || c.Keys != "" {
-		return c.errNoFlags()
+		return c.flagsError()
 	}
 	info, err := f.Stat()
 	if err != nil {
@@ -77,7 +77,7 @@ func (c *Restore) restoreBareLedger(e *command.Env, f *os.File) error {
 // restoreDatabase restores a backup of only the agent database. f is nil for one of the node's own.
 func (c *Restore) restoreDatabase(e *command.Env, f *os.File) error {
 	if c.Check || c.Keys != "" || c.Cluster {
-		return c.errNoFlags()
+		return c.flagsError()
 	}
 	dir, err := c.Locate("")
 	if err != nil {

@@ -31,11 +31,11 @@ func (c *ctlForgetCmd) Run(e *command.Env) error {
 	case c.JSON:
 		return command.WriteJSON(e.Out, result)
 	}
-	return e.Print(forgotten(result) + goneWith(result))
+	return e.Print(forgottenText(result) + lostDataText(result))
 }
 
-// forgotten describes the outcome of the command.
-func forgotten(r why.ForgetResult) string {
+// forgottenText describes the outcome of the command.
+func forgottenText(r why.ForgetResult) string {
 	name := screen.Printable(r.Node)
 	switch {
 	case r.Revoked.Votes():
@@ -48,8 +48,8 @@ func forgotten(r why.ForgetResult) string {
 	return fmt.Sprintf("Forgot %s. It can join again as long as it has the cluster's key.\n", name)
 }
 
-// goneWith says which data leaves the cluster with the node.
-func goneWith(r why.ForgetResult) string {
+// lostDataText says which data leaves the cluster with the node.
+func lostDataText(r why.ForgetResult) string {
 	if len(r.Alerts) == 0 {
 		return ""
 	}

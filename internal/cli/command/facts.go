@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// askEvery stays well below the API's default of 300 requests a minute.
-	askEvery = 500 * time.Millisecond
-	// stallTime is how long a command waits for an answer to cover more agents.
-	stallTime = time.Minute
+	// pollInterval stays well below the API's default of 300 requests a minute.
+	pollInterval = 500 * time.Millisecond
+	// stallTimeout is how long a command waits for an answer to cover more agents.
+	stallTimeout = time.Minute
 )
 
 // WaitForFacts returns a Caller that repeats a question while nodes are reading their agents' facts. Once
@@ -51,8 +51,8 @@ func (e *Env) WaitForFacts(call fleetapi.Caller) fleetapi.Caller {
 				covered = c.Covered
 				since = time.Now()
 			}
-			hasStalled = time.Since(since) > stallTime
-			if !lifecycle.Sleep(ctx, askEvery) {
+			hasStalled = time.Since(since) > stallTimeout
+			if !lifecycle.Sleep(ctx, pollInterval) {
 				return nil, ctx.Err()
 			}
 		}

@@ -77,7 +77,7 @@ func (c *acceptCmd) Run(e *command.Env) error {
 	if c.Group != nil {
 		args["group"] = *c.Group
 	}
-	a, err := callFor[accepted.Acceptance](e.Ctx, node, "accept", withAuthor(node, args))
+	a, err := callAcceptances[accepted.Acceptance](e.Ctx, node, "accept", withAuthor(node, args))
 	if err != nil {
 		return err
 	}
@@ -143,8 +143,8 @@ func countMatches(ctx context.Context, call fleetapi.Caller, a *accepted.Accepta
 	return matches, c, nil
 }
 
-// callFor runs a function about acceptances, and returns the data of its result.
-func callFor[T any](ctx context.Context, node ctl.Target, function string, args map[string]string) (T, error) {
+// callAcceptances runs a function about acceptances, and returns the data of its result.
+func callAcceptances[T any](ctx context.Context, node ctl.Target, function string, args map[string]string) (T, error) {
 	var reply struct{ Data T }
 	encoded, _ := json.Marshal(args) // never fails for strings
 	body, err := node.Fleet(ctx, function, encoded)
@@ -167,7 +167,7 @@ func (c *revokeCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	a, err := callFor[accepted.Acceptance](e.Ctx, node, "revoke", withAuthor(node, map[string]string{"id": c.ID}))
+	a, err := callAcceptances[accepted.Acceptance](e.Ctx, node, "revoke", withAuthor(node, map[string]string{"id": c.ID}))
 	if err != nil {
 		return err
 	}

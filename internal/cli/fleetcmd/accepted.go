@@ -33,7 +33,7 @@ func (c *acceptedCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	all, err := callFor[[]accepted.Acceptance](e.Ctx, node, "get_acceptances", map[string]string{})
+	all, err := callAcceptances[[]accepted.Acceptance](e.Ctx, node, "get_acceptances", map[string]string{})
 	switch {
 	case err != nil:
 		return err

@@ -17,8 +17,8 @@ func isIncomplete(c *fleetapi.Coverage, query fleetapi.Query) bool {
 	return c.IsPending || c.IsImpaired || lacksAgent && len(query.Agents) > 0
 }
 
-// describe returns the lines that say what an answer hides and lacks, and how old its feeds are.
-func describe(c *fleetapi.Coverage, shown fleetapi.Status) (lines []string) {
+// describeCoverage returns the lines that say what an answer hides and lacks, and how old its feeds are.
+func describeCoverage(c *fleetapi.Coverage, shown fleetapi.Status) (lines []string) {
 	covers := "The answer covers"
 	if c.Counts != nil {
 		covers = "Scanned"

@@ -94,17 +94,17 @@ func (c *Import) print(e *command.Env, infos []feed.Info, report feedsync.Report
 	for _, f := range report.Feeds {
 		switch i := slices.IndexFunc(infos, func(info feed.Info) bool { return info.Name == f.Name }); {
 		case i < 0 && hasKindOf(infos, f.Name):
-			fmt.Fprintf(&text, "Kept %s of %s, because the import lacks this release.\n", f.Name, publicationOf(f))
+			fmt.Fprintf(&text, "Kept %s of %s, because the import lacks this release.\n", f.Name, publicationDate(f))
 		case i < 0:
 		case infos[i].Digest != f.Digest:
-			fmt.Fprintf(&text, "Kept %s of %s, which is later or much larger; --force replaces it.\n", f.Name, publicationOf(f))
+			fmt.Fprintf(&text, "Kept %s of %s, which is later or much larger; --force replaces it.\n", f.Name, publicationDate(f))
 		default:
 			result.Imported = append(result.Imported, f.Name)
 			fmt.Fprintf(&text, "Imported %s of %s (%s old); advisories: %d.\n%s",
-				f.Name, publicationOf(f), ageOfFeed(f), f.Advisories, limitsOfFeed(f))
+				f.Name, publicationDate(f), ageOfFeed(f), f.Advisories, limitsOfFeed(f))
 		}
 	}
-	return e.Report(c.JSON, result, text.String()+supplyNotes(&report), len(result.Imported) > 0)
+	return e.Report(c.JSON, result, text.String()+feedNotes(&report), len(result.Imported) > 0)
 }
 
 func hasKindOf(infos []feed.Info, name feed.Name) bool {
@@ -125,7 +125,7 @@ func (c *Feeds) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	return e.Show(c.JSON, report, describeSupply(e, &report))
+	return e.Show(c.JSON, report, describeFeeds(e, &report))
 }
 
 // Update is "testudo vulnerabilities update".
@@ -144,7 +144,7 @@ func (c *Update) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	text := describeSupply(e, &report)
+	text := describeFeeds(e, &report)
 	if len(report.Downloads) == 0 {
 		text += "Nothing was downloaded, because no agent runs a system that has a feed.\n"
 	}
@@ -152,7 +152,7 @@ func (c *Update) Run(e *command.Env) error {
 	return e.Report(c.JSON, report, text, !hasFailed)
 }
 
-func publicationOf(f feedsync.Feed) string { return f.Published.UTC().Format(time.DateOnly) }
+func publicationDate(f feedsync.Feed) string { return f.Published.UTC().Format(time.DateOnly) }
 
 func ageOfFeed(f feedsync.Feed) string {
 	hours := int(f.AgeSeconds / 3600)
@@ -173,7 +173,7 @@ func limitsOfFeed(f feedsync.Feed) string {
 	return text.String()
 }
 
-func describeSupply(e *command.Env, r *feedsync.Report) string {
+func describeFeeds(e *command.Env, r *feedsync.Report) string {
 	var notes strings.Builder
 	rows := make([][]string, len(r.Feeds))
 	for i, f := range r.Feeds {
@@ -183,7 +183,7 @@ func describeSupply(e *command.Env, r *feedsync.Report) string {
 		}
 		rows[i] = []string{
 			screen.Printable(string(f.Name)),
-			publicationOf(f),
+			publicationDate(f),
 			age,
 			fmt.Sprint(f.Advisories),
 			screen.OrDash(screen.Printable(f.Source)),
@@ -193,7 +193,7 @@ func describeSupply(e *command.Env, r *feedsync.Report) string {
 	for _, d := range r.Downloads {
 		notes.WriteString(screen.Printable(describeDownload(d)) + "\n")
 	}
-	notes.WriteString(supplyNotes(r))
+	notes.WriteString(feedNotes(r))
 	table := "No feed is installed.\n"
 	if len(rows) > 0 {
 		columns := []screen.Column{
@@ -221,8 +221,8 @@ func describeDownload(d feedsync.Download) string {
 	return fmt.Sprintf("Checked %s at %s; next at %s.", d.Kind, screen.FormatTime(&d.Succeeded), screen.FormatTime(&d.Next))
 }
 
-// supplyNotes returns a line for each thing that keeps a feed from being used.
-func supplyNotes(r *feedsync.Report) string {
+// feedNotes returns a line for each problem that keeps a feed from being used.
+func feedNotes(r *feedsync.Report) string {
 	var text strings.Builder
 	line := func(format string, args ...any) {
 		text.WriteString(screen.Printable(fmt.Sprintf(format, args...)) + "\n")

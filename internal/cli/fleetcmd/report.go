@@ -69,7 +69,7 @@ func (r *report) closeObject() error {
 
 // summarise describes the coverage: below a table, or else on standard error.
 func (r *report) summarise() error {
-	lines := describe(&r.coverage, r.query.Status)
+	lines := describeCoverage(&r.coverage, r.query.Status)
 	if !r.isTable() {
 		fmt.Fprint(r.env.Err, screen.PrintableLines(lines))
 		return nil
@@ -100,8 +100,8 @@ func (r *report) nextStep() string {
 	return "The name must match in full; * stands for any text."
 }
 
-// cover records the coverage of a list, and keeps the lacks of earlier lists.
-func (r *report) cover(c fleetapi.Coverage) {
+// addCoverage records the coverage of a list, and keeps the lacks of earlier lists.
+func (r *report) addCoverage(c fleetapi.Coverage) {
 	for _, earlier := range r.coverage.Lacks {
 		if !slices.ContainsFunc(c.Lacks, func(l fleetapi.Lack) bool { return l.Reason == earlier.Reason }) {
 			c.Lacks = append(c.Lacks, earlier)
@@ -125,7 +125,7 @@ func (l list[R]) print(r *report) error {
 	switch {
 	case r.flags.CSV:
 		coverage, err := l.question.WriteCSV(r.env.Ctx, r.call, r.query, r.out)
-		r.cover(coverage)
+		r.addCoverage(coverage)
 		return err
 	case r.flags.JSON:
 		return l.printMembers(r, "items", "total")
@@ -141,7 +141,7 @@ func (l list[R]) read(r *report, visit func(R) error) (total int, err error) {
 			total++
 			return visit(row)
 		})
-		r.cover(coverage)
+		r.addCoverage(coverage)
 		return total, err
 	}
 	query := r.query
@@ -150,7 +150,7 @@ func (l list[R]) read(r *report, visit func(R) error) (total int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	r.cover(page.Coverage)
+	r.addCoverage(page.Coverage)
 	for _, row := range page.Items {
 		if err := visit(row); err != nil {
 			return 0, err

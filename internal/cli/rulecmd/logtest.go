@@ -107,7 +107,7 @@ func (s *logtestSession) tryLines(in io.Reader, prefix string) (isWhole bool, er
 		if s.partial == "" {
 			first = number
 		}
-		line = s.gather(line)
+		line = s.joinEventLines(line)
 		if strings.TrimSpace(line) == "" {
 			continue
 		}
@@ -126,9 +126,9 @@ func (s *logtestSession) tryLines(in io.Reader, prefix string) (isWhole bool, er
 	return isWhole, nil
 }
 
-// gather joins the lines of a Windows event's XML, and returns "" until it has the last one. It
+// joinEventLines joins the lines of a Windows event's XML, and returns "" until it has the last one. It
 // returns any other line unchanged.
-func (s *logtestSession) gather(line string) string {
+func (s *logtestSession) joinEventLines(line string) string {
 	if s.partial == "" && !winevent.BeginsXML(line) {
 		return line
 	}

@@ -87,7 +87,7 @@ func (s *logtestSession) promptLoop(readLine func() (string, error)) error {
 		case utf8.RuneCountInString(line) == maxTyped:
 			s.Note("The prompt takes %d characters, so this line may be cut; use --file for longer ones.", maxTyped)
 		}
-		if line = s.gather(line); line == "" {
+		if line = s.joinEventLines(line); line == "" {
 			continue
 		}
 		if now := s.client.Stamp(); !now.Equal(loaded) {

@@ -24,7 +24,7 @@ type logtestSession struct {
 	command.Env
 	Logtest
 	client  *linetest.Session
-	partial string       // the first lines of a Windows event; see gather
+	partial string       // the first lines of a Windows event; see joinEventLines
 	span    logtime.Span // of the lines since the last finish
 }
 

@@ -73,7 +73,7 @@ func lines(texts ...string) string {
 // files returns the list of created and kept files if verbose is set. Otherwise it
 // summarises the files added to an existing home, and returns "" for a new home.
 func (m madeHome) files(verbose bool) string {
-	const most = 5
+	const maxNames = 5
 	switch {
 	case verbose:
 		return m.fileList()
@@ -81,8 +81,8 @@ func (m madeHome) files(verbose bool) string {
 		return ""
 	case len(m.Created) == 0:
 		return "Nothing was missing."
-	case len(m.Created) > most:
-		return fmt.Sprintf("Added %s and %d more.", strings.Join(m.Created[:most], ", "), len(m.Created)-most)
+	case len(m.Created) > maxNames:
+		return fmt.Sprintf("Added %s and %d more.", strings.Join(m.Created[:maxNames], ", "), len(m.Created)-maxNames)
 	}
 	return "Added " + strings.Join(m.Created, ", ") + "."
 }

@@ -18,8 +18,8 @@ type Readdress struct {
 	Master  string `placeholder:"HOST[:PORT]" help:"Where it now reaches the master, or any master-eligible node."`
 }
 
-// restartTime limits the wait for the node's restart.
-const restartTime = 2 * time.Minute
+// restartTimeout limits the wait for the node's restart.
+const restartTimeout = 2 * time.Minute
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*Readdress) Help() string {
@@ -52,7 +52,7 @@ func (c *Readdress) Run(e *command.Env) error {
 	}
 	outcome := "The node isn't running; " + localnode.HowToStart
 	if p != nil {
-		if err := p.RestartOnly(e.Ctx, restartTime, c.Progress(e)); err != nil {
+		if err := p.RestartOnly(e.Ctx, restartTimeout, c.Progress(e)); err != nil {
 			return fmt.Errorf("the addresses are saved, but: %w", err)
 		}
 		outcome = "The node has restarted; 'testudo status' shows whether it has found the others"

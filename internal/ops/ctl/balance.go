@@ -30,9 +30,9 @@ type Mover struct {
 	Report     balance.Report // the latest
 	IsAccepted bool           // the cluster has accepted the request, even if the wait then fails
 
-	round    int // the last round that Progress has announced
-	lastSaid time.Time
-	lastWait string
+	round       int // the last round that Progress has announced
+	lastPrinted time.Time
+	lastWait    string
 }
 
 // Drain makes a node turn its agents away, and waits until all have left and the bucket has their alerts.
@@ -45,7 +45,7 @@ func (m *Mover) Drain(ctx context.Context, name string, force bool) error {
 		return fmt.Errorf("can't drain %s: %w", name, err)
 	}
 	m.Progress(name + " takes no new agents, and asks its agents to leave.")
-	m.sayUncounted()
+	m.printUncounted()
 	err := m.await(ctx, func() string {
 		switch s, connected := m.Report.Find(name); {
 		case !connected || s.Unknown != "":
@@ -70,12 +70,12 @@ func (m *Mover) Drain(ctx context.Context, name string, force bool) error {
 
 var errNotBegun = errors.New("interrupted; no agent was moved")
 
-// surveyTime bounds how long a node that hangs delays a move.
-const surveyTime = 5 * time.Second
+// surveyTimeout bounds how long a node that hangs delays a move.
+const surveyTimeout = 5 * time.Second
 
 // warnOfDrops names the agents of a node, or of all nodes for "", that a move could make drop log lines.
 func (m *Mover) warnOfDrops(ctx context.Context, node string) {
-	asking, cancel := context.WithTimeout(ctx, surveyTime)
+	asking, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 	survey, err := Send(asking, m.Client, drops.Command, drops.Request{Node: node})
 	if err != nil {
@@ -123,7 +123,7 @@ func (m *Mover) setDrained(ctx context.Context, request balance.Request) (err er
 // AwaitReturn waits while the master brings agents back to the nodes that have lost them. If they
 // don't come, it says so, but doesn't fail: the nodes work, and the cluster has its agents.
 func (m *Mover) AwaitReturn(ctx context.Context) (err error) {
-	isOwed := func(s balance.State) bool { return s.IsOpen() && s.Had > 0 }
+	awaitsAgents := func(s balance.State) bool { return s.IsOpen() && s.Had > 0 }
 	m.Report, err = m.Client.Balance(ctx, balance.Request{})
 	if errors.Is(err, ErrTooOld) {
 		return nil
@@ -132,7 +132,7 @@ func (m *Mover) AwaitReturn(ctx context.Context) (err error) {
 		m.Progress("Can't tell whether agents are returning: " + err.Error() + ".")
 		return ctx.Err()
 	}
-	if !slices.ContainsFunc(m.Report.Nodes, isOwed) {
+	if !slices.ContainsFunc(m.Report.Nodes, awaitsAgents) {
 		return nil
 	}
 	if m.Report.NoRecall != "" {
@@ -144,11 +144,11 @@ func (m *Mover) AwaitReturn(ctx context.Context) (err error) {
 	before := m.Report.Nodes
 	err = m.await(ctx, func() string {
 		for _, s := range before { // after a failover, the new master's first reports lack nodes
-			if now, connected := m.Report.Find(s.Node); isOwed(s) && (!connected || now.Unknown != "") {
+			if now, connected := m.Report.Find(s.Node); awaitsAgents(s) && (!connected || now.Unknown != "") {
 				return s.Node + " doesn't report its agents"
 			}
 		}
-		if m.Report.Progress.Running || slices.ContainsFunc(m.Report.Nodes, isOwed) {
+		if m.Report.Progress.Running || slices.ContainsFunc(m.Report.Nodes, awaitsAgents) {
 			return "agents are still returning: " + m.counts()
 		}
 		return ""
@@ -176,7 +176,7 @@ func (m *Mover) Rebalance(ctx context.Context) (err error) {
 	}
 	m.IsAccepted = true
 	m.Progress("Agents: " + m.counts() + ".")
-	m.sayUncounted()
+	m.printUncounted()
 
 	master := m.reporter() // another master's progress is that of its own rebalancing
 	err = m.await(ctx, func() string {
@@ -214,7 +214,7 @@ func (m *Mover) reporter() string {
 // await asks for reports until obstacle returns "", and prints the obstacle at intervals. It
 // keeps trying while the node that it asks restarts or the master changes.
 func (m *Mover) await(ctx context.Context, obstacle func() string) error {
-	m.lastSaid = time.Now()
+	m.lastPrinted = time.Now()
 	var failure error // of the last request
 	for deadline := time.Now().Add(m.Timeout); ; {
 		wait := obstacle()
@@ -229,7 +229,7 @@ func (m *Mover) await(ctx context.Context, obstacle func() string) error {
 		case time.Now().After(deadline):
 			return fmt.Errorf("after %s, %s", m.Timeout, wait)
 		}
-		m.sayProgress(wait)
+		m.printProgress(wait)
 		if !m.Client.pause(ctx) {
 			return errors.New("interrupted")
 		}
@@ -241,11 +241,11 @@ func (m *Mover) await(ctx context.Context, obstacle func() string) error {
 }
 
 const (
-	sayInterval    = 2 * time.Second  // between two lines about one wait
-	repeatInterval = 30 * time.Second // between equal lines
+	progressInterval = 2 * time.Second  // between two lines about one wait
+	repeatInterval   = 30 * time.Second // between equal lines
 )
 
-func (m *Mover) sayProgress(wait string) {
+func (m *Mover) printProgress(wait string) {
 	p := m.Report.Progress
 	isNewRound := p.Round != m.round && p.Round > 0
 	asked := screen.Plural(p.Asked, "agent")
@@ -255,20 +255,20 @@ func (m *Mover) sayProgress(wait string) {
 			p.Round, asked))
 	case isNewRound:
 		m.Progress(fmt.Sprintf("Round %d: asking %s to reconnect.", p.Round, asked))
-	case time.Since(m.lastSaid) >= sayInterval && wait != m.lastWait, time.Since(m.lastSaid) >= repeatInterval:
+	case time.Since(m.lastPrinted) >= progressInterval && wait != m.lastWait, time.Since(m.lastPrinted) >= repeatInterval:
 		m.lastWait = wait
 		m.Progress("Waiting, because " + wait + ".")
 	default:
 		return
 	}
-	m.lastSaid = time.Now()
+	m.lastPrinted = time.Now()
 	if p.Round > 0 {
 		m.round = p.Round
 	}
 }
 
-// sayUncounted names the nodes that the counts leave out.
-func (m *Mover) sayUncounted() {
+// printUncounted names the nodes that the counts leave out.
+func (m *Mover) printUncounted() {
 	for _, s := range m.Report.Nodes {
 		if reason := s.Unsupported + s.Unknown; reason != "" {
 			m.Progress(fmt.Sprintf("The agents of %s are neither counted nor moved: %s.", s.Node, reason))

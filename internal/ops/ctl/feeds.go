@@ -14,11 +14,11 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// spreadTime is how long a command waits for the workers to get new feeds.
-const spreadTime = time.Minute
+// spreadTimeout is how long a command waits for the workers to get new feeds.
+const spreadTimeout = time.Minute
 
 func (t Target) askFeeds(ctx context.Context, r feedsync.Request) (feedsync.Answer, error) {
-	if r.Op == feedsync.OpBusy && t.IsRemote() { // the command has its own processors
+	if r.Op == feedsync.OpBusy && t.IsRemote() { // a remote import doesn't use the node's processors
 		return feedsync.Answer{}, nil
 	}
 	answer, err := Send(ctx, t.Client, feedsync.Command, r)
@@ -79,7 +79,7 @@ func (t Target) ImportFeeds(ctx context.Context, scratch string, inputs []feed.I
 
 // AwaitFeeds is like Feeds, but waits up to a minute for the connected workers to get the master's feeds.
 func (t Target) AwaitFeeds(ctx context.Context) (feedsync.Report, error) {
-	deadline := time.Now().Add(spreadTime)
+	deadline := time.Now().Add(spreadTimeout)
 	return t.pollFeeds(ctx, func(r *feedsync.Report) bool { return r.IsSpreading() && time.Now().Before(deadline) })
 }
 

@@ -82,12 +82,12 @@ func ConfiguredRole(cfg *config.Config) string {
 	return string(cfg.Cluster.Role)
 }
 
-// roleTime limits a request whose answer only improves a message.
-const roleTime = 3 * time.Second
+// roleTimeout limits a request whose answer only improves a message.
+const roleTimeout = 3 * time.Second
 
 // IsWorker reports whether the node in dir is known to be a worker at the moment.
 func IsWorker(ctx context.Context, dir string) bool {
-	ctx, cancel := context.WithTimeout(ctx, roleTime)
+	ctx, cancel := context.WithTimeout(ctx, roleTimeout)
 	defer cancel()
 	cfg, _ := config.Load(config.LoadOptions{Home: dir})
 	role, _, _ := FindRole(ctx, cfg) // ignore the error: the role is then empty
@@ -107,7 +107,7 @@ func RunOnMaster(ctx context.Context, dir string) string {
 // master, and if the node's role is unknown.
 func EditNote(ctx context.Context, dir string) string {
 	const effect = ", so edits of rules, decoders, lists and groups' files in this home are undone. Make them on the master, "
-	ctx, cancel := context.WithTimeout(ctx, roleTime)
+	ctx, cancel := context.WithTimeout(ctx, roleTimeout)
 	defer cancel()
 	cfg, _ := config.Load(config.LoadOptions{Home: dir})
 	switch role, _, err := FindRole(ctx, cfg); {
@@ -121,7 +121,7 @@ func EditNote(ctx context.Context, dir string) string {
 
 // masterName returns the name of the master of the worker in dir, or how to find it.
 func masterName(ctx context.Context, dir string) string {
-	ctx, cancel := context.WithTimeout(ctx, roleTime)
+	ctx, cancel := context.WithTimeout(ctx, roleTimeout)
 	defer cancel()
 	master := "which 'testudo ctl nodes' names"
 	nodes, _ := New(dir).Nodes(ctx, nil) // ignore the error: the node may be stopped

@@ -31,9 +31,11 @@ func Send[R, A any](ctx context.Context, c *Client, cmd operator.Command[R, A], 
 
 // sender returns a function that sends a command's encoded requests, with the command's timeout.
 func (c *Client) sender(cmd operator.Spec) operator.Handler {
-	patient := *c
-	patient.options.ResultTime = cmp.Or(cmd.Timeout, c.options.ResultTime)
-	return func(ctx context.Context, payload []byte) ([]byte, error) { return patient.ask(ctx, cmd.Name, payload) }
+	withTimeout := *c
+	withTimeout.options.ResultTime = cmp.Or(cmd.Timeout, c.options.ResultTime)
+	return func(ctx context.Context, payload []byte) ([]byte, error) {
+		return withTimeout.ask(ctx, cmd.Name, payload)
+	}
 }
 
 // lacksCommand reports whether an error of Send proves that the node or its master lacks the

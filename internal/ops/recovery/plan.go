@@ -2,26 +2,14 @@ package recovery
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
-	"time"
 
-	"testudo/internal/api/functions/inbox"
-	"testudo/internal/cluster/election/replica"
-	"testudo/internal/installation/home"
-	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/node/failover"
-	"testudo/internal/node/holdings"
-	"testudo/internal/node/senders"
-	"testudo/internal/ops/agentadmin"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/screen"
@@ -108,157 +96,4 @@ func (p *Plan) renewTarget() (err error) {
 		return fmt.Errorf("can't restore %s: %w", screen.Printable(p.archive.Node), err)
 	}
 	return nil
-}
-
-// presentHome describes a directory before a restore.
-type presentHome struct {
-	backup.Manifest
-	dir         string
-	hasElection bool
-}
-
-func describePresent(dir string) presentHome {
-	return presentHome{
-		Manifest:    localnode.Describe(dir),
-		dir:         dir,
-		hasElection: replica.HasState(filepath.Join(dir, layout.MastersDir)),
-	}
-}
-
-// holds reports whether the home has the node of a backup.
-func (h presentHome) holds(b *backup.Contents) bool {
-	if h.Kind == "" { // its settings are missing or damaged
-		return h.Node == b.Node
-	}
-	hasSameForm := (h.Kind == backup.Witness) == (b.Kind == backup.Witness)
-	return h.Node == b.Node && h.Cluster == b.Cluster && hasSameForm
-}
-
-// filesToKeep returns the files about identities and masters that don't go back to the backup.
-func (h presentHome) filesToKeep(b *backup.Contents) (keep []string) {
-	// The node may have joined again, or got a new certificate. Only a master with another
-	// certificate authority needs the old identity.
-	needsOldIdentity := h.Kind == backup.Master && b.Key != "" && b.Key != h.Key
-	if h.Key != "" && !needsOldIdentity {
-		keep = append(keep, identity.Path)
-		register := ledger.StorePath(ledger.Identity)
-		if text, _ := os.ReadFile(filepath.Join(h.dir, register)); json.Valid(text) {
-			keep = append(keep, register)
-		}
-	}
-	if h.holds(b) && h.Kind != backup.Master || h.hasElection {
-		keep = append(keep, layout.KnownMasters)
-	}
-	return keep
-}
-
-// checkFit returns an error if the backup must not replace the present home.
-func checkFit(o Options, now presentHome, b *backup.Contents) error {
-	dir := o.Dir
-	isSame := now.holds(b)
-	isUsed := now.Key != "" || now.hasElection || len(agentadmin.AgentNames(dir)) > 0 // more than a new installation
-	hasOtherRole := now.hasElection || isSame && now.Kind != backup.Master && now.Kind != ""
-	switch {
-	case home.IsAgent(dir):
-		return fmt.Errorf("%s holds a Wazuh agent; give another --home, such as %s", dir, home.BesideAgent)
-	case !home.CanCreate(dir):
-		return fmt.Errorf("can't write to %s; run this as root or as its owner, or give another --home", dir)
-	case now.Node != "" && !isSame && (isUsed || b.Kind == backup.Witness):
-		return fmt.Errorf("%s holds another node, %s of cluster %s; give an empty directory with --home",
-			dir, now.Node, now.Cluster)
-	case b.Kind == backup.Master && hasOtherRole:
-		return errors.New("it was a fixed master then and isn't now, so it would start as a second master; " +
-			"if the whole cluster is lost, give an empty directory with --home")
-	case b.Kind != backup.Master && now.Kind == backup.Master && isUsed:
-		return fmt.Errorf("it was a %s then and is a fixed master now, so its cluster would lose its master and the newer keys; "+
-			"use a backup that it made as a fixed master, or, to rebuild the earlier cluster, "+
-			"stop it and give an empty directory with --home", b.Kind)
-	case o.KeysFile != "" && b.Kind != backup.Master:
-		return errors.New("--keys is only for a fixed master")
-	}
-	return nil
-}
-
-// targetFor checks that the archive fits the home, and decides which of the home's files stay.
-func targetFor(o Options, b *backup.Contents) (t backup.Target, err error) {
-	now := describePresent(o.Dir)
-	if err := checkFit(o, now, b); err != nil {
-		return t, err
-	}
-	t = backup.Target{Dir: o.Dir, Keep: now.filesToKeep(b), Extra: map[string][]byte{}}
-	if o.KeysFile != "" {
-		if t.Extra[layout.Keys], err = o.readKeys(); err != nil {
-			return t, err
-		}
-	}
-	if !localnode.IsHome(o.Dir) {
-		if err := b.CheckEmpty(o.Dir); err != nil {
-			return t, err
-		}
-	}
-
-	if b.Address != "" && !now.hasElection {
-		name, text := replica.EmptyState(b.Cluster, b.Node)
-		t.Extra[path.Join(layout.MastersDir, name)] = text
-		t.Extra[failover.AddressPath] = []byte(b.Address + "\n")
-	}
-	if err := endTokens(&t, b); err != nil {
-		return t, err
-	}
-	keepUsedIDs(&t, b)
-	if _, err := os.Lstat(filepath.Join(o.Dir, layout.Findings)); err == nil {
-		t.Extra[layout.Findings] = []byte{} // otherwise the older inventories would count as changes, and raise alerts
-	}
-	if merged := senders.Restored(o.Dir, b.Text(layout.Senders)); merged != nil {
-		t.Extra[layout.Senders] = merged
-	}
-	t, err = withRecordOfAlerts(t, now.Manifest, b.Manifest)
-	if b.Kind == backup.Master && mayUndoInbox(t, b) {
-		t.Extra[layout.InboxRestore] = inbox.RestoreNote(b.Made)
-	}
-	return t, err
-}
-
-// mayUndoInbox reports whether a fixed master's inbox may have changed since its backup was made.
-func mayUndoInbox(t backup.Target, b *backup.Contents) bool {
-	hasChanged := func(name string) bool {
-		info, err := os.Stat(filepath.Join(t.Dir, name))
-		if err != nil {
-			return t.IsSameDisk && b.Has(name)
-		}
-		return !info.ModTime().Before(b.Made)
-	}
-	isDiskLost := t.Extra[layout.LastRestore] != nil
-	return isDiskLost || hasChanged(ledger.StorePath(ledger.Inbox)) || hasChanged(ledger.ChangesPath(ledger.Inbox))
-}
-
-func (o Options) readKeys() (keys []byte, err error) {
-	keys = o.Keys
-	if keys == nil {
-		keys, err = os.ReadFile(o.KeysFile)
-	}
-	if err == nil && len(agentsIn(keys)) == 0 {
-		err = fmt.Errorf("%s has no agents' keys", o.KeysFile)
-	}
-	return keys, err
-}
-
-// moveTime is how long a node that was stopped for its backup is assumed to stay stopped.
-const moveTime = time.Hour
-
-// withRecordOfAlerts keeps the record of the nodes' alerts in a home that was there before the backup.
-// On a new disk, it leaves a note that the node may have had alerts after the backup.
-func withRecordOfAlerts(t backup.Target, now, b backup.Manifest) (_ backup.Target, err error) {
-	isSameDisk := now.Key != "" && now.Key == b.Key || holdings.HasAlertsBefore(t.Dir, b.Made.Add(time.Second))
-	isMove := b.Stopped && time.Since(b.Made) < moveTime
-	switch {
-	case b.Kind == backup.Witness:
-	case isSameDisk && backup.CheckFinished(t.Dir) == nil:
-		t.IsSameDisk = true
-		t.Keep = append(t.Keep, ledger.StorePath(ledger.Holdings), ledger.ChangesPath(ledger.Holdings))
-	case !isMove:
-		note := holdings.Restore{Node: b.Node, Made: b.Made, Restored: time.Now(), HasRecords: b.Kind == backup.Master}
-		t.Extra[layout.LastRestore], err = note.Encode()
-	}
-	return t, err
 }

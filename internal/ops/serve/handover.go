@@ -22,8 +22,8 @@ import (
 
 // This file passes the node's sockets to its successor (docs/internals/handover.md).
 
-// surveyTime limits the question whether other nodes take agents.
-const surveyTime = 2 * time.Second
+// surveyTimeout limits the question whether other nodes take agents.
+const surveyTimeout = 2 * time.Second
 
 // inherit takes over the sockets that the previous process has left with systemd, or with
 // "testudo restart".
@@ -87,7 +87,7 @@ func (r *runner) findSuccessor(process context.Context, cfg *config.Config) hand
 }
 
 func othersTakeAgents(ctx context.Context, cfg *config.Config) bool {
-	ctx, cancel := context.WithTimeout(ctx, surveyTime)
+	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 	report, _ := ctl.New(cfg.Home).Balance(ctx, balance.Request{}) // in doubt, the agents stay
 	isOtherOpen := func(s balance.State) bool { return s.IsOpen() && s.Node != cfg.Cluster.NodeName }

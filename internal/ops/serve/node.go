@@ -103,7 +103,7 @@ func (r *runner) run(ctx context.Context) (err error) {
 	inheritErr := r.inherit() // first, so that any failure closes the ports
 	defer r.sockets.Close()
 	garbage.Tune()
-	sized := garbage.Limit()
+	memoryNote := garbage.Limit()
 
 	as := ""
 	if r.AsClusterd {
@@ -135,8 +135,8 @@ func (r *runner) run(ctx context.Context) (err error) {
 		r.log.Logger().Warn("Can't take over the sockets of the previous process; the events in them are lost.",
 			"error", inheritErr)
 	}
-	if sized != "" {
-		r.log.Logger().Info(sized)
+	if memoryNote != "" {
+		r.log.Logger().Info(memoryNote)
 	}
 	for _, pid := range stale {
 		r.log.Logger().Info("Removed the pid file of a node that did not shut down cleanly.", slog.Int("pid", pid))

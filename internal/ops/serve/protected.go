@@ -25,8 +25,8 @@ import (
 )
 
 const (
-	// protectedTime limits each of the two slow steps of protected.guard.
-	protectedTime = 3 * time.Second
+	// lookupTimeout limits each of the two slow steps of protected.guard.
+	lookupTimeout = 3 * time.Second
 	// resolveInterval is the time between two look-ups of a node's name.
 	resolveInterval = 10 * time.Second
 	// absentInterval is the time between two requests for the absent workers, which are costly for the master.
@@ -117,7 +117,7 @@ func (p *protected) findNodes(ctx context.Context) {
 	next := knownNodes{Version: knownNodesFile.Version}
 	var hosts []string
 	if !p.cfg.Cluster.Disabled {
-		asking, cancel := context.WithTimeout(ctx, protectedTime)
+		asking, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
 		p.askForVoters(asking)
 		next.Hosts = p.askForHosts(asking)
@@ -151,7 +151,7 @@ func (p *protected) save() error {
 
 // resolve returns the sorted addresses of each host, which may have a port.
 func (p *protected) resolve(ctx context.Context, hosts []string) map[string][]netip.Addr {
-	ctx, cancel := context.WithTimeout(ctx, protectedTime)
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	isDue := time.Since(p.resolvedAt) >= resolveInterval
 	if isDue {

@@ -89,8 +89,8 @@ func (w *Witness) runOnce(ctx context.Context, logs logging.Options) (err error)
 		return err
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	if sized := garbage.Limit(); sized != "" {
-		log.Logger().Info(sized)
+	if memoryNote := garbage.Limit(); memoryNote != "" {
+		log.Logger().Info(memoryNote)
 	}
 
 	cfg.Log = log.Logger()

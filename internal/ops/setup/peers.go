@@ -66,7 +66,7 @@ func (p *Peer) Prepare(ctx context.Context) (_ []*identity.Standing, err error) 
 		return nil, err
 	}
 	if identity.Exists(p.Dir) {
-		p.comeBack(ctx)
+		p.renewIdentity(ctx)
 	} else if p.needsHome() {
 		if err := p.joinOrFound(ctx); err != nil {
 			return nil, err
@@ -213,9 +213,9 @@ func (p *Peer) join(ctx context.Context, leading []string, holds identity.Finger
 	return p.Joined(joined)
 }
 
-// comeBack gives the node a new identity if it was forgotten, or its certificate expired, while it
+// renewIdentity gives the node a new identity if it was forgotten, or its certificate expired, while it
 // was off. Without a master the node starts as it is, because it may be needed to elect one.
-func (p *Peer) comeBack(ctx context.Context) {
+func (p *Peer) renewIdentity(ctx context.Context) {
 	holder, err := identity.Open(p.Dir)
 	leading, _, _ := p.survey(ctx)
 	if err != nil || len(leading) == 0 {
