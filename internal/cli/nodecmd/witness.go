@@ -37,19 +37,22 @@ func (c *Witness) Run(e *command.Env) error {
 	if err := backup.CheckFinished(c.Dir); err != nil {
 		return err
 	}
-	w := localnode.Witness(*c)
+	given := localnode.Witness(*c)
+	w := given
 	if err := w.UseIdentity(); err != nil {
 		return err
 	}
 	if _, err := w.Settings(); err != nil {
 		return command.UsageError{Text: err.Error()}
 	}
-	return (&serve.Witness{Witness: w, LogToStderr: true, Started: console{e}.Started}).Run(e.Ctx)
+	witness := serve.Witness{Witness: given, LogToStderr: true, Started: console{e}.Started}
+	return witness.Run(e.Ctx)
 }
 
 // runWitness implements "testudo node" in the directory of a witness that has joined.
 func (c *Node) runWitness(e *command.Env, dir string) error {
-	w := localnode.Witness{Dir: dir, ElectionTimeout: localnode.DefaultElectionTimeout, Debug: c.Debug}
+	given := localnode.Witness{Dir: dir, ElectionTimeout: localnode.DefaultElectionTimeout, Debug: c.Debug}
+	w := given
 	if err := w.UseIdentity(); err != nil {
 		return err
 	}
@@ -64,6 +67,6 @@ func (c *Node) runWitness(e *command.Env, dir string) error {
 	case c.Daemon && e.Daemon == nil:
 		return e.BecomeDaemon()
 	}
-	witness := serve.Witness{Witness: w, LogToStderr: !c.Quiet && e.Daemon == nil, Started: console{e}.Started}
+	witness := serve.Witness{Witness: given, LogToStderr: !c.Quiet && e.Daemon == nil, Started: console{e}.Started}
 	return witness.RunAsNode(e.Ctx, c.Root)
 }

@@ -26,9 +26,9 @@ import (
 
 // Witness holds the options of a witness that runs in this process.
 type Witness struct {
-	localnode.Witness
-	LogToStderr bool
-	Started     func() // called each time that the witness has begun to listen
+	localnode.Witness // as given, before UseIdentity
+	LogToStderr       bool
+	Started           func() // called each time that the witness has begun to listen
 }
 
 // Run runs the witness until ctx ends. It writes no log file.
@@ -67,10 +67,11 @@ func (w *Witness) run(ctx context.Context, logs logging.Options) error {
 }
 
 func (w *Witness) runOnce(ctx context.Context, logs logging.Options) (err error) {
-	if err := w.UseIdentity(); err != nil {
+	options := w.Witness // a copy, so that each start reads the addresses that "testudo readdress" has saved
+	if err := options.UseIdentity(); err != nil {
 		return err
 	}
-	cfg, err := w.Settings()
+	cfg, err := options.Settings()
 	if err != nil {
 		return err
 	}
@@ -94,13 +95,13 @@ func (w *Witness) runOnce(ctx context.Context, logs logging.Options) (err error)
 	}
 
 	cfg.Log = log.Logger()
-	cfg.Metrics = node.NewRegistry(w.Name, "witness")
+	cfg.Metrics = node.NewRegistry(options.Name, "witness")
 	cfg.Health = status.NewBoard()
 	status.Publish(cfg.Metrics, "conditions", cfg.Health.All)
 	tasks, ctx := errgroup.WithContext(ctx)
-	if w.Metrics != "" {
+	if options.Metrics != "" {
 		server := witnessMetrics(&cfg)
-		listener, err := server.Listen(ctx, w.Metrics)
+		listener, err := server.Listen(ctx, options.Metrics)
 		if err != nil {
 			return err
 		}
