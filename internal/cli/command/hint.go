@@ -34,8 +34,12 @@ type Hints struct {
 	remote   *string // see Env.remoteArgs; it replaces --home
 }
 
-// verbatimVerbs print log lines and files, which must not be rewritten.
-var verbatimVerbs = []string{"logtest", "replay", "api call", "alerts list", "alerts top", "alerts show", "alerts follow"}
+// verbatimVerbs print log lines, files, notes and agents' data, which must not be rewritten.
+var verbatimVerbs = []string{
+	"logtest", "replay", "api call", "agents data", "agents show",
+	"alerts list", "alerts top", "alerts show", "alerts follow", "alerts inbox", "alerts history",
+	"alerts take", "alerts release", "alerts close", "alerts reopen", "alerts note",
+}
 
 // CompleteHints wraps e.Out and e.Err so that commands suggested in messages get the
 // program path and --home. It does nothing if the selected command has no --home flag.
