@@ -97,6 +97,11 @@ func Choose(home, setting string) (Choice, error) {
 		// Don't go below that, because the agents may already have that release.
 		last.Version = Baseline
 	}
+	if c.Installed == (Release{}) {
+		// Keep the release of an installation that has been removed, or that a restored
+		// backup lacks. A lower one would refuse its agents.
+		last.Version = cmp.Or(last.Version, last.Installed)
+	}
 	c.followers, c.RefusedName, c.Created = last.Followers, last.RefusedName, last.Created
 	if setting != Auto {
 		c.Source = FromSetting

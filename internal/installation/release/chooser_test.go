@@ -93,6 +93,17 @@ func TestChooser_FollowsTheInstallation(t *testing.T) {
 	h.logged("level=WARN", 0)
 }
 
+func TestChooser_OutlivesTheInstallation(t *testing.T) {
+	h := newHome(t)
+	h.install("4.14.7")
+	h.start(Auto, "4.14.7 4.14.7 installation")
+	if err := os.Remove(filepath.Join(h.dir, layout.ControlScript)); err != nil {
+		t.Fatal(err)
+	}
+	h.start(Auto, "4.14.7 4.14.7 saved")
+	h.start(Auto, "4.14.7 4.14.7 saved") // the file no longer names the installation
+}
+
 func TestChooser_InTheHomeOfAnEarlierTestudo(t *testing.T) {
 	earlier, fresh := newHome(t), newHome(t)
 	earlier.write("queue/db/cluster.db", "")
