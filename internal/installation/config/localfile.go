@@ -199,7 +199,7 @@ func (r *localFileReader) format() {
 	case "eventchannel", "eventlog", "macos":
 		r.reject(name, "%s is for agents on Windows or macOS; move the section to the agent.conf of their group", format)
 	case "djb-multilog", "mssql_log", "mysql_log", "nmapg", "ossecalert", "postgresql_log", "snort-full", "syslog-pipe":
-		r.reject(name, "a node can't read %s; let an agent on this machine read it, or use syslog or multi-line-regex with a regular file", format)
+		r.reject(name, "a node can't read %s; let an agent on this machine read it%s, or use syslog or multi-line-regex with a regular file", format, besideAgent)
 	default:
 		r.choice(name, logFormats...)
 	}
@@ -274,7 +274,7 @@ func (r *localFileReader) option(option *ossecxml.Element, text string) {
 			f.Multiline.Timeout = cmp.Or(time.Duration(r.amount(option, timeout, timeUnits))*time.Second, f.Multiline.Timeout)
 		}
 	case "target":
-		const noSockets = "a node sends lines only to its analysis, the target agent; remove the other targets, or let an agent on this machine read this log"
+		const noSockets = "a node sends lines only to its analysis, the target agent; remove the other targets, or let an agent on this machine read this log" + besideAgent
 		if targets := strings.Fields(strings.ReplaceAll(text, ",", " ")); !slices.Contains(targets, "agent") {
 			r.reject(option.Name, noSockets)
 		} else if len(targets) > 1 {

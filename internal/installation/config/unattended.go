@@ -177,12 +177,16 @@ func (c *Config) needs(s Service) (asked demand, needed bool) {
 	return asked, s == AgentDBService || s == AnalysisService || s == MonitorService
 }
 
+// besideAgent follows each advice to use an agent on the node's machine, because the agent's
+// package destroys a home in /var/ossec.
+const besideAgent = " (first read docs/install.md#run-beside-an-agent)"
+
 func (m *demand) remedy() string {
 	switch {
 	case !strings.HasPrefix(m.what, "<"):
 		return "start it, or remove the line"
 	case m.daemon == scanDaemon || slices.Contains(strings.Fields("wodle sca gcp-bucket gcp-pubsub github ms-graph office365"), m.path):
-		return "move the section to an agent, turn it off, or start that daemon"
+		return "turn the section off, start that daemon, or move the section to an agent" + besideAgent
 	}
 	return "start it, or remove the section"
 }

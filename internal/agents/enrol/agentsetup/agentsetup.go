@@ -134,7 +134,7 @@ func render(name string, s *Setup) (string, error) {
 func (o Options) notes(cfg *config.Config) (notes []string) {
 	if cfg.Home == home.Installed && !child.IsInContainer() {
 		notes = append(notes, "don't run these commands on this machine: the agent's package would overwrite "+home.Installed+
-			". To share the machine, stop the node and move its home to "+home.BesideAgent+" first")
+			". To share the machine, first follow docs/install.md#run-beside-an-agent")
 	}
 	if len(o.Addresses) == 0 {
 		notes = append(notes, addressNotes(ownAddress(cfg))...)
