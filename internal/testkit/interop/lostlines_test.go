@@ -114,40 +114,50 @@ const lineSettings = `<ossec_config>
 </ossec_config>
 `
 
+// newLineTrial gives a cluster that hasn't started the agent's key, and the rule for its lines.
+func newLineTrial(c *cluster, isTuned bool) *lineTrial {
+	c.master.publish(keysFile, moduleAgentKeys())
+	for _, n := range c.nodes() {
+		n.publish(rules, `<group name="local,"><rule id="100100" level="5"><match>^numbered line</match><description>A line.</description></rule></group>`)
+	}
+	return &lineTrial{cluster: c, agent: c.newAgent("real"), isTuned: isTuned, offsets: map[string]int64{}, arrived: map[int64]int{}}
+}
+
 func startLineTrial(t *testing.T, isTuned, hasBalancer bool) *lineTrial {
 	c := newCluster(t, plan{master: ours, workers: []impl{ours, ours}, enrols: true, listens: true})
 	if !c.offers("modules") {
 		need.Reference.Skip(t, `the reference has no "modules"`)
 	}
-	x := &lineTrial{cluster: c, agent: c.newAgent("real"), isTuned: isTuned, offsets: map[string]int64{}, arrived: map[int64]int{}}
-	c.master.write(keysFile, moduleAgentKeys())
+	x := newLineTrial(c, isTuned)
 	c.master.write(release.FirstPath, string(release.First(t.TempDir()))) // as in a new home, so that the newest agent is admitted
-	for _, n := range c.nodes() {
-		n.write(rules, `<group name="local,"><rule id="100100" level="5"><match>^numbered line</match><description>A line.</description></rule></group>`)
-	}
 	c.startManager()
 	ports := []int{c.workers[0].agentPort, c.workers[1].agentPort, c.master.agentPort}
 	if hasBalancer {
 		ports = []int{x.startHAProxy()}
 	}
+	x.startSending(c.master.enrolPort, ports...)
+	return x
+}
+
+// startSending starts the agent with a server at each port, and the writer of its log.
+func (x *lineTrial) startSending(enrolPort int, ports ...int) {
 	var servers string
 	for _, port := range ports {
 		servers += fmt.Sprintf("<server><address>127.0.0.1</address><port>%d</port></server>\n", port)
 	}
-	x.agent.write("etc/ossec.conf", fmt.Sprintf(lineSettings, servers, c.master.enrolPort, x.agent.log), 0o640)
+	x.agent.write("etc/ossec.conf", fmt.Sprintf(lineSettings, servers, enrolPort, x.agent.log), 0o640)
 	x.agent.write("etc/local_internal_options.conf", "", 0o640)
 	x.agent.write(keysFile, moduleAgentKeys(), 0o640)
-	if isTuned {
+	if x.isTuned {
 		x.tune()
 	}
 	x.agent.run("modules", x.agent.home)
 	x.startWriting()
-	return x
 }
 
 // tune runs the commands of "agents setup" that edit the agent's settings.
 func (x *lineTrial) tune() {
-	for line := range strings.Lines(x.testudo("agents", "setup", "debian")) {
+	for line := range strings.Lines(x.testudo("agents", "setup", "--tune", "debian")) {
 		command, isPrivileged := strings.CutPrefix(line, "sudo ")
 		if isPrivileged && strings.Contains(command, "/var/ossec/etc/") {
 			check.Must(x.t, exec.Command("sh", "-c", strings.ReplaceAll(command, "/var/ossec", x.agent.home)).Run())
@@ -221,12 +231,13 @@ func (x *lineTrial) readAlerts() {
 	for _, n := range x.nodes() {
 		days, _ := filepath.Glob(filepath.Join(n.home, "logs/alerts/2*/*/*.json"))
 		for _, path := range days {
+			day := n.name + strings.TrimPrefix(path, n.home) // the home may move
 			f, err := os.Open(path)
 			check.Must(x.t, err)
-			text, err := io.ReadAll(io.NewSectionReader(f, x.offsets[path], math.MaxInt32))
+			text, err := io.ReadAll(io.NewSectionReader(f, x.offsets[day], math.MaxInt32))
 			check.Must(x.t, err, f.Close())
 			text = text[:bytes.LastIndexByte(text, '\n')+1]
-			x.offsets[path] += int64(len(text))
+			x.offsets[day] += int64(len(text))
 			for _, m := range numberedLine.FindAllSubmatch(text, -1) {
 				number, _ := strconv.ParseInt(string(m[1]), 10, 64)
 				x.arrived[number]++

@@ -167,10 +167,7 @@ func (n *node) upgrade() *node {
 	t := n.cluster.t
 	t.Helper()
 	n.stop()
-	check.Within(t, waitTimeout, func() string {
-		running, _ := filepath.Glob(filepath.Join(n.home, "var/run/wazuh-db-*.pid"))
-		return strings.Join(running, " ")
-	})
+	n.waitForDatabaseExit()
 	next := n.cluster.addWorkerIn(n.name+"-next", theirs, n.name)
 	const database = "queue/db/global.db"
 	if err := os.Rename(filepath.Join(n.home, database), filepath.Join(next.home, database)); err != nil {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -24,6 +25,10 @@ func TestReleases_TakeOverAndGiveBack(t *testing.T) {
 	allTheirs := plan{master: theirs, workers: []impl{theirs}}
 	each(t, testTakeOver, allTheirs.of("4.14"), allTheirs.of("4.11"), allTheirs.of("4.9"))
 }
+
+// analystRole matches the role and the policy that Testudo adds, and links to them. Each is
+// the last item of its list.
+var analystRole = regexp.MustCompile(`,(80|\{"id":80,.*\})\]`)
 
 func testTakeOver(t *testing.T, p plan) {
 	c := newCluster(t, p)
@@ -45,7 +50,7 @@ func testTakeOver(t *testing.T, p plan) {
 
 	c.switchTo(ours)
 	our := c.master.plainAPI()
-	if got := our.securityObjects(admin); got != before { // admin is still the token that wazuh-apid issued
+	if got := analystRole.ReplaceAllString(our.securityObjects(admin), "]"); got != before { // admin is still the token that wazuh-apid issued
 		t.Errorf("Testudo shows %s\nWazuh showed %s", got, before)
 	}
 	our.policies(our.login(alice, ""))
@@ -87,15 +92,12 @@ func (c *cluster) switchTo(m impl) {
 	}
 	c.master.stop()
 	for _, n := range c.nodes() {
-		check.Within(c.t, waitTimeout, func() string { // a Wazuh node's database exits later than the node itself
-			left, _ := filepath.Glob(filepath.Join(n.home, "var/run/wazuh-db-*.pid"))
-			return strings.Join(left, " ")
-		})
+		n.waitForDatabaseExit()
 		n.impl = m
 		if m == ours {
 			n.embedAll()
 		} else {
-			n.fakePIDs(func(path string) error { return os.WriteFile(path, []byte("1\n"), 0o640) })
+			n.fakePIDs(writeFakePID)
 		}
 	}
 	c.startMaster()
@@ -105,6 +107,18 @@ func (c *cluster) switchTo(m impl) {
 		w.waitFor(seen, connected)
 	}
 }
+
+// waitForDatabaseExit waits for the database of a stopped Wazuh node, which exits later than
+// the node itself.
+func (n *node) waitForDatabaseExit() {
+	n.cluster.t.Helper()
+	check.Within(n.cluster.t, waitTimeout, func() string {
+		left, _ := filepath.Glob(filepath.Join(n.home, "var/run/wazuh-db-*.pid"))
+		return strings.Join(left, " ")
+	})
+}
+
+func writeFakePID(path string) error { return os.WriteFile(path, []byte("1\n"), 0o640) }
 
 // fakePIDs calls change for each fake pid file in a Wazuh test installation. These files
 // stand in for daemons that don't run there.
@@ -121,8 +135,8 @@ func (n *node) embedAll() {
 	t := n.cluster.t
 	t.Helper()
 	n.fakePIDs(os.RemoveAll)
-	n.agentPort, n.apiPort = freeport.New(t), freeport.New(t)
-	n.replace("etc/ossec.conf", "<port>1514<", fmt.Sprintf("<port>%d<", n.agentPort))
+	n.apiPort = freeport.New(t)
+	n.chooseAgentPort()
 	if err := n.addAuth(); err != nil {
 		t.Fatal(err)
 	}
@@ -139,6 +153,14 @@ func (n *node) embedAll() {
 enrolment: {address: 127.0.0.1}
 services: {agentdb: embedded, enrolment: embedded, listener: embedded, analysis: embedded, api: embedded}
 `)
+}
+
+// chooseAgentPort replaces the default port for agents in a Wazuh home, unless the node has a port.
+func (n *node) chooseAgentPort() {
+	if n.agentPort == 0 {
+		n.agentPort = freeport.New(n.cluster.t)
+		n.replace("etc/ossec.conf", "<port>1514<", fmt.Sprintf("<port>%d<", n.agentPort))
+	}
 }
 
 // plainAPI returns the API of a Testudo node that serves it without TLS.
