@@ -8,5 +8,6 @@ import (
 
 func TestMain(m *testing.M) {
 	long.UseMemory()
+	long.AvoidMidnight()
 	m.Run()
 }

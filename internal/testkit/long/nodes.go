@@ -1,12 +1,14 @@
 package long
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"runtime/debug"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"testudo/internal/installation/layout"
 )
@@ -52,5 +54,20 @@ func UseMemory() {
 	}
 	if fs.Flags&noExec == 0 && float64(fs.Bavail)*float64(fs.Bsize) >= room {
 		_ = os.Setenv("TMPDIR", dir) // can't fail: the name and the value are valid
+	}
+}
+
+// AvoidMidnight keeps nodes from rotating the alert files that tests read. In the last hour of
+// the day, it moves this process and its children to a time zone in which it is noon. It does
+// nothing if TESTUDO_LONG is set, or the machine has no zone files. Call it in TestMain.
+func AvoidMidnight() {
+	now := time.Now()
+	if now.Hour() < 23 || os.Getenv("TESTUDO_LONG") != "" {
+		return
+	}
+	name := fmt.Sprintf("Etc/GMT%+d", now.UTC().Hour()-12) // these names count the hours westwards
+	if zone, err := time.LoadLocation(name); err == nil {
+		time.Local = zone
+		_ = os.Setenv("TZ", name) // can't fail: the name and the value are valid
 	}
 }

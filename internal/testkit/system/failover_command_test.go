@@ -73,7 +73,7 @@ func TestFailoverAdd_CorrectsAWrongAddress(t *testing.T) {
 	c.waitMembers(master, 2)
 
 	c.run(master, failover.Request{Op: failover.OpRemove, Name: worker.Name})
-	c.Wait("the worker knows of its removal", func() bool { return c.status(worker).Replica.Removed })
+	c.waitRemoved(worker)
 	c.run(master, failover.Request{Op: failover.OpAdd, Name: worker.Name, Address: worker.ClusterAddress})
 	c.waitMembers(master, 2)
 }

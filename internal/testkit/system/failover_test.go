@@ -139,7 +139,7 @@ func TestFailoverAdd_MigratesARunningClusterAndBack(t *testing.T) {
 	c.refuse(master, disable, "masters remove")
 	for _, w := range workers {
 		c.run(master, failover.Request{Op: failover.OpRemove, Name: w.Name})
-		c.Wait(w.Name+" knows of its removal", func() bool { return c.status(w).Replica.Removed })
+		c.waitRemoved(w)
 		c.run(w, disable)
 	}
 	if mode := c.run(master, disable).Mode; mode == failover.ModeEligible {
@@ -163,7 +163,10 @@ func TestFailoverPromote_OvercomesALostMajority(t *testing.T) {
 	lost.Stop()
 	c.enrol(master, "kept") // the survivor must store this key, because the majority needs its vote
 	master.Stop()
-	c.Wait("the survivor has no majority", func() bool { return !c.status(survivor).Replica.Majority })
+	c.Wait("the survivor has no majority", func() bool {
+		s := c.status(survivor).Replica
+		return s != nil && !s.Majority
+	})
 
 	c.refuse(survivor, failover.Request{Op: failover.OpPromote}, "--force")
 	if err := os.RemoveAll(lost.Path(layout.MastersDir)); err != nil {

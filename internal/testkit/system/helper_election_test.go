@@ -60,9 +60,18 @@ func (c electionCluster) refuse(n *apitest.Node, r failover.Request, want string
 	}
 }
 
+// status returns an empty report if the node doesn't answer, so that the caller keeps waiting.
 func (c electionCluster) status(n *apitest.Node) failover.Report {
-	report, _ := c.try(n, failover.Request{Op: failover.OpStatus}) // ignore the error: the caller keeps waiting if the report is empty
+	report, _ := c.try(n, failover.Request{Op: failover.OpStatus})
 	return report
+}
+
+func (c electionCluster) waitRemoved(n *apitest.Node) {
+	c.t.Helper()
+	c.Wait(n.Name+" knows of its removal", func() bool {
+		s := c.status(n).Replica
+		return s != nil && s.Removed
+	})
 }
 
 // waitMembers waits until n knows count members that have caught up.

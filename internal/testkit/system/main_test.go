@@ -20,8 +20,9 @@ func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "testudo" {
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
 	}
-	if os.Getenv(soakVariable) == "" { // a soak needs a real disk
+	if os.Getenv(soakVariable) == "" { // a soak needs a real disk, and copes with midnight
 		long.UseMemory()
+		long.AvoidMidnight()
 	}
 	long.Parallel(long.Pick(6, 3))
 	goleak.VerifyTestMain(m)

@@ -39,7 +39,8 @@ func breakInWithSequel(at time.Time) string {
 
 func TestPage_TimelineKeepsLaterStepsApart(t *testing.T) {
 	t.Parallel()
-	at := time.Now().Add(-10 * time.Minute)
+	// All alerts lie in the last whole quarter of an hour, and so on one day.
+	at := time.Now().Truncate(15 * time.Minute).Add(-10 * time.Minute)
 	c := apitest.Start(t, apitest.Options{Alone: true, FewRules: true, Prepare: func(n *apitest.Node) {
 		withAgents(1)(n)
 		n.Write(alertindex.Dir{}.Name(dayfile.ID{Day: dayfile.DayOf(at)}), breakInWithSequel(at))

@@ -28,7 +28,8 @@ func TestRecords_GuessingCountsBlockedLogins(t *testing.T) {
 	c.Wait("the search finds the attack", func() bool {
 		return strings.Contains(string(admin.Get("/alerts").Body), "Fast password guessing by 127.0.0.1")
 	})
-	wantIn(t, n.Read(layout.AlertsLog), `Failed login at Testudo by "a\"\nb" from 127.0.0.1`, "Blocked login", "!Wrong-pass-1")
+	c.Wait("the text file has it too", func() bool { return strings.Contains(n.Read(layout.AlertsLog), "Blocked login") })
+	wantIn(t, n.Read(layout.AlertsLog), `Failed login at Testudo by "a\"\nb" from 127.0.0.1`, "!Wrong-pass-1")
 }
 
 // testEditRecords checks the records of a save, a conflict and a denied save on a worker's page.
