@@ -24,7 +24,7 @@ func slowConfig(t *testing.T) Config {
 <rule id="901" level="5"><program_name>^rule</program_name><regex type="pcre2">` + slow + `</regex><description>d</description></rule></group>`,
 		"rules/slow.yml": "title: Slow\nlogsource: {product: linux}\ndetection: {p: {_program: sigma}, s: {'|re': '" + slow + "'}, condition: p and s}",
 	} {
-		check.Must(t, os.WriteFile(filepath.Join(c.Home, "ruleset", name), []byte(text), 0o640))
+		writeFile(t, c.Home, "ruleset/"+name, text)
 	}
 	return c
 }

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -73,7 +71,7 @@ func analyseBacklog(t *testing.T, workers int, messages []string) (lines []strin
 	c.Settings.Options.EventThreads = workers
 	c.Modules = builtin.New(builtin.Options{Env: module.Env{Log: slog.New(slog.DiscardHandler)}, Settings: c.Settings}).Worker
 	for name, text := range orderedRules {
-		check.Must(t, os.WriteFile(filepath.Join(c.Home, "ruleset", name), []byte(text), 0o640))
+		writeFile(t, c.Home, "ruleset/"+name, text)
 	}
 	s, stop := start(t, c)
 	check.Eventually(t, "idle workers", func() bool {

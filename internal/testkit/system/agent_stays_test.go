@@ -6,7 +6,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -51,6 +50,44 @@ func lastKeepAlive(api *apitest.Client) time.Time {
 	return answer.Data.Items[0].LastKeepAlive
 }
 
+// movingAgent is agent 001 with an inventory. It can reach only one node at a time.
+type movingAgent struct {
+	*agentmodel.Agent
+	packages *agentmodel.Table
+	target   atomic.Pointer[apitest.Node]
+}
+
+// newMovingAgent returns an agent that knows two nodes, and will connect to the first.
+func newMovingAgent(t *testing.T, first, second *apitest.Node) *movingAgent {
+	tables := agentmodel.Inventory(1, agentmodel.MinRows)
+	isPackages := func(t *agentmodel.Table) bool { return t.Component() == "syscollector_packages" }
+	m := &movingAgent{packages: tables[slices.IndexFunc(tables, isPackages)]}
+	m.target.Store(first)
+	var err error
+	m.Agent, err = agentmodel.NewAgent(fakeagent.Config{
+		Key:           apitest.AgentKey(1),
+		Servers:       []fakeagent.Server{{Address: first.AgentAddress}, {Address: second.AgentAddress}},
+		Retries:       1,
+		RetryInterval: 20 * time.Millisecond,
+		NotifyTime:    200 * time.Millisecond,
+		Dialer:        &net.Dialer{Control: m.refuseOtherNodes},
+	}, tables)
+	check.Must(t, err)
+	return m
+}
+
+func (m *movingAgent) refuseOtherNodes(_, address string, _ syscall.RawConn) error {
+	if address != m.target.Load().AgentAddress {
+		return syscall.ECONNREFUSED
+	}
+	return nil
+}
+
+func (m *movingAgent) moveTo(n *apitest.Node) {
+	m.target.Store(n)
+	m.Line.Reconnect()
+}
+
 // An agent's data and the memory behind its alerts follow it from worker to worker and back. When its
 // node stops, answers name the agent until the next node has asked it for the data.
 func TestAgentData_FollowsTheAgent(t *testing.T) {
@@ -60,24 +97,8 @@ func TestAgentData_FollowsTheAgent(t *testing.T) {
 		n.Write(layout.RulesDir+"/stays.xml", stayRules)
 	}})
 	api, a, b := c.Master().Admin(), c.Nodes[1], c.Nodes[2]
-	tables := agentmodel.Inventory(1, agentmodel.MinRows)
-	packages := tables[slices.IndexFunc(tables, func(t *agentmodel.Table) bool { return t.Component() == "syscollector_packages" })]
-	var target atomic.Pointer[apitest.Node]
-	target.Store(a)
-	host, err := agentmodel.NewAgent(fakeagent.Config{
-		Key: apitest.AgentKey(1), Servers: []fakeagent.Server{{Address: a.AgentAddress}, {Address: b.AgentAddress}},
-		Retries: 1, RetryInterval: 20 * time.Millisecond, NotifyTime: 200 * time.Millisecond,
-		Dialer: &net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {
-			if address != target.Load().AgentAddress {
-				return syscall.ECONNREFUSED
-			}
-			return nil
-		}},
-	}, tables)
-	check.Must(t, err)
-	var running sync.WaitGroup
-	running.Go(func() { host.Run(t.Context()) })
-	t.Cleanup(running.Wait)
+	host := newMovingAgent(t, a, b)
+	runInBackground(t, host.Run)
 	expect := func(want string) {
 		t.Helper()
 		check.Within(t, time.Minute, func() string {
@@ -92,15 +113,14 @@ func TestAgentData_FollowsTheAgent(t *testing.T) {
 
 	for i, n := range []*apitest.Node{a, b, a} {
 		connections := host.Counts().Connections
-		target.Store(n)
-		host.Line.Reconnect()
+		host.moveTo(n)
 		c.Wait("the agent has moved", func() bool { return host.Counts().Connections > connections })
 		result := []string{"failed", "passed"}[i%2]
 		host.Line.Offer([]byte(`p:sca:{"type":"check","id":5,"policy":"Tills","policy_id":"tills","check":{"id":1,"title":"No root","result":"` + result + `"}}`))
 		host.Line.Offer([]byte("9:rootcheck:A process is hidden."))
 		host.Line.Offer(fmt.Appendf(nil, "3:nmap:Host: 192.0.2.1 (till), open ports: %d(tcp)", 22+i%2))
 		host.Line.Offer(fmt.Appendf(nil, "1:ports:listening %d", 22+i%2))
-		host.Change(func() { host.Line.Offer(packages.Delete(0).Append(nil)) })
+		host.Change(func() { host.Line.Offer(host.packages.Delete(0).Append(nil)) })
 		expect(fmt.Sprint(15-i, " [] 1"))
 	}
 	check.Within(t, time.Minute, func() string {
@@ -123,7 +143,7 @@ func TestAgentData_FollowsTheAgent(t *testing.T) {
 		t.Errorf("the answer for one agent doesn't name it: %s", body)
 	}
 	host.Change(func() { // meanwhile the agent answers no questions
-		target.Store(b)
+		host.target.Store(b)
 		expect("14 [{{2090} [001]}] 1")
 	})
 	expect("13 [] 1")

@@ -81,8 +81,7 @@ func TestRestart_KeepsSockets(t *testing.T) {
 	n, syslogPort := f.Master(), freeport.New(t)
 	protocols := []string{"tcp", "udp"}
 	for _, protocol := range protocols {
-		check.Must(t, editConf(n, "</ossec_config>", fmt.Sprintf("<remote><connection>syslog</connection><port>%d</port><protocol>%s</protocol>"+
-			"<local_ip>127.0.0.1</local_ip><allowed-ips>127.0.0.1</allowed-ips></remote></ossec_config>", syslogPort, protocol)))
+		check.Must(t, addSection(n, syslogSection(protocol, syslogPort)))
 	}
 	put(t, n, layout.LocalInternalOptions, "remoted.verify_msg_id=1\nremoted.worker_pool=1\n")
 	systemd := newFakeSystemd(t, n.Home)

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -346,9 +345,7 @@ func TestJoinedWorker(t *testing.T) {
 		Servers: []fakeagent.Server{{Address: v.master.AgentAddress}}, NotifyTime: 50 * time.Millisecond, RetryInterval: 50 * time.Millisecond,
 	})
 	check.Must(t, err)
-	var running sync.WaitGroup
-	running.Go(func() { stolen.Run(t.Context()) })
-	t.Cleanup(running.Wait)
+	runInBackground(t, stolen.Run)
 	v.Wait("the master accepts the stolen key", func() bool { return strings.Contains(v.agent("001"), `"status": "active"`) })
 
 	local := ctl.New(worker.Home)

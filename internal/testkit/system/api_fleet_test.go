@@ -34,9 +34,7 @@ func TestFleet_ThroughAJoinedWorker(t *testing.T) {
 	}})
 	master, worker := c.Master(), c.Nodes[1]
 	file := feedtest.OSV(t, feedtest.Advisory{Package: "curl", CVE: "CVE-2024-0001", Fixed: "8"})
-	target := ctl.Target{Client: ctl.New(master.Home), Where: master.Home, Advise: func(err error) error { return err }}
-	_, err := target.ImportFeeds(t.Context(), t.TempDir(), []feed.Input{{Path: file}}, false)
-	check.Must(t, err)
+	importFeeds(t, master, feed.Input{Path: file})
 	for i, n := range c.Nodes[:2] {
 		sender := connectSender(t, agent.ID(i+1), n.AgentAddress)
 		for table, row := range map[string]string{

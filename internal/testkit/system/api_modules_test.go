@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -64,9 +63,7 @@ func reportModules(t *testing.T, c *apitest.Cluster) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var running sync.WaitGroup
-	running.Go(func() { line.Run(t.Context()) })
-	t.Cleanup(running.Wait)
+	runInBackground(t, line.Run)
 	for _, event := range append(events, moduleEvents...) {
 		c.Wait("the agent has room for an event", func() bool { return line.Offer([]byte(event)) })
 	}

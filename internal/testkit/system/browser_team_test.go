@@ -26,15 +26,14 @@ type team struct {
 func startTeam(t *testing.T) *team {
 	front := startSignOnFront(t, oidctest.Accounts{"analyst-1": {"soc"}, "analyst-2": {"soc"}})
 	f := startWithRules(t, fleet.Options{Workers: 2, Masters: 3, Join: true, API: true, BeforeJoin: func(n *fleet.Node) error {
-		put(t, n, layout.Keys, strings.TrimSpace(keyOf(1).Line())+"\n")
+		put(t, n, layout.Keys, keyOf(1).Line()+"\n")
 		put(t, n, "etc/rules/shop.xml", strings.ReplaceAll(shopRules, `"1001`, `"1009`))
 		put(t, n, signOnSecretFile, oidctest.ClientSecret+"\n")
 		put(t, n, layout.Settings, readFile(n, layout.Settings)+front.settings)
 		return nil
 	}})
 	check.Must(t, f.WaitMembers(within(t, patience)))
-	master, err := f.WaitMaster(within(t, patience))
-	check.Must(t, err)
+	master := electedMaster(t, f)
 	mustRun(t, master, "users", "claims", "groups=soc", "--add", "analyst")
 	front.leadTo(f.Nodes()[0].APIURL(), f.Nodes()[1].APIURL(), f.Nodes()[2].APIURL())
 	return &team{f, front, connectSender(t, 1, f.Workers()[0].AgentAddress())}
@@ -87,8 +86,7 @@ func TestBrowser_TeamDealsWithABreakIn(t *testing.T) {
 	})
 	master := c.Master()
 	check.Must(t, master.Kill())
-	_, err := c.WaitMaster(within(t, patience), master)
-	check.Must(t, err)
+	electedMaster(t, c.Fleet, master)
 
 	b := second
 	b.step("the other sees that after the master's death, and closes it", func() {

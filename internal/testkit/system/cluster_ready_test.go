@@ -46,16 +46,12 @@ func TestReady_FromJoinToRevocation(t *testing.T) {
 // A standby that was down at its revocation still finds itself among the members in its log.
 func TestReady_RevokedStandbyIsNotPromoted(t *testing.T) {
 	t.Parallel()
-	f := newCluster(t, fleet.Options{Workers: 1, Masters: 2, Join: true})
-	start(t, f)
+	f := startCluster(t, fleet.Options{Workers: 1, Masters: 2, Join: true})
 	master, standby := f.Nodes()[0], f.Nodes()[1]
 	check.Must(t, standby.Kill())
 	mustRun(t, master, "ctl", "forget", standby.Name)
 	check.Must(t, standby.Start())
-	check.Eventually(t, "that the standby learns of its revocation", func() bool {
-		state, _ := standby.Get(t.Context(), "/status")
-		return strings.Contains(string(state), "node-revoked")
-	})
+	awaitInStatus(t, standby, "node-revoked", true)
 	if out := runInProcess("ctl", "masters", "promote", "--force", "--yes", "--home", standby.Home); !strings.Contains(out, "can't be promoted") {
 		t.Errorf("the promotion says: %s", out)
 	}

@@ -1,10 +1,8 @@
 package system
 
 import (
-	"context"
 	"os"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -21,7 +19,7 @@ func TestFailover_RemembersASilentAgent(t *testing.T) {
 	key := apitest.AgentKey(1)
 	c := electionCluster{apitest.Start(t, apitest.Options{
 		Eligible:  3,
-		Prepare:   func(n *apitest.Node) { n.Write(layout.Keys, strings.TrimSpace(key.Line())+"\n") },
+		Prepare:   func(n *apitest.Node) { n.Write(layout.Keys, key.Line()+"\n") },
 		Configure: func(_ *apitest.Node, c *config.Config) { c.Agents.DisconnectionTime = 2 * time.Second },
 	}), t}
 	c.waitMembers(c.Nodes[0], 3)
@@ -31,11 +29,7 @@ func TestFailover_RemembersASilentAgent(t *testing.T) {
 		System: "Linux |till |5.4.0 |#1 SMP |x86_64 [Ubuntu|ubuntu: 20.04.6 LTS (Focal Fossa)]",
 	})
 	check.Must(t, err)
-	var running sync.WaitGroup
-	defer running.Wait()
-	ctx, stop := context.WithCancel(t.Context())
-	defer stop()
-	running.Go(func() { a.Run(ctx) })
+	runInBackground(t, a.Run)
 	const target = "/agents?agents_list=001"
 	admin := c.admin(c.others(first)[0])
 	c.Wait("the agent is active", func() bool { return strings.Contains(c.get(admin, target), `"active"`) })

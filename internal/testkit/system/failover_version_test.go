@@ -2,7 +2,6 @@ package system
 
 import (
 	"os"
-	"strings"
 	"testing"
 
 	"testudo/internal/installation/layout"
@@ -20,7 +19,7 @@ func TestFailover_KeepsTheVersion(t *testing.T) {
 	pinned.Replace(layout.Settings, "version: auto", "version: 4.11.2")
 	pinned.Start()
 	for _, n := range c.Nodes {
-		c.Wait(n.Name+" presents the version", func() bool { return strings.Contains(n.Log(), "presents version 4.11.2") })
+		c.waitLog(n, "presents version 4.11.2")
 	}
 	rest := c.others(pinned)
 	for _, n := range c.Nodes {
@@ -33,9 +32,7 @@ func TestFailover_KeepsTheVersion(t *testing.T) {
 		n.Start()
 	}
 	master := c.master(rest...)
-	c.Wait("the master takes the version from the ledger", func() bool {
-		return strings.Contains(master.Log(), "presents version 4.11.2 instead of 4.7.5, from the previous master")
-	})
+	c.waitLog(master, "presents version 4.11.2 instead of 4.7.5, from the previous master")
 }
 
 func TestFailover_KeepsTheVersionOfANewCluster(t *testing.T) {

@@ -62,10 +62,6 @@ func webhookSection(url string) string {
 	return "<integration><name>chat</name><type>webhook</type><hook_url>" + url + "</hook_url><level>5</level></integration>"
 }
 
-func addSection(n *fleet.Node, section string) error {
-	return editConf(n, "</ossec_config>", section+"</ossec_config>")
-}
-
 // expect waits for posts that begin with the given texts. It fails if there were other posts about
 // nodes or masters since its last call; the machine's own disk may be the subject of further ones.
 func (c *chat) expect(t *testing.T, want ...string) {
@@ -133,12 +129,12 @@ func TestWebhook_FailedLoginFromLogger(t *testing.T) {
 	logger := need.Logger.Require(t)
 	t.Parallel()
 	chat := startChat(t)
-	port := strconv.Itoa(freeport.New(t))
+	port := freeport.New(t)
 	startWithRules(t, fleet.Options{Prepare: func(n *fleet.Node) error {
-		return addSection(n, webhookSection(chat.url)+"<remote><connection>syslog</connection><protocol>tcp</protocol><port>"+port+"</port>"+
-			"<local_ip>127.0.0.1</local_ip><allowed-ips>127.0.0.1</allowed-ips></remote>")
+		return addSection(n, webhookSection(chat.url)+syslogSection("tcp", port))
 	}})
 	const line = "Failed password for root from 192.0.2.7 port 4242 ssh2"
-	check.Must(t, exec.CommandContext(t.Context(), logger, "--tcp", "--server", "127.0.0.1", "--port", port, "--tag", "sshd", line).Run())
+	args := []string{"--tcp", "--server", "127.0.0.1", "--port", strconv.Itoa(port), "--tag", "sshd", line}
+	check.Must(t, exec.CommandContext(t.Context(), logger, args...).Run())
 	chat.expect(t, "login from 192.0.2.7")
 }

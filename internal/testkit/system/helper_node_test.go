@@ -2,9 +2,12 @@ package system
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,9 +15,13 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/node/feedsync"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
 )
 
@@ -67,6 +74,40 @@ func editConf(n *fleet.Node, old, with string) error {
 		return fmt.Errorf("the ossec.conf of %s has no %s", n.Name, old)
 	}
 	return save(n.Home, config.ConfPath, []byte(strings.Replace(text, old, with, 1)))
+}
+
+func addSection(n *fleet.Node, section string) error {
+	return editConf(n, "</ossec_config>", section+"</ossec_config>")
+}
+
+// syslogSection returns a section of ossec.conf that receives syslog on the loopback address.
+func syslogSection(protocol string, port int) string {
+	return fmt.Sprintf("<remote><connection>syslog</connection><protocol>%s</protocol><port>%d</port>"+
+		"<local_ip>127.0.0.1</local_ip><allowed-ips>127.0.0.1</allowed-ips></remote>", protocol, port)
+}
+
+// apiTransport trusts a node's certificate, and keeps no idle connections.
+func apiTransport(t testing.TB, n *fleet.Node) *http.Transport {
+	t.Helper()
+	certificate, err := os.ReadFile(n.APICertificate())
+	check.Must(t, err)
+	trusted := x509.NewCertPool()
+	trusted.AppendCertsFromPEM(certificate)
+	return &http.Transport{
+		TLSClientConfig:       &tls.Config{RootCAs: trusted},
+		DisableKeepAlives:     true,
+		ExpectContinueTimeout: patience,
+	}
+}
+
+// importFeeds gives feeds of vulnerabilities to a running master.
+func importFeeds(t *testing.T, master *apitest.Node, inputs ...feed.Input) {
+	t.Helper()
+	send := func(ctx context.Context, r feedsync.Request) (feedsync.Answer, error) {
+		return ctl.Send(ctx, ctl.New(master.Home), feedsync.Command, r)
+	}
+	_, err := feedsync.Import(t.Context(), send, t.TempDir(), inputs, false)
+	check.Must(t, err)
 }
 
 // readFile returns the content of a node's file, or else the error's text.

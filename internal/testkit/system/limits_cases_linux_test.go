@@ -80,12 +80,13 @@ var (
 	agentConfUpload = uploaded(asXML, "/groups/default/configuration")
 	groupFile       = atStart("etc/shared/default/large.txt", "GET /groups/default/files/large.txt/json?type=rootkit_files&wait_for_complete=true")
 	confUpload      = uploaded(asFile, "/manager/configuration")
+	confFile        = atStart("etc/ossec.conf", "GET /manager/configuration?wait_for_complete=true")
 )
 
 var settingsLimits = []limitCase{
-	{"ossec.conf/labels", atStart("etc/ossec.conf", "GET /manager/configuration?wait_for_complete=true"), shape{"<ossec_config><labels>", `<label key="§">a</label>`, 199_000, "</labels></ossec_config>"}, "GET 200"},
-	{"ossec.conf/addresses", atStart("etc/ossec.conf", "GET /manager/configuration?wait_for_complete=true"), shape{"<ossec_config><global>", "<white_list>192.0.2.1</white_list>", 199_000, "</global></ossec_config>"}, "GET 200"},
-	{"ossec.conf/size", atStart("etc/ossec.conf", "GET /manager/configuration?wait_for_complete=true"), filled(16<<20-16<<10, "", "<!-- a -->\n", ""), "GET 200"},
+	{"ossec.conf/labels", confFile, shape{"<ossec_config><labels>", `<label key="§">a</label>`, 199_000, "</labels></ossec_config>"}, "GET 200"},
+	{"ossec.conf/addresses", confFile, shape{"<ossec_config><global>", "<white_list>192.0.2.1</white_list>", 199_000, "</global></ossec_config>"}, "GET 200"},
+	{"ossec.conf/size", confFile, filled(16<<20-16<<10, "", "<!-- a -->\n", ""), "GET 200"},
 	{"ossec.conf/beyond", confUpload, filled(10<<20, "<ossec_config>", "<a/>", "</ossec_config>"), "200000 elements"},
 	{"yaml/keys", toCommand("etc/testudo.yaml", "node", "-t"), filled(1<<20, "", "a§: 1\n", ""), "1000 keys"},
 	{"yaml/values", toCommand("api/configuration/api.yaml", "node", "-t"), filled(1<<20, "host: [", "a,", "a]"), "host"},

@@ -2,8 +2,6 @@ package system
 
 import (
 	"cmp"
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
@@ -108,11 +106,7 @@ func (g *gauge) start() {
 			return err == nil || g.node.PID() == 0
 		})
 	})
-	certificate, err := os.ReadFile(g.node.APICertificate())
-	check.Must(g, err)
-	trusted := x509.NewCertPool()
-	trusted.AppendCertsFromPEM(certificate)
-	g.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}, DisableKeepAlives: true, ExpectContinueTimeout: patience}}
+	g.client = &http.Client{Transport: apiTransport(g, g.node)}
 	g.token = g.call("POST /security/user/authenticate?raw=true", "", "")
 }
 

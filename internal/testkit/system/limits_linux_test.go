@@ -231,9 +231,10 @@ func asEvents(g *gauge, input shape) {
 }
 
 func asSyslog(g *gauge, input shape) {
-	port := strconv.Itoa(freeport.New(g))
-	g.configure("<remote><connection>syslog</connection><protocol>tcp</protocol><port>" + port + "</port><local_ip>127.0.0.1</local_ip><allowed-ips>127.0.0.1</allowed-ips></remote>")
-	g.analyse(func() { g.send("tcp", "127.0.0.1:"+port, input.text(), "\n<13>marker 0\n") }, func(string) {})
+	port := freeport.New(g)
+	g.configure(syslogSection("tcp", port))
+	send := func() { g.send("tcp", fmt.Sprint("127.0.0.1:", port), input.text(), "\n<13>marker 0\n") }
+	g.analyse(send, func(string) {})
 }
 
 func asLocalLog(g *gauge, input shape) {

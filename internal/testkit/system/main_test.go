@@ -41,6 +41,13 @@ func within(t *testing.T, limit time.Duration) context.Context {
 	return ctx
 }
 
+// runInBackground calls run with the test's context, and waits for it when the test ends.
+func runInBackground(t testing.TB, run func(context.Context)) {
+	var running sync.WaitGroup
+	running.Go(func() { run(t.Context()) })
+	t.Cleanup(running.Wait)
+}
+
 // pause sleeps for d, for example to kill a node at a random moment.
 func pause(t *testing.T, d time.Duration) {
 	t.Helper()

@@ -1,7 +1,6 @@
 package system
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,9 +12,6 @@ import (
 
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/installation/agent"
-	"testudo/internal/node/feedsync"
-	"testudo/internal/ops/ctl"
-	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/feedtest"
 )
 
@@ -55,18 +51,12 @@ func (o *office) addVulnerabilities(t *testing.T, admin *siteUser) {
 	install(o.db, "libcurl4", "curl", "7.88.1-9")
 	report(o.db, "ports", `"protocol":"tcp","local_ip":"0.0.0.0","local_port":5432,"state":"listening","process":"postgres","inode":1,"item_id":"1"`)
 	advisories := slices.Concat(officeAdvisories, feedtest.Padding("Debian:12"), feedtest.Padding("Ubuntu:24.04:LTS"))
-	o.importFeeds(t, feed.Input{Path: feedtest.OSV(t, advisories...)}, feed.Input{Path: feedtest.KEV(t, officeAdvisories...)})
+	importFeeds(t, o.Master(),
+		feed.Input{Path: feedtest.OSV(t, advisories...)},
+		feed.Input{Path: feedtest.KEV(t, officeAdvisories...)})
 	o.Wait("the page has all findings and ports", func() bool {
 		return strings.Contains(admin.get(updatesView).text(), "12 in all") && strings.Contains(admin.get("/page/fleet/ports").text(), "postgres")
 	})
-}
-
-func (o *office) importFeeds(t *testing.T, inputs ...feed.Input) {
-	send := func(ctx context.Context, r feedsync.Request) (feedsync.Answer, error) {
-		return ctl.Send(ctx, ctl.New(o.Master().Home), feedsync.Command, r)
-	}
-	_, err := feedsync.Import(t.Context(), send, t.TempDir(), inputs, false)
-	check.Must(t, err)
 }
 
 func testVulnerabilityViews(t *testing.T, o *office, admin, reader *siteUser) {

@@ -113,7 +113,7 @@ func checkChangesOnlyTheInbox(t *testing.T, api *apitest.Client) {
 
 func TestFailover_Inbox(t *testing.T) {
 	t.Parallel()
-	c := startElectionWith(t, apitest.Options{Eligible: 3, FewRules: true, Prepare: withAgents(1)})
+	c := startElectionWith(t, apitest.Options{Eligible: 3, Prepare: withAgents(1)})
 	old := c.master(c.Nodes...)
 	rest := c.others(old)
 	web := connectSender(t, 1, rest[0].AgentAddress)

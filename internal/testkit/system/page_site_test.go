@@ -14,7 +14,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -57,7 +56,7 @@ func withAgents(count agent.ID) func(*apitest.Node) {
 	return func(n *apitest.Node) {
 		var keys strings.Builder
 		for id := range count {
-			keys.WriteString(strings.TrimSpace(keyOf(id+1).Line()) + "\n")
+			keys.WriteString(keyOf(id+1).Line() + "\n")
 		}
 		n.Write("etc/client.keys", keys.String())
 		n.Write("etc/rules/local_rules.xml", shopRules)
@@ -85,9 +84,7 @@ func connectSender(t testing.TB, id agent.ID, address string) sender {
 		},
 	})
 	check.Must(t, err)
-	var running sync.WaitGroup
-	running.Go(func() { s.Run(t.Context()) })
-	t.Cleanup(running.Wait)
+	runInBackground(t, s.Run)
 	return s
 }
 

@@ -3,12 +3,9 @@ package system
 import (
 	"bytes"
 	"compress/gzip"
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -29,14 +26,10 @@ import (
 // postAs sends a body with a token, and fails the test unless the answer has this status.
 func postAs(t *testing.T, n *fleet.Node, token, path, body string, status int) {
 	t.Helper()
-	certificate, err := os.ReadFile(n.APICertificate())
-	check.Must(t, err)
-	trusted := x509.NewCertPool()
-	trusted.AppendCertsFromPEM(certificate)
 	r, err := http.NewRequestWithContext(within(t, time.Minute), http.MethodPost, n.APIURL()+path, strings.NewReader(body))
 	check.Must(t, err)
 	r.Header.Set("Authorization", "Bearer "+token)
-	answer, err := (&http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}, DisableKeepAlives: true}).RoundTrip(r)
+	answer, err := apiTransport(t, n).RoundTrip(r)
 	check.Must(t, err)
 	defer answer.Body.Close()
 	text, _ := io.ReadAll(answer.Body)

@@ -2,12 +2,11 @@ package system
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
 )
@@ -41,10 +40,7 @@ func TestKill_DuringASlowEvent(t *testing.T) {
 		_, err := fmt.Fprintf(conn, "1:[%03d] (h) any->/log:Dec 18 21:00:00 h jobs: %s", agent, log)
 		check.Must(t, err)
 	}
-	alerts := func() string {
-		text, _ := os.ReadFile(filepath.Join(n.Home, "logs/alerts/alerts.json"))
-		return string(text)
-	}
+	alerts := func() string { return readFile(n, layout.AlertsJSON) }
 	send(1, strings.Repeat("a", 60000)+" z againz #1")
 	send(1, "z againz #2")
 	send(3, "job-ran backup")

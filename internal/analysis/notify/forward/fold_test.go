@@ -47,6 +47,16 @@ func (s *testHome) take(after time.Duration) []string {
 	return received
 }
 
+// refuseFolded fails each message about alerts with the description "bad".
+func refuseFolded(refusal error) func(string) error {
+	return func(text string) error {
+		if strings.HasSuffix(text, "bad") {
+			return refusal
+		}
+		return nil
+	}
+}
+
 func sumCounts(messages []string) (sum int) {
 	for _, m := range messages {
 		sum += leadingNumber([]byte(m))
@@ -166,7 +176,7 @@ func TestFolded_Refusals(t *testing.T) {
 			if s.condition("alerts-undelivered:test") == "" || s.pool.Status()[0].Failed > 0 {
 				t.Errorf("during an outage: %+v", s.pool.Status())
 			}
-			s.fail(func(text string) error { return map[bool]error{true: refusal}[strings.HasSuffix(text, "bad")] })
+			s.fail(refuseFolded(refusal))
 			got := s.take(time.Hour)
 			slices.Sort(got)
 			if status := s.pool.Status()[0]; fmt.Sprint(got) != "[10 a 10 a 10 a 30 The text]" || status.Failed != 2 || status.Delivered != 59 {
@@ -178,9 +188,7 @@ func TestFolded_Refusals(t *testing.T) {
 
 func TestFolded_ARefusedTextBlocksNoAlikeAlerts(t *testing.T) {
 	inVirtualTime(t, func(s *testHome) {
-		s.fail(func(text string) error {
-			return map[bool]error{true: Ambiguous(errTest, 0)}[strings.HasSuffix(text, "bad")]
-		})
+		s.fail(refuseFolded(Ambiguous(errTest, 0)))
 		s.start(s.chat())
 		s.flood(5, 1, 1, 10, "a")
 		s.flood(1, 1, 1, 10, "bad")
