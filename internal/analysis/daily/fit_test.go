@@ -31,7 +31,8 @@ func noise(kib int) string {
 // writing makes the worker's own analysis write alerts.json to the named file.
 func writing(t *testing.T, w *worker, name string) {
 	t.Helper()
-	w.OwnsFiles, w.Unused = true, nil
+	w.OwnsFiles = true
+	w.Unused = nil
 	check.Must(t, os.Link(w.path(name), w.path(layout.AlertsJSON)))
 }
 
@@ -51,7 +52,13 @@ func TestFit_DeletesTheOldestAndSearchableAlertsLast(t *testing.T) {
 	})
 	w.Retention.MaxSize = "1MiB"
 	check.Must(t, runRound(t, w.finishDays, today))
-	for name, isKept := range map[string]bool{d + "15.json": false, archive: false, d + "16.log": true, d + "16.json": true, d + "17.json": true} {
+	for name, isKept := range map[string]bool{
+		d + "15.json": false,
+		archive:       false,
+		d + "16.log":  true,
+		d + "16.json": true,
+		d + "17.json": true,
+	} {
 		wantKept(t, w, name, isKept)
 	}
 	if got := (alertindex.Dir{Home: w.Home}).Pruned().File; got != (dayfile.ID{Day: 20261215}) {
@@ -66,7 +73,12 @@ func TestFit_CompressesBeforeItDeletes(t *testing.T) {
 	writing(t, w, d+"18-001.json")
 	w.Retention.MaxSize = "1MiB"
 	check.Must(t, runRound(t, w.finishDays, today))
-	for name, isCompressed := range map[string]bool{d + "16.json": true, d + "17.json": true, d + "18.json": true, d + "18-001.json": false} {
+	for name, isCompressed := range map[string]bool{
+		d + "16.json":     true,
+		d + "17.json":     true,
+		d + "18.json":     true,
+		d + "18-001.json": false,
+	} {
 		wantKept(t, w, name, isCompressed)
 	}
 }
@@ -125,7 +137,8 @@ func TestFit_ShortensTheOnlyFileOfAFullDisk(t *testing.T) {
 
 func TestPrune_TakesTheOpenFileOnlyOfAStoppedNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, date := journalSeries[0], dateOf(time.Now())
+		s := journalSeries[0]
+		date := dateOf(time.Now())
 		w := newWorker(t, files{s.name(date, 0): noise(1100)})
 		writing(t, w, s.name(date, 0))
 		order := Order{Keep: []string{"1MiB"}}
@@ -162,7 +175,8 @@ func TestRun_RestoredRetentionWaitsADayFromTheStart(t *testing.T) {
 		check.Must(t, grace.Add(w.Home, w.Retention.Limits()))
 		advance(2 * oneDay)
 		for range 2 { // a restart doesn't move the time
-			wantText(t, roundNow(t, w), "retention-waiting", `"retention.alert_days: 7" will delete the files of`, "!archive_days")
+			wantText(t, roundNow(t, w), "retention-waiting", `"retention.alert_days: 7" will delete the files of`,
+				"!archive_days")
 			advance(12*time.Hour - time.Minute)
 		}
 		defer start(t, w)()

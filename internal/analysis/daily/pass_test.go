@@ -25,7 +25,8 @@ func TestFinish_OnManyProcessors(t *testing.T) {
 	check.Must(t, runRound(t, w.finishDays, today))
 	sums, err := os.ReadFile(w.path(name + ".sum"))
 	check.Must(t, err)
-	if read(t, w, name+".gz") != text || !strings.Contains(string(sums), fmt.Sprintf("%x", sha256.Sum256([]byte(text)))) || problems(t, w) != nil {
+	sum := fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
+	if read(t, w, name+".gz") != text || !strings.Contains(string(sums), sum) || problems(t, w) != nil {
 		t.Errorf("the compressed text or its checksums are wrong: %s", sums)
 	}
 }
@@ -38,7 +39,8 @@ func TestLag_WarnsIfCompressionTakesHalfADay(t *testing.T) {
 			st, err := w.takeStock(today)
 			w.measureLag(st)
 			time.Sleep(time.Hour)
-			check.Must(t, err, w.noteProgress(&block{text: make([]byte, bytesAnHour)}))
+			check.Must(t, err)
+			check.Must(t, w.noteProgress(&block{text: make([]byte, bytesAnHour)}))
 			if got := w.Metrics.Gather(); len(w.Health.All()) != conditions || got[0].Value != float64(100-bytesAnHour) {
 				t.Errorf("at %d bytes an hour: %v, %v", bytesAnHour, w.Health.All(), got)
 			}

@@ -18,7 +18,8 @@ func FuzzHealth(f *testing.F) {
 		if err := e.Parse(string(message), time.Time{}, "vm"); err != nil || len(message) > 60000 || !e.DecodeHealth() {
 			t.Fatalf("%v: %.200s", err, message)
 		}
-		if !slices.Contains(e.Dynamic, DynamicField{"cluster_health.severity", "critical"}) || strings.ContainsAny(e.Full, "\r\n\x00\x1b") {
+		keepsSeverity := slices.Contains(e.Dynamic, DynamicField{"cluster_health.severity", "critical"})
+		if !keepsSeverity || strings.ContainsAny(e.Full, "\r\n\x00\x1b") {
 			t.Errorf("log %.200q, fields %.200q", e.Full, e.Dynamic)
 		}
 	})

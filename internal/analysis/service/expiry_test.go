@@ -11,10 +11,13 @@ import (
 func TestLoader_EndsSilencesOnTime(t *testing.T) {
 	home := newHome(t)
 	synctest.Test(t, func(t *testing.T) {
-		c, start := newConfig(home), time.Now()
-		for i, expiry := range []string{start.Add(7 * time.Second).Format(time.RFC3339), start.Add(time.Minute).Format(time.RFC3339), "soon"} {
-			writeFile(t, home, fmt.Sprintf("ruleset/rules/zz_silenced_%d.xml", i), fmt.Sprintf("<!-- testudo:silence format=1 expires=%s -->\n"+
-				`<group name="silenced,"><rule id="90000%d" level="1"><if_sid>1</if_sid><description>d</description></rule></group>`, expiry, i))
+		c := newConfig(home)
+		start := time.Now()
+		const silence = "<!-- testudo:silence format=1 expires=%s -->\n" +
+			`<group name="silenced,"><rule id="90000%d" level="1"><if_sid>1</if_sid><description>d</description></rule></group>`
+		in := func(d time.Duration) string { return start.Add(d).Format(time.RFC3339) }
+		for i, expiry := range []string{in(7 * time.Second), in(time.Minute), "soon"} {
+			writeFile(t, home, fmt.Sprintf("ruleset/rules/zz_silenced_%d.xml", i), fmt.Sprintf(silence, expiry, i))
 		}
 		l := newLoaderOf(t, &c)
 		if state := l.state.Load(); state.Rules != 5 || state.Warnings != 1 {

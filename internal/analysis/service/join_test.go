@@ -10,8 +10,10 @@ import (
 
 func TestService_JoinsAndSplits(t *testing.T) {
 	const (
-		cri                = "2026-03-03T08:15:02Z stdout "
-		call, other, title = "type=SYSCALL msg=audit(1.5:1): a", "type=SYSCALL msg=audit(1.5:2): b", "type=PROCTITLE msg=audit(1.5:1): c"
+		cri   = "2026-03-03T08:15:02Z stdout "
+		call  = "type=SYSCALL msg=audit(1.5:1): a"
+		other = "type=SYSCALL msg=audit(1.5:2): b"
+		title = "type=PROCTITLE msg=audit(1.5:1): c"
 	)
 	home := newHome(t)
 	for _, lines := range [][]string{

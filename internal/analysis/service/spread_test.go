@@ -56,7 +56,8 @@ func relayed(prefix string) (messages []string) {
 		case n%10 == 4:
 			messages = append(messages, fmt.Sprintf(`%s{"n":"a\t%d"}`, prefix, n))
 		case n%10 == 5 && strings.Contains(prefix, "["):
-			messages = append(messages, fmt.Sprintf(`f%s{"Message":"m\t%d","Event":"<Event><EventData><Data Name='n%[2]d'>x</Data></EventData></Event>"}`, prefix[1:], n))
+			messages = append(messages, fmt.Sprintf(`f%s{"Message":"m\t%d","Event":"<Event><EventData><Data Name='n%[2]d'>x</Data></EventData></Event>"}`,
+				prefix[1:], n))
 		default:
 			messages = append(messages, fmt.Sprintf("%sgate: %s u%d from 192.0.2.%d", header, action, r.IntN(90), r.IntN(30)))
 		}
@@ -91,14 +92,20 @@ func analyseBacklog(t *testing.T, workers int, messages []string) (lines []strin
 		}
 	}
 	times := regexp.MustCompile(`"(timestamp":"\d[^"]*|id":"\d+\.\d+|firedtimes":\d+)`) // the last restarts each hour
-	for _, line := range slices.Concat(readLines(t, c.Home, "logs/alerts/alerts.json"), readLines(t, c.Home, "logs/archives/archives.json")) {
+	alerts := readLines(t, c.Home, "logs/alerts/alerts.json")
+	archives := readLines(t, c.Home, "logs/archives/archives.json")
+	for _, line := range slices.Concat(alerts, archives) {
 		lines = append(lines, times.ReplaceAllString(line, ""))
 	}
 	return append(lines, fmt.Sprint(s.totals())), preparers
 }
 
 func TestSpread_AlertsDoNotDependOnTheWorkers(t *testing.T) {
-	for name, prefix := range map[string]string{"relay": "2:192.0.2.1:", "shipper": "H:all:", "agent": "1:[001] (a) any->/all.log:"} {
+	for name, prefix := range map[string]string{
+		"relay":   "2:192.0.2.1:",
+		"shipper": "H:all:",
+		"agent":   "1:[001] (a) any->/all.log:",
+	} {
 		t.Run(name, func(t *testing.T) {
 			want, _ := analyseBacklog(t, 1, relayed(prefix))
 			all := strings.Join(want, "\n")

@@ -22,7 +22,8 @@ func TestHold_KeepsOnlyItsSenderWaiting(t *testing.T) {
 	release := r.Hold(b.Events)
 	r.add("a 4", "b 2")
 	expect("b 1", "b 2")
-	if late := r.Overdue(time.Time{}, time.Time{}, time.Now().Add(time.Hour)); len(late) != 1 || r.Statistics().Waiting != 4 {
+	late := r.Overdue(time.Time{}, time.Time{}, time.Now().Add(time.Hour))
+	if len(late) != 1 || r.Statistics().Waiting != 4 {
 		t.Errorf("overdue: %q; %+v", late, r.Statistics())
 	}
 	release()

@@ -290,7 +290,11 @@ func TestAppendText_IndentsForgedLines(t *testing.T) {
 }
 
 func TestAppendOrigins_OneForEachLine(t *testing.T) {
-	v := &event.Verdict{Rule: &event.Rule{}, Earlier: []string{"a\nb", "c"}, Origins: []event.Origin{1, 11, 1001, event.UnknownOrigin}}
+	v := &event.Verdict{
+		Rule:    &event.Rule{},
+		Earlier: []string{"a\nb", "c"},
+		Origins: []event.Origin{1, 11, 1001, event.UnknownOrigin},
+	}
 	if got, want := string(appendOrigins(nil, v)), `,"previous_agents":["000","000","010","1000","?"]`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -303,7 +307,10 @@ func (allInPeru) Locate(address string) *event.Place {
 }
 
 func TestAppend_Place(t *testing.T) {
-	e := event.Event{Full: "Src Location: forged", Dynamic: []event.DynamicField{{Name: "aws.sourceIPAddress", Value: "192.0.2.1"}}}
+	e := event.Event{
+		Full:    "Src Location: forged",
+		Dynamic: []event.DynamicField{{Name: "aws.sourceIPAddress", Value: "192.0.2.1"}},
+	}
 	e.UseLocator(allInPeru{})
 	v := event.Verdict{Rule: &event.Rule{ID: 5712, Level: 3}}
 	const want = `,"GeoLocation":{"ip":"192.0.2.1","country_code":"PE","region_name":"Cusco","location":{"lat":-13.4,"lon":-71.8}}}`

@@ -26,7 +26,8 @@ func (s oneObject) Read(_ context.Context, _ string, r objectstore.Range) (*obje
 	size := int64(len(s.data))
 	from, to := min(r.Offset, size), min(r.Offset+r.Length, size)
 	if r.Offset < 0 {
-		from, to = max(size+r.Offset, 0), size
+		from = max(size+r.Offset, 0)
+		to = size
 	}
 	return &objectstore.Reader{ReadCloser: io.NopCloser(bytes.NewReader(s.data[from:to])), Size: size}, nil
 }
@@ -76,7 +77,12 @@ func FuzzIndex(f *testing.F) {
 func FuzzNames(f *testing.F) {
 	piece, _ := somePiece(1)
 	summary, _ := piece.Summary()
-	valid := []string{piece.Name(), summary, someBatch.Mark(Life{Started: 1}), someBatch.Mark(Life{Started: 1, Disk: 2, Stopped: 3, Last: Link{4, 5, 6, 7}})}
+	valid := []string{
+		piece.Name(),
+		summary,
+		someBatch.Mark(Life{Started: 1}),
+		someBatch.Mark(Life{Started: 1, Disk: 2, Stopped: 3, Last: Link{4, 5, 6, 7}}),
+	}
 	for _, name := range valid {
 		f.Add(name)
 	}
@@ -85,7 +91,8 @@ func FuzzNames(f *testing.F) {
 		_, isObject := b.parseObject(name)
 		_, isMark := someBatch.parseMark(name)
 		isRead := isBatch && isObject || isMark
-		if isRead && (!strings.HasPrefix(name, "node/") || strings.Contains(name, "..")) || !isRead && slices.Contains(valid, name) {
+		isOutside := !strings.HasPrefix(name, "node/") || strings.Contains(name, "..")
+		if isRead && isOutside || !isRead && slices.Contains(valid, name) {
 			t.Fatalf("%q is read: %t", name, isRead)
 		}
 	})
@@ -97,7 +104,8 @@ func TestBucket_Bounds(t *testing.T) {
 		t.Errorf("too many blocks in an object: %v", err)
 	}
 	piece, content = somePiece(maxBlocks)
-	if _, err := New(oneObject{data: content}).Open(t.Context(), slices.Repeat([]Object{piece.Object}, maxDayBlocks/maxBlocks+1)); !errors.Is(err, ErrTooLarge) {
+	day := slices.Repeat([]Object{piece.Object}, maxDayBlocks/maxBlocks+1)
+	if _, err := New(oneObject{data: content}).Open(t.Context(), day); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("too many blocks in a day: %v", err)
 	}
 	crowded := oneObject{names: func(string) (names []string) {
@@ -113,7 +121,8 @@ func TestBucket_Bounds(t *testing.T) {
 		t.Error("too many links are accepted")
 	}
 	bomb := new(Packer).Pack(make([]byte, 1<<20), alertindex.Table{})
-	if _, err := (&Block{entry: entry{TextSize: 5}, piece: &piece.Object}).Inflate(nil, bomb.data); !errors.Is(err, ErrDamaged) {
+	short := &Block{entry: entry{TextSize: 5}, piece: &piece.Object}
+	if _, err := short.Inflate(nil, bomb.data); !errors.Is(err, ErrDamaged) {
 		t.Errorf("too much text: %v", err)
 	}
 }

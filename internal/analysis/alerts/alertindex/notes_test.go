@@ -32,7 +32,11 @@ type drafter struct {
 
 func newDrafter() *drafter {
 	odd := time.FixedZone("odd", -3*3600-7)
-	return &drafter{Renderer: alert.New(alert.Options{Manager: "manager-1", Cluster: &alert.Cluster{Name: "prod", Node: "n.1"}, Zone: odd})}
+	return &drafter{Renderer: alert.New(alert.Options{
+		Manager: "manager-1",
+		Cluster: &alert.Cluster{Name: "prod", Node: "n.1"},
+		Zone:    odd,
+	})}
 }
 
 func (d *drafter) add(e *event.Event, v *event.Verdict, labels *alert.Labels, form alert.Form) {
@@ -61,7 +65,8 @@ func (d *drafter) batch(first, count int, padding string) {
 
 // noted returns a text of three blocks and a bit, of which the Indexer has notes, except for one batch.
 func (f *fixture) noted(lostBatch int) (text []byte) {
-	d, notes := newDrafter(), f.indexer.NoteOpened(dayfile.AlertsJSON, today)
+	d := newDrafter()
+	notes := f.indexer.NoteOpened(dayfile.AlertsJSON, today)
 	for batch := 0; len(text) < 3*blockgzip.BlockSize+100_000; batch++ {
 		d.batch(7*batch, 7, strings.Repeat(" ", 20_000))
 		if batch != lostBatch {
@@ -123,7 +128,8 @@ func TestNotes_AreIgnoredIfAnotherProgramHasWritten(t *testing.T) {
 }
 
 func TestNotes_AreBounded(t *testing.T) {
-	d, notes := newDrafter(), new(Notes)
+	d := newDrafter()
+	notes := new(Notes)
 	d.batch(0, 1, "")
 	d.draft.words = make([]uint64, maxNotes/8/4)
 	for i := range 6 {
@@ -149,7 +155,8 @@ func TestPacking_SparesInflatingTheFile(t *testing.T) {
 		check.Must(t, err)
 		packing.Add([]byte(text), at)
 	}
-	check.Must(t, out.Close(), os.Remove(f.file(today)))
+	check.Must(t, out.Close())
+	check.Must(t, os.Remove(f.file(today)))
 	damaged := slices.Clone(packed.Bytes())
 	clear(damaged[20:100])
 	check.Must(t, os.WriteFile(f.file(today)+".gz", damaged, 0o600))
@@ -210,8 +217,10 @@ func (everywhere) Locate(address string) *event.Place {
 // FuzzDraft checks that the draft of any record has the row and the words that parsing it gives.
 func FuzzDraft(f *testing.F) {
 	for flags := range uint8(32) {
-		f.Add("Oct  1 12:00:00 web sshd: a long line from 192.0.2.1\r\nC:\\new\\users \"x\":1,\"y\":,\n", "(a) 10.0.0.1->c", "a.b", `[1.5,":x",{"k\"":"\u0041\u0001f"}]`, flags)
-		f.Add("\x00\xffa\"\\\u2028b 日本", []string{"(s) u@h->", "192.0.2.9", "/var/log/x"}[flags%3], "sca.check.compliance.cis", ":1.2", flags)
+		f.Add("Oct  1 12:00:00 web sshd: a long line from 192.0.2.1\r\nC:\\new\\users \"x\":1,\"y\":,\n",
+			"(a) 10.0.0.1->c", "a.b", `[1.5,":x",{"k\"":"\u0041\u0001f"}]`, flags)
+		f.Add("\x00\xffa\"\\\u2028b 日本", []string{"(s) u@h->", "192.0.2.9", "/var/log/x"}[flags%3],
+			"sca.check.compliance.cis", ":1.2", flags)
 	}
 	f.Fuzz(func(t *testing.T, full, location, name, value string, flags uint8) {
 		own := func(field string) string { return value + " " + field + "word" }
@@ -230,7 +239,12 @@ func FuzzDraft(f *testing.F) {
 		}
 		e.Static.Set(event.SrcIP, "203.0.113.77")
 		e.UseLocator(everywhere{})
-		rule := &event.Rule{ID: 7, Level: int(flags & 8), Groups: own("group"), Sigma: &event.SigmaRule{Author: full + " author"}}
+		rule := &event.Rule{
+			ID:     7,
+			Level:  int(flags & 8),
+			Groups: own("group"),
+			Sigma:  &event.SigmaRule{Author: full + " author"},
+		}
 		v := event.Verdict{
 			Rule:        rule,
 			Description: own("rule"),
@@ -250,7 +264,9 @@ func FuzzDraft(f *testing.F) {
 			}
 		})
 		r := d.draft.rows[0]
-		isEqual := ok && r.time == rec.Time && int(r.rule) == rec.Rule && int(r.level) == rec.Level && r.agent == rec.Agent && bytes.Equal(d.draft.names, rec.Name)
+		isSameRule := int(r.rule) == rec.Rule && int(r.level) == rec.Level
+		isSameAgent := r.agent == rec.Agent && bytes.Equal(d.draft.names, rec.Name)
+		isEqual := ok && r.time == rec.Time && isSameRule && isSameAgent
 		if !isEqual && !d.draft.isUnusable {
 			t.Errorf("got %+v of %q for %s", r, d.draft.names, d.text)
 		}

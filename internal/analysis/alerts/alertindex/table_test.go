@@ -20,7 +20,8 @@ func FuzzAdopt(f *testing.F) {
 		}
 		for row := range b.Rows() {
 			rule, level := b.Rule(b.Kind(row))
-			line, name := text[b.Offset(row):b.Offset(row+1)], b.Name(b.Source(row))
+			line := text[b.Offset(row):b.Offset(row+1)]
+			name := b.Name(b.Source(row))
 			if min(rule, level) < Absent || len(line) == 0 || b.Kind(row) != Damaged && b.Time(row) != table.Oldest {
 				t.Fatalf("row %d of %q has rule %d, level %d, time %d", row, name, rule, level, b.Time(row))
 			}

@@ -35,8 +35,11 @@ func TestWorkers_IndexWhatTheyRender(t *testing.T) {
 	check.Must(t, out.Close())
 	swap := func(from, to string) {
 		for _, name := range []string{"alerts/alerts.json", "archives/archives.json"} {
-			text, err := os.ReadFile(filepath.Join(home, "logs", name))
-			check.Must(t, err, os.WriteFile(filepath.Join(home, "logs", name), bytes.Replace(text, []byte(from), []byte(to), 1), 0o600))
+			path := filepath.Join(home, "logs", name)
+			text, err := os.ReadFile(path)
+			check.Must(t, err)
+			text = bytes.Replace(text, []byte(from), []byte(to), 1)
+			check.Must(t, os.WriteFile(path, text, 0o600))
 		}
 	}
 	swap("quoted", "spoilt")
@@ -55,8 +58,10 @@ func TestWorkers_IndexWhatTheyRender(t *testing.T) {
 		}
 		var r alertindex.Reader
 		block, err := r.Load(f, f.Blocks[0])
-		check.Must(t, err, r.ReadText(f, &f.Blocks[0]))
-		if block.Rows() != bytes.Count(r.Text(), []byte("\n")) || !block.MayHave(alertquery.AppendWords(nil, []byte("quoted web-01"))) {
+		check.Must(t, err)
+		check.Must(t, r.ReadText(f, &f.Blocks[0]))
+		words := alertquery.AppendWords(nil, []byte("quoted web-01"))
+		if block.Rows() != bytes.Count(r.Text(), []byte("\n")) || !block.MayHave(words) {
 			t.Errorf("the index of %s lacks rows or words", d)
 		}
 	}

@@ -14,10 +14,13 @@ import (
 func checkReadsBack(t testing.TB, f File, x *Exception, chosen []Value) {
 	t.Helper()
 	s, err := Read(f)
-	if err != nil || s.Rule != x.cause.Rule.ID || s.Author != "ada" || !strings.HasPrefix(s.Reason, "a </description> $(x)") || len(s.Conditions) < len(chosen) {
+	hasNote := s.Author == "ada" && strings.HasPrefix(s.Reason, "a </description> $(x)")
+	if err != nil || s.Rule != x.cause.Rule.ID || !hasNote || len(s.Conditions) < len(chosen) {
 		t.Fatalf("%s\nis read as %+v, %v", f.Text, s, err)
 	}
-	if v := chosen[0]; v.Key == "data.customer.name" && len(chosen) == 1 && !escapedByte.MatchString(v.Text) && s.Conditions[0].Value != v.Text {
+	v := chosen[0]
+	isPlainName := v.Key == "data.customer.name" && len(chosen) == 1 && !escapedByte.MatchString(v.Text)
+	if isPlainName && s.Conditions[0].Value != v.Text {
 		t.Errorf("the value %q is read as %q", v.Text, s.Conditions[0])
 	}
 }
@@ -133,7 +136,8 @@ func FuzzRead(f *testing.F) {
 	f.Add("# testudo:silence format=1 expires=soon\r\n" + earlierFilter)
 	terms := ruleset.Terms{Created: time.Unix(1e9, 0).UTC(), OrEarlier: true, Expires: time.Unix(2e9, 0).UTC()}
 	f.Fuzz(func(t *testing.T, text string) {
-		isPlain := !strings.ContainsAny(strings.ReplaceAll(text, "\r\n", "\n"), "\x00\r\ufeff") && strings.Count(text, "testudo:") <= 1
+		hasOddBytes := strings.ContainsAny(strings.ReplaceAll(text, "\r\n", "\n"), "\x00\r\ufeff")
+		isPlain := !hasOddBytes && strings.Count(text, "testudo:") <= 1
 		for _, name := range []string{"a.xml", "a.yml"} {
 			if s, err := Read(File{name, text}); err != nil && s.Conditions != nil {
 				t.Errorf("a part of a summary: %+v", s)

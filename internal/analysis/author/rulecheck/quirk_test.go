@@ -25,14 +25,32 @@ func TestCheck_QuirksAreReal(t *testing.T) {
 		secondIsNew  = "log = kv a=1\nlog = kv a=2\nrule = 20"
 	)
 	proveTraps(t, []trap{
-		{name: misreadValue, about: "maxsize", rules: childRule(`« maxsize="99"→»`, `«→<regex type="pcre2">(?s)^.{0,99}$</regex>»`), intent: fires},
+		{
+			name: misreadValue, about: "maxsize",
+			rules: childRule(`« maxsize="99"→»`, `«→<regex type="pcre2">(?s)^.{0,99}$</regex>»`), intent: fires,
+		},
 		{name: misreadValue, about: "! in a field", rules: childRule("", `<field name="site"«>!→ negate="yes">»b</field>`), intent: fires},
 		{name: misreadValue, about: "second !", rules: childRule("", `<user>!ann|«!→»root</user>`), intent: rests},
 		{name: misreadValue, about: "literal !", rules: childRule("", `<match«→ type="osregex"»>!!!</match>`), intent: rests},
-		{name: joinedElements, about: "negate", rules: childRule("", `<srcip negate="yes">192.0.2.1</srcip><srcip«→ negate="yes"»>192.0.2.2</srcip>`), intent: rests},
-		{name: joinedElements, about: "type", rules: childRule("", `<match type="pcre2">ro+t|</match><match«→ type="pcre2"»>ann</match>`), intent: fires},
-		{name: noEffect, about: "check_value", rules: childRule("", `<list field="user" check_value="x"«→ lookup="match_key_value"»>known</list>`), intent: rests},
-		{name: neverMatches, about: "no check_value", rules: childRule("", `<list field="user" lookup="match_key«_value→»">known</list>`), intent: fires},
+		{
+			name: joinedElements, about: "negate",
+			rules:  childRule("", `<srcip negate="yes">192.0.2.1</srcip><srcip«→ negate="yes"»>192.0.2.2</srcip>`),
+			intent: rests,
+		},
+		{
+			name: joinedElements, about: "type",
+			rules:  childRule("", `<match type="pcre2">ro+t|</match><match«→ type="pcre2"»>ann</match>`),
+			intent: fires,
+		},
+		{
+			name: noEffect, about: "check_value",
+			rules:  childRule("", `<list field="user" check_value="x"«→ lookup="match_key_value"»>known</list>`),
+			intent: rests,
+		},
+		{
+			name: neverMatches, about: "no check_value",
+			rules: childRule("", `<list field="user" lookup="match_key«_value→»">known</list>`), intent: fires,
+		},
 		{name: noEffect, about: "switch", rules: childRule("", `«<check_diff>no</check_diff>→»`), intent: fires},
 		{name: noEffect, about: "category", rules: childRule("", `«<category>web-log</category>→<match>GET</match>»`), intent: rests},
 		{name: noEffect, about: "noalert", rules: `<rule id="20" level="0"« noalert="1"→»><if_sid>11</if_sid></rule>`, intent: fires},
@@ -41,13 +59,41 @@ func TestCheck_QuirksAreReal(t *testing.T) {
 			name: misreadValue, about: "port", decoders: childDecoder(capture + `<order>dstport</order>`), intent: "log = kv a=2222\nrule = 20",
 			rules: `<rule id="20" level="3"><decoded_as>kv</decoded_as><dstport negate="yes">«22→^22$»</dstport></rule>`,
 		},
-		{name: missingField, about: "no fts", decoders: childDecoder(`<prematch>a</prematch>` + capture + `<order>a</order>«→<fts>a</fts>»`), rules: firstSeen, intent: secondIsNew},
-		{name: noEffect, about: "fts without prematch", decoders: childDecoder(`«→<prematch>a</prematch>»` + capture + `<order>a</order><fts>a</fts>`), rules: firstSeen, intent: secondIsNew},
-		{name: noEffect, about: "fts before order", decoders: childDecoder(`<prematch>a</prematch>` + capture + `«<fts>a</fts>→»<order>a</order>«→<fts>a</fts>»`), rules: firstSeen, intent: secondIsNew},
-		{name: misreadValue, about: "extra_data", decoders: childDecoder(`<prematch>a</prematch>` + capture + `<order>«extra_→»data</order><fts>«extra_→»data</fts>`), rules: firstSeen, intent: secondIsNew},
-		{name: misreadValue, about: "own name", decoders: childDecoder(`<prematch>a</prematch><use_own_name>«yes→true»</use_own_name>`), intent: "log = kv a\ndecoder = c"},
-		{name: noEffect, about: "child's program", decoders: childDecoder(`«<program_name>x</program_name>→<prematch>x</prematch>»` + capture + `<order>a</order>`), intent: "log = kv a=1\nfield a ="},
-		{name: noEffect, about: "two orders", decoders: childDecoder(`<regex>(\d) (\d)</regex><order>a«</order><order>→,»b</order>`), intent: "log = kv 1 2\nfield b = 2"},
+		{
+			name: missingField, about: "no fts",
+			decoders: childDecoder(`<prematch>a</prematch>` + capture + `<order>a</order>«→<fts>a</fts>»`),
+			rules:    firstSeen, intent: secondIsNew,
+		},
+		{
+			name: noEffect, about: "fts without prematch",
+			decoders: childDecoder(`«→<prematch>a</prematch>»` + capture + `<order>a</order><fts>a</fts>`),
+			rules:    firstSeen, intent: secondIsNew,
+		},
+		{
+			name: noEffect, about: "fts before order",
+			decoders: childDecoder(`<prematch>a</prematch>` + capture + `«<fts>a</fts>→»<order>a</order>«→<fts>a</fts>»`),
+			rules:    firstSeen, intent: secondIsNew,
+		},
+		{
+			name: misreadValue, about: "extra_data",
+			decoders: childDecoder(`<prematch>a</prematch>` + capture + `<order>«extra_→»data</order><fts>«extra_→»data</fts>`),
+			rules:    firstSeen, intent: secondIsNew,
+		},
+		{
+			name: misreadValue, about: "own name",
+			decoders: childDecoder(`<prematch>a</prematch><use_own_name>«yes→true»</use_own_name>`),
+			intent:   "log = kv a\ndecoder = c",
+		},
+		{
+			name: noEffect, about: "child's program",
+			decoders: childDecoder(`«<program_name>x</program_name>→<prematch>x</prematch>»` + capture + `<order>a</order>`),
+			intent:   "log = kv a=1\nfield a =",
+		},
+		{
+			name: noEffect, about: "two orders",
+			decoders: childDecoder(`<regex>(\d) (\d)</regex><order>a«</order><order>→,»b</order>`),
+			intent:   "log = kv 1 2\nfield b = 2",
+		},
 		{
 			name: noEffect, about: "JSON after a regex", intent: "log = kv {\"a\":\"1\"}\nfield a = 1",
 			decoders: childDecoder(`<prematch>kv </prematch><plugin_decoder offset="after_«regex→prematch»">JSON_Decoder</plugin_decoder>`),
@@ -93,7 +139,10 @@ func TestCheck_QuirksHaveAdvice(t *testing.T) {
 func TestCheck_NotesTheFormOfFilters(t *testing.T) {
 	for condition, want := range map[string]string{"known": "to drop", "not known": "to keep"} {
 		source := sourceOf("")
-		source.Sigma = []ruleset.File{{Name: "f.yml", Text: []byte("filter:\n  rules: any\n  known: [job]\n  condition: " + condition)}}
+		source.Sigma = []ruleset.File{{
+			Name: "f.yml",
+			Text: []byte("filter:\n  rules: any\n  known: [job]\n  condition: " + condition),
+		}}
 		found := Check(source, Options{Notes: true})
 		if len(found) != 1 || found[0].Severity != Note || found[0].Line != 4 || !strings.Contains(found[0].Text, want) {
 			t.Errorf("%s: %s", condition, show(found))

@@ -46,7 +46,11 @@ func TestRun_WazuhGeoIP(t *testing.T) {
 	}
 	rules, _, err := source.Compile()
 	check.Must(t, err)
-	results, err := Run(t.Context(), rules, Options{Settings: &config.Default("").Analysis, NewDatabase: func() Database { return new(agenttable.Memory) }}, cases)
+	o := Options{
+		Settings:    &config.Default("").Analysis,
+		NewDatabase: func() Database { return new(agenttable.Memory) },
+	}
+	results, err := Run(t.Context(), rules, o, cases)
 	if err != nil || len(results) != 18 {
 		t.Fatalf("got %d results, %v", len(results), err)
 	}

@@ -152,14 +152,16 @@ func TestJoiner_Audit(t *testing.T) {
 func TestJoiner_Bounds(t *testing.T) {
 	j := new(Joiner[int])
 	long := strings.Repeat("x", MaxLine/2)
-	expect(t, feed(j, "a", docker(long), docker(long), docker(`y\n`), docker(`z\n`)), docker(long), "fragment "+docker(long+`y\n`), docker(`z\n`))
+	expect(t, feed(j, "a", docker(long), docker(long), docker(`y\n`), docker(`z\n`)), docker(long),
+		"fragment "+docker(long+`y\n`), docker(`z\n`))
 	expect(t, feed(j, "b", slices.Repeat([]string{docker("")}, maxParts+1)...), docker(""))
 	for id := range maxPerSource {
 		feed(j, "c", audit("SYSCALL", id))
 	}
 	expect(t, feed(j, "c", audit("SYSCALL", 99)), audit("SYSCALL", 0))
 	j.Flush()
-	passed, piece := 0, cri("stdout P "+long[:1100])
+	passed := 0
+	piece := cri("stdout P " + long[:1100])
 	for i := range maxPartialEvents {
 		passed += len(feed(j, strconv.Itoa(i), piece))
 	}
@@ -180,7 +182,8 @@ func FuzzEnvelopes(f *testing.F) {
 	f.Add("{\"Records\": [\n{\"a\": [1, \"\\\"\"]},\n{}]}")
 	f.Add(`[{"a":{}},{"b":null}]`)
 	f.Fuzz(func(t *testing.T, text string) {
-		j, texts := new(Joiner[int]), strings.Split(text, "\n")
+		j := new(Joiner[int])
+		texts := strings.Split(text, "\n")
 		var tags []int
 		for _, line := range slices.Concat(feed(j, "a", texts...), j.Flush()) {
 			tags = append(tags, line.Tags...)
@@ -225,7 +228,8 @@ func BenchmarkOrdinaryLine(b *testing.B) {
 		"JSON":   `{"timestamp":"` + stamp + `"` + strings.Repeat(`,"src_ip":"192.0.2.7","event_type":"alert","name":"value"`, 8) + `}`,
 	} {
 		b.Run(name, func(b *testing.B) {
-			j, e := new(Joiner[int]), eventOf("a", text)
+			j := new(Joiner[int])
+			e := eventOf("a", text)
 			for b.Loop() {
 				if j.Takes(e) || Records(e.Full) != nil || MayBeOutput(e) || MayBeRepeated(e.Log) {
 					b.Fatal("the line has an envelope")

@@ -21,7 +21,8 @@ import (
 // each field, and "@TIME". The sender's field is "log.text".
 func eventsOf(t *testing.T, path, media, body string) (events []string, err error) {
 	t.Helper()
-	parse, err := batchOf(&http.Request{URL: &url.URL{Path: path}, Header: http.Header{"Content-Type": {media}}}, []byte(body))
+	r := &http.Request{URL: &url.URL{Path: path}, Header: http.Header{"Content-Type": {media}}}
+	parse, err := batchOf(r, []byte(body))
 	if err != nil {
 		return nil, err
 	}
@@ -59,8 +60,14 @@ var texts = [][]string{
 	{"application/x-ndjson", "\ufeff{\"a\": 1.0}\n{\"b\":2}", `{"a": 1.0}`, `{"b":2}`},
 	{"", "[{\n\"a\": \"b c\"\n}, \"x\\u0000y\\n\"]", `{"a":"b c"}`, `x\x00y`},
 	{"", `{"Records":[{"a":1},{"b":2}]} {"value":["c"],"@odata.nextLink":"x"} {"records":[]}`, `{"a":1}`, `{"b":2}`, "c"},
-	{"", `{"events":[{"a":1}],"actor":"x"} {"value":[1]} {"kind":"k"}`, `{"events":[{"a":1}],"actor":"x"}`, `{"value":[1]}`, `{"kind":"k"}`},
-	{"", `{"log":{"text":"a\n","n":[1]},"pod\u0000":"p"} {"log.text":"b"} {"log":{"text":1}}`, `a|log.n=[1]|pod\x00=p`, "b", `{"log":{"text":1}}`},
+	{
+		"", `{"events":[{"a":1}],"actor":"x"} {"value":[1]} {"kind":"k"}`, `{"events":[{"a":1}],"actor":"x"}`,
+		`{"value":[1]}`, `{"kind":"k"}`,
+	},
+	{
+		"", `{"log":{"text":"a\n","n":[1]},"pod\u0000":"p"} {"log.text":"b"} {"log":{"text":1}}`,
+		`a|log.n=[1]|pod\x00=p`, "b", `{"log":{"text":1}}`,
+	},
 	{"", "[]"},
 	{"", `{"entries":[{"a":1},{"b":2}],"nextPageToken":"x"}`, `{"a":1}`, `{"b":2}`},
 	{"", `{"kind":"EventList","metadata":{},"items":[{"a":1}]} {"kind":"login","data":[]}`, `{"a":1}`, `{"kind":"login","data":[]}`},
@@ -116,13 +123,17 @@ func nest(content string, tags ...tag) string {
 
 func TestRefusals(t *testing.T) {
 	deep := nest("", slices.Repeat([]tag{tagElement, tagArray}, maxNesting+1)...)
-	for _, row := range [][4]string{
+	for _, row := range []struct{ path, media, body, want string }{
 		{EventsPath, "", "the first line\nthe second\x00line", "line 2"},
 		{EventsPath, "", "{\"a\":1}\n{\"a\":}", "line 2, column 6"},
 		{EventsPath, "", `{"Records":[{"a":1}`, "line 1, column 20"},
 		{EventsPath, jsonType, `["a",1]`, "an object or a string"},
 		{EventsPath, "", strings.Repeat(`{"a":`, maxDepth+1) + "1" + strings.Repeat("}", maxDepth+1), "line 1"},
-		{EventsPath, "", `["a",{"` + strings.Repeat("k", 9000) + `":{` + strings.Repeat(`"a":1,`, 40) + `"b":1}}]`, "record 2: the event has more"},
+		{
+			EventsPath, "",
+			`["a",{"` + strings.Repeat("k", 9000) + `":{` + strings.Repeat(`"a":1,`, 40) + `"b":1}}]`,
+			"record 2: the event has more",
+		},
 		{EventsPath, "", otlpSample, OTLPPath},
 		{EventsPath, "multipart/form-data", "a", "whole body"},
 		{OTLPPath, "text/plain", "a", "content type"},
@@ -132,8 +143,9 @@ func TestRefusals(t *testing.T) {
 		{OTLPPath, protobufType, encoded(t, otlpSample)[:50], "cut off"},
 		{OTLPPath, protobufType, nest(deep, tagBody, tagLogRecord, tagScopeLogs, tagResourceLogs), "record 1: a value has more"},
 	} {
-		if _, err := eventsOf(t, row[0], row[1], row[2]); err == nil || !strings.Contains(err.Error(), row[3]) {
-			t.Errorf("%.60q: got %v, want %q", row[2], err, row[3])
+		_, err := eventsOf(t, row.path, row.media, row.body)
+		if err == nil || !strings.Contains(err.Error(), row.want) {
+			t.Errorf("%.60q: got %v, want %q", row.body, err, row.want)
 		}
 	}
 }
@@ -143,7 +155,8 @@ func TestOTLP_BoundsRepeatedResources(t *testing.T) {
 	records := nest(strings.Repeat(nest("a", tagString, tagBody, tagLogRecord), 100), tagScopeLogs)
 	w := newWriter(Sender{Name: "app"}, func([]byte) error { return nil })
 	w.bytes = maxStored - 1<<20
-	if err := otlpBatch([]byte(nest(resource+records, tagResourceLogs)))(w); err == nil || !strings.Contains(err.Error(), "record 8: the events need") {
+	parse := otlpBatch([]byte(nest(resource+records, tagResourceLogs)))
+	if err := parse(w); err == nil || !strings.Contains(err.Error(), "record 8: the events need") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -156,8 +169,11 @@ func FuzzBatch(f *testing.F) {
 	f.Add(otlpSample)
 	f.Add(encoded(f, otlpSample))
 	f.Fuzz(func(t *testing.T, body string) {
-		for _, format := range [][2]string{{EventsPath, ""}, {EventsPath, jsonType}, {OTLPPath, jsonType}, {OTLPPath, protobufType}} {
-			if _, err := eventsOf(t, format[0], format[1], body); err != nil && refusalOf(err).status == http.StatusServiceUnavailable {
+		for _, format := range [][2]string{
+			{EventsPath, ""}, {EventsPath, jsonType}, {OTLPPath, jsonType}, {OTLPPath, protobufType},
+		} {
+			_, err := eventsOf(t, format[0], format[1], body)
+			if err != nil && refusalOf(err).status == http.StatusServiceUnavailable {
 				t.Errorf("%v: %v", format, err)
 			}
 		}

@@ -29,12 +29,16 @@ func newInput(t *testing.T) *Input {
 	check.Must(t, err)
 	check.Must(t, s.Recover())
 	t.Cleanup(func() { check.Must(t, s.Close()) })
-	return New(Config{Spool: s, Log: log, Health: status.NewBoard(), Identify: func(_ context.Context, token string) (Sender, error) {
-		if err := map[string]error{"wrong": ErrToken, "new": errors.New("no master")}[token]; err != nil {
-			return Sender{}, err
+	identify := func(_ context.Context, token string) (Sender, error) {
+		switch token {
+		case "wrong":
+			return Sender{}, ErrToken
+		case "new":
+			return Sender{}, errors.New("no master")
 		}
 		return Sender{Name: token}, nil
-	}})
+	}
+	return New(Config{Spool: s, Log: log, Health: status.NewBoard(), Identify: identify})
 }
 
 func post(in *Input, token string, body io.Reader) Answer {
@@ -64,7 +68,8 @@ func kilobytes(n int) io.Reader {
 }
 
 func TestAnswer_StoresAllOrNothing(t *testing.T) {
-	in, two := newInput(t), packed("one\ntwo\n")
+	in := newInput(t)
+	two := packed("one\ntwo\n")
 	want(t, post(in, "a", bytes.NewReader(two)), 200, `{"accepted":2}`)
 	want(t, post(in, "wrong", kilobytes(1)), 401, "token is wrong")
 	want(t, post(in, "new", kilobytes(1)), 503, "no master")
@@ -72,9 +77,11 @@ func TestAnswer_StoresAllOrNothing(t *testing.T) {
 		t.Errorf("a stranger raises %v", all)
 	}
 	want(t, post(in, "a", bytes.NewReader(two[:len(two)-3])), 400, "gzip")
-	want(t, post(in, "a", bytes.NewReader(bytes.Repeat(packed(strings.Repeat("\n", 1<<20)), 1000))), 413, "32 MiB")
+	blankLines := packed(strings.Repeat("\n", 1<<20))
+	want(t, post(in, "a", bytes.NewReader(bytes.Repeat(blankLines, 1000))), 413, "32 MiB")
 	want(t, post(in, "a", strings.NewReader("good\n"+strings.Repeat("x", maxEvent+1))), 413, "line 2")
-	want(t, post(in, "a", io.MultiReader(bytes.NewReader(two[:15]), iotest.ErrReader(io.ErrUnexpectedEOF))), 503, "broke off")
+	interrupted := io.MultiReader(bytes.NewReader(two[:15]), iotest.ErrReader(io.ErrUnexpectedEOF))
+	want(t, post(in, "a", interrupted), 503, "broke off")
 
 	if stored, memory := in.cfg.Spool.Statistics().Stored, in.memory.Total().Bytes; stored != 2 || memory != 0 {
 		t.Errorf("%d events are stored, and %d bytes charged", stored, memory)

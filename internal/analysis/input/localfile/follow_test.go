@@ -376,7 +376,8 @@ func TestLocation_NamesSkippedFiles(t *testing.T) {
 	r.expect()
 	check.Must(t, syscall.Mkfifo(r.path("d/pipe"), 0o600))
 	r.expect()
-	if log := r.log.String(); strings.Count(log, "<localfile> skips") != 2 || !strings.Contains(log, "b.json.gz") || !strings.Contains(log, "d/pipe") {
+	log := r.log.String()
+	if strings.Count(log, "<localfile> skips") != 2 || !strings.Contains(log, "b.json.gz") || !strings.Contains(log, "d/pipe") {
 		t.Errorf("log: %s", log)
 	}
 }

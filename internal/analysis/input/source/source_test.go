@@ -43,9 +43,11 @@ func TestTable_IdentifiesSources(t *testing.T) {
 		"f:[007] (web) any->EventChannel:{}":             "channel Security on web",
 		"2:[007] (web) any->192.0.2.7:poses as a device": "module 192.0.2.7 on web",
 	} {
-		table, e := NewTable("n1", 1), parse(t, message)
+		table := NewTable("n1", 1)
+		e := parse(t, message)
 		if e.Kind == 'f' {
-			e.Windows, e.Dynamic = noValues{}, []event.DynamicField{{Name: "win.system.channel", Value: "Security"}}
+			e.Windows = noValues{}
+			e.Dynamic = []event.DynamicField{{Name: "win.system.channel", Value: "Security"}}
 		}
 		table.Shard(0).Count(e, false)
 		if row := table.Rows("", 1)[0]; string(row.Kind)+" "+row.Title() != want {
@@ -78,16 +80,22 @@ func TestTable_CountsRateShareAndShapes(t *testing.T) {
 		table := NewTable("n1", 1)
 		for i := range 5400 {
 			time.Sleep(time.Second)
-			for j, line := range []string{"known", "door 7 is open", "door 8 is open", fmt.Sprintf("Mar  3 08:15:02 h rare%d: x", i)} {
+			for j, line := range []string{
+				"known", "door 7 is open", "door 8 is open", fmt.Sprintf("Mar  3 08:15:02 h rare%d: x", i),
+			} {
 				table.Shard(0).Count(parse(t, "1:/app.log:"+line), j == 0)
 			}
 		}
 		row := table.Rows("", 1)[0]
-		if row.Events != 21600 || math.Round(row.PerMinute) != 240 || row.Understood*4 != row.Recent || !row.Last.Equal(time.Now()) {
+		hasCounts := row.Events == 21600 && row.Understood*4 == row.Recent
+		if !hasCounts || math.Round(row.PerMinute) != 240 || !row.Last.Equal(time.Now()) {
 			t.Errorf("got %+v", row)
 		}
 		shapes := table.Shapes([]string{row.Key()})[row.Key()]
-		if len(shapes) != listedShapes || shapes[0].Shape != "door is open" || shapes[0].Sample != "door 7 is open" || shapes[1].Lines > shapeStride {
+		if len(shapes) != listedShapes {
+			t.Fatalf("got %+v", shapes)
+		}
+		if shapes[0].Shape != "door is open" || shapes[0].Sample != "door 7 is open" || shapes[1].Lines > shapeStride {
 			t.Errorf("got %+v", shapes)
 		}
 		time.Sleep(time.Hour)
@@ -107,7 +115,8 @@ func TestTable_IsBoundedAndFair(t *testing.T) {
 		}
 		table.Shard(0).Count(parse(t, "1:[002] (modest) any->/a.log:x"), true)
 		full := table.Full()
-		if n := len(table.Rows("", MaxSources)); n != 100+4000+1 || !slices.Contains(full, Sender{OfAgents, "001"}) || !slices.Contains(full, Sender{Class: OfDevices}) {
+		areBothFull := slices.Contains(full, Sender{OfAgents, "001"}) && slices.Contains(full, Sender{Class: OfDevices})
+		if n := len(table.Rows("", MaxSources)); n != 100+4000+1 || !areBothFull {
 			t.Errorf("%d rows; full: %v", n, full)
 		}
 		if n := table.sampleBytes.Load(); n > maxSamples+4000*shortSample {
@@ -171,7 +180,8 @@ func TestTable_DatedFileTakesOnePlace(t *testing.T) {
 		table.Shard(0).Count(parse(t, "1:[007] (web) any->/app-"+name+".log:open"), day >= 190)
 	}
 	rows := table.Rows("", 9)
-	if len(rows) != 1 || rows[0].Events != 200 || rows[0].IsImproved || len(table.Full()) > 0 || len(table.Shard(0).entries) != maxKeys {
+	isOneSource := len(rows) == 1 && rows[0].Events == 200
+	if !isOneSource || rows[0].IsImproved || len(table.Full()) > 0 || len(table.Shard(0).entries) != maxKeys {
 		t.Fatalf("got %+v; full: %v", rows, table.Full())
 	}
 	table.NoteNewRules()

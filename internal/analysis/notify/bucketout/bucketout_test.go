@@ -47,7 +47,8 @@ func newSite(t testing.TB) *site {
 	set := Settings{Store: objectstore.Config{URL: "file://" + s.share}, Dir: home.Name(), Node: "node", Interval: time.Hour}
 	store, err := objectstore.Open(set.Store)
 	check.Must(t, err)
-	s.Uploader, s.bucket = New(Options{Settings: set, Home: home}, false), alertbucket.New(store)
+	s.Uploader = New(Options{Settings: set, Home: home}, false)
+	s.bucket = alertbucket.New(store)
 	s.Open(forward.Reporter{})
 	return s
 }
@@ -142,7 +143,9 @@ func TestUploader_NewRecordsOvertakeABacklog(t *testing.T) {
 		check.Must(t, err)
 	}
 	indexes := s.indexes(today)
-	if indexes[len(indexes)-1].To != s.files[today].Size || !s.Needs(today) || !s.Needs(earlier) || s.Waiting().Bytes < blockgzip.BlockSize {
+	hasNewest := indexes[len(indexes)-1].To == s.files[today].Size
+	hasBacklog := s.Needs(today) && s.Needs(earlier) && s.Waiting().Bytes >= blockgzip.BlockSize
+	if !hasNewest || !hasBacklog {
 		t.Errorf("%+v waits", s.Waiting())
 	}
 	s.flush()
@@ -155,7 +158,9 @@ func TestUploader_CompressedFiles(t *testing.T) {
 	s := newSite(t)
 	want := s.write(earlier, 3, 0)
 	packed, err := io.ReadAll(blockgzip.Compress(bytes.NewReader(want[:len(want)-1])))
-	check.Must(t, err, os.Remove(s.path(earlier)), os.WriteFile(s.path(earlier)+".gz", packed, 0o600))
+	check.Must(t, err)
+	check.Must(t, os.Remove(s.path(earlier)))
+	check.Must(t, os.WriteFile(s.path(earlier)+".gz", packed, 0o600))
 	for range 2 { // the second time as after the restore of an older backup
 		if w, _ := s.Inspect(); w.Bytes == 0 {
 			t.Error("nothing waits")
@@ -250,14 +255,16 @@ func TestUploader_StartsWithoutItsShare(t *testing.T) {
 	s := newSite(t)
 	want := s.write(today, 1, 0)
 	s.flush()
-	check.Must(t, os.Rename(s.share, s.share+".away"), os.Mkdir(s.share, 0o750))
+	check.Must(t, os.Rename(s.share, s.share+".away"))
+	check.Must(t, os.Mkdir(s.share, 0o750))
 	s.Uploader = New(s.o, false)
 	s.Open(forward.Reporter{})
 	want = append(want, s.write(today, 1, 0)...)
 	if err := s.Flush(t.Context()); objectstore.CauseOf(err) != objectstore.Unmounted || !s.Needs(today) {
 		t.Errorf("got %v", err)
 	}
-	check.Must(t, os.Remove(s.share), os.Rename(s.share+".away", s.share))
+	check.Must(t, os.Remove(s.share))
+	check.Must(t, os.Rename(s.share+".away", s.share))
 	s.flush()
 	if got := s.stored(today); !bytes.Equal(got, want) {
 		t.Errorf("the share has %q", got)

@@ -40,7 +40,8 @@ func TestBatched(t *testing.T) {
 			got := s.take(5 * time.Minute)
 			s.stop()
 			slices.Sort(got)
-			if status := s.pool.Status()[0]; !slices.Equal(got, want) || status.Failed != 1 || status.Delivered != 3000 || requests > 80 {
+			status := s.pool.Status()[0]
+			if !slices.Equal(got, want) || status.Failed != 1 || status.Delivered != 3000 || requests > 80 {
 				t.Errorf("%d alerts in %d requests: %+v", len(got), requests, status)
 			}
 		})

@@ -139,7 +139,8 @@ func TestFolded_CountsEveryAlertAfterACrash(t *testing.T) {
 				atCrash, err := s.home.ReadFile(s.all[0].stateFile)
 				s.stop()
 				s.take(0)
-				check.Must(t, err, s.home.WriteFile(s.all[0].stateFile, atCrash, 0o640))
+				check.Must(t, err)
+				check.Must(t, s.home.WriteFile(s.all[0].stateFile, atCrash, 0o640))
 				s.rotate("2000/Jan/ossec-alerts-02")
 				test.change(s)
 				s.start(s.chat())
@@ -179,7 +180,8 @@ func TestFolded_Refusals(t *testing.T) {
 			s.fail(refuseFolded(refusal))
 			got := s.take(time.Hour)
 			slices.Sort(got)
-			if status := s.pool.Status()[0]; fmt.Sprint(got) != "[10 a 10 a 10 a 30 The text]" || status.Failed != 2 || status.Delivered != 59 {
+			status := s.pool.Status()[0]
+			if fmt.Sprint(got) != "[10 a 10 a 10 a 30 The text]" || status.Failed != 2 || status.Delivered != 59 {
 				t.Errorf("got %q, %+v", got, status)
 			}
 		})

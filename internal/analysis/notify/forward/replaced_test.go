@@ -17,7 +17,8 @@ func TestRestore_PositionInAReplacedFile(t *testing.T) {
 	check.Must(t, err)
 	defer home.Close()
 	file := filepath.Join(home.Name(), layout.AlertsDir, own)
-	check.Must(t, os.MkdirAll(filepath.Dir(file), 0o750), os.WriteFile(file, []byte("new\nmore\n"), 0o600))
+	check.Must(t, os.MkdirAll(filepath.Dir(file), 0o750))
+	check.Must(t, os.WriteFile(file, []byte("new\nmore\n"), 0o600))
 	r := Restore{Home: home, Arrivals: []Arrival{{Kind: Added, File: added, From: own, Size: 4}}}
 	for sent, want := range map[string]int64{"old\n": 0, "new\n": 4} {
 		s := state{position: position{File: own, Offset: 4, Head: crc32.ChecksumIEEE([]byte(sent))}}

@@ -19,8 +19,11 @@ func TestResend_WithoutBulk(t *testing.T) {
 		s.pass(100 * time.Hour)
 		resend := func() (Status, error) {
 			d := Destination{
-				Source: s.source, Send: s.send, PerHour: 1,
-				WantsRule: func(int, int, bool) bool { return true }, Wants: func(a *Alert) bool { return a.Description != "unwanted" },
+				Source:    s.source,
+				Send:      s.send,
+				PerHour:   1,
+				WantsRule: func(int, int, bool) bool { return true },
+				Wants:     func(a *Alert) bool { return a.Description != "unwanted" },
 			}
 			return Resend(s.t.Context(), Options{Home: s.home, Log: slog.New(slog.DiscardHandler)}, d, since, time.Now())
 		}
@@ -32,7 +35,8 @@ func TestResend_WithoutBulk(t *testing.T) {
 
 		s.fail(refuse(Unavailable(errTest, 0)))
 		_, err := resend()
-		if stop, ok := errors.AsType[*StoppedError](err); !ok || !stop.Oldest.Equal(since) || err.Error() != errTest.Error() {
+		stop, ok := errors.AsType[*StoppedError](err)
+		if !ok || !stop.Oldest.Equal(since) || err.Error() != errTest.Error() {
 			s.t.Errorf("the error is %#v", err)
 		}
 		s.expect(0, "a")
@@ -45,7 +49,8 @@ func (s *testHome) resendUntilStopped(d Destination) time.Time {
 	d.Send = s.send
 	d.WantsRule = func(int, int, bool) bool { return true }
 	d.Wants = func(*Alert) bool { return true }
-	_, err := Resend(s.t.Context(), Options{Home: s.home, Log: slog.New(slog.DiscardHandler)}, d, time.Now().Add(-24*time.Hour), time.Now().Add(time.Hour))
+	o := Options{Home: s.home, Log: slog.New(slog.DiscardHandler)}
+	_, err := Resend(s.t.Context(), o, d, time.Now().Add(-24*time.Hour), time.Now().Add(time.Hour))
 	stop, ok := errors.AsType[*StoppedError](err)
 	if !ok {
 		s.t.Fatalf("the error is %#v", err)
@@ -58,7 +63,8 @@ func TestResend_TheRestIncludesLateAlerts(t *testing.T) {
 		inVirtualTime(t, func(s *testHome) {
 			s.alert("sent")
 			s.pass(time.Minute)
-			late, want := record(JSON, 10, "late"), time.Now()
+			late := record(JSON, 10, "late")
+			want := time.Now()
 			s.pass(time.Minute)
 			s.alert("bad")
 			if isRotated {

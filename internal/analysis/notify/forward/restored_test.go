@@ -32,14 +32,19 @@ func TestRestore_DeliversBothBacklogsOnce(t *testing.T) {
 			position, _ := lost.home.ReadFile(name)
 			text, _ := os.ReadFile(lost.path(day))
 			arrival := Arrival{Kind: Added, File: day + "-001.json", From: day + ".json", Size: int64(len(text))}
-			files, err := Restore{Home: s.home, Archived: map[string][]byte{name: position}, Arrivals: []Arrival{arrival}}.Positions()
+			restore := Restore{Home: s.home, Archived: map[string][]byte{name: position}, Arrivals: []Arrival{arrival}}
+			files, err := restore.Positions()
 			check.Must(s.t, err)
 			check.Must(s.t, s.home.WriteFile(name, files[name], 0o640))
 			s.rotate(day + "-001")
 			s.write(string(text))
 			s.alert("later")
 			start(s)
-			s.expect(2*time.Second, map[bool][]string{false: {"new", "old", "later"}, true: {"new+old+later"}}[isBulk]...)
+			if isBulk {
+				s.expect(2*time.Second, "new+old+later")
+			} else {
+				s.expect(2*time.Second, "new", "old", "later")
+			}
 			start(s)
 			s.expect(2 * time.Second)
 			s.stop()

@@ -48,7 +48,9 @@ func TestUrgent_SkipsTheDeliveredPartOfARestoredFile(t *testing.T) {
 		old := record(JSON, 15, "delivered")
 		s.write(old + record(JSON, 15, "new"))
 		f := newForwarder(Options{Home: s.home, MaxAge: time.Hour, Log: slog.New(slog.DiscardHandler)}, Destination{
-			Source: JSON, WantsRule: func(int, int, bool) bool { return true }, Wants: func(a *Alert) bool { return a.Level == 15 },
+			Source:    JSON,
+			WantsRule: func(int, int, bool) bool { return true },
+			Wants:     func(a *Alert) bool { return a.Level == 15 },
 		})
 		f.in.at = position{File: "2000/Jan/ossec-alerts-01.json"}
 		f.in.delivered = &delivered{map[string]int64{restored + ".json": int64(len(old))}}

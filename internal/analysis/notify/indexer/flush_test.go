@@ -291,7 +291,11 @@ func TestSetup_Template(t *testing.T) {
 		path, template string
 		installs       bool
 	}{
-		{"/_template/wazuh", `{"index_patterns":["wazuh-archives-4.x-*","wazuh-alerts-4.x-*"],"mappings":{"properties":{"agent":{"properties":{"id":{}}}}}}`, false},
+		{
+			"/_template/wazuh",
+			`{"index_patterns":["wazuh-archives-4.x-*","wazuh-alerts-4.x-*"],"mappings":{"properties":{"agent":{"properties":{"id":{}}}}}}`,
+			false,
+		},
 		{"/_template/replicas", `{"index_patterns":["wazuh-*"],"mappings":{}}`, true},
 		{"/_index_template/own", `{"index_patterns":["wazuh-*"]}`, false},
 		{"/_template/replicas", `{"index_patterns":["*"]}`, true},
@@ -310,7 +314,11 @@ func TestSetup_Template(t *testing.T) {
 }
 
 func TestSetup_MissingPermissions(t *testing.T) {
-	for forbidden, condition := range map[string]string{"/_mapping": "indexer-template:indexer", "/_ingest/|/_template/": "indexer-geoip:indexer", "/_template/|/_mapping": ""} {
+	for forbidden, condition := range map[string]string{
+		"/_mapping":             "indexer-template:indexer",
+		"/_ingest/|/_template/": "indexer-geoip:indexer",
+		"/_template/|/_mapping": "",
+	} {
 		isForbidden := regexp.MustCompile(forbidden).MatchString
 		mock := indexertest.NewMock(t)
 		mock.OnRequest(func(w http.ResponseWriter, r *http.Request) bool {
@@ -341,16 +349,20 @@ func TestSetup_TrialReportsMappings(t *testing.T) {
 	mock := indexertest.NewMock(t)
 	settings := &config.Indexer{Alerts: true, Client: config.IndexerClient{Hosts: []string{mock.URL}}}
 	try := func() forward.Trial {
-		return forward.Try(t.Context(), Destinations(Options{Settings: settings, Log: slog.New(slog.DiscardHandler)}), forward.Sample{JSON: withData("1")})[0]
+		destinations := Destinations(Options{Settings: settings, Log: slog.New(slog.DiscardHandler)})
+		return forward.Try(t.Context(), destinations, forward.Sample{JSON: withData("1")})[0]
 	}
 	mock.Store("/_index_template/replicas", `{"index_patterns":["*"]}`)
-	if trial := try(); !trial.OK || !bytes.Contains(mock.Stored("/"+testIndex+"/_mapping"), []byte(`"agent.id":{"type":"keyword"}`)) {
+	keyword := []byte(`"agent.id":{"type":"keyword"}`)
+	if trial := try(); !trial.OK || !bytes.Contains(mock.Stored("/"+testIndex+"/_mapping"), keyword) {
 		t.Errorf("the index hasn't got its mappings: %+v", trial)
 	}
 	for _, day := range "12345" {
-		mock.Store("/wazuh-alerts-4.x-1999.01.0"+string(day)+"/_mapping", `{"properties":{"agent":{"properties":{"id":{"type":"text"}}}}}`)
+		mock.Store("/wazuh-alerts-4.x-1999.01.0"+string(day)+"/_mapping",
+			`{"properties":{"agent":{"properties":{"id":{"type":"text"}}}}}`)
 	}
-	if trial := try(); trial.OK || !strings.HasSuffix(trial.Error, `1999.01.03" has agent.id as "text" instead of "keyword", and 2 more`) || trial.Remedy != wrongRemedy {
+	const complaint = `1999.01.03" has agent.id as "text" instead of "keyword", and 2 more`
+	if trial := try(); trial.OK || !strings.HasSuffix(trial.Error, complaint) || trial.Remedy != wrongRemedy {
 		t.Errorf("with wrong indices: %+v", trial)
 	}
 	mock.OnRequest(func(w http.ResponseWriter, r *http.Request) bool {

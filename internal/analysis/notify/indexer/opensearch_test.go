@@ -249,7 +249,8 @@ func TestOpenSearch_Templates(t *testing.T) {
 		for _, kind := range []string{"alerts", "archives"} {
 			t.Run(name+" "+kind, func(t *testing.T) {
 				server, s := emptyOpenSearch(t)
-				s.setup.kind, s.setup.wantsGeoIP = kind, false
+				s.setup.kind = kind
+				s.setup.wantsGeoIP = false
 				for path, template := range templates {
 					server.Do(t, http.MethodPut, path, template, nil)
 				}
@@ -287,7 +288,8 @@ func TestOpenSearch_Templates(t *testing.T) {
 			server, _ := emptyOpenSearch(t)
 			s, health := connect(t, server.URL)
 			server.Do(t, http.MethodPut, request[0], request[1], nil)
-			if outcome := flush(t, s, alert); outcome.Delivered != 1 || len(health.All()) != 1 || !strings.Contains(fmt.Sprint(health.All()), `agent.id as "text"`) {
+			outcome := flush(t, s, alert)
+			if outcome.Delivered != 1 || len(health.All()) != 1 || !strings.Contains(fmt.Sprint(health.All()), `agent.id as "text"`) {
 				t.Errorf("%+v, %+v", outcome, health.All())
 			}
 			server.Reset(t)

@@ -28,7 +28,8 @@ func TestFold_Messages(t *testing.T) {
 		c.HookURL = config.Secret(s.URL)
 		d := newDestination(t, c, newHome(t, nil))
 		check.Must(t, d.Send(t.Context(), []*forward.Alert{a}))
-		if body := (<-s.requests).body; d.Mode() != forward.Folded || !strings.Contains(body, `"600 alerts`) || !strings.Contains(body, search) {
+		body := (<-s.requests).body
+		if d.Mode() != forward.Folded || !strings.Contains(body, `"600 alerts`) || !strings.Contains(body, search) {
 			t.Errorf("%s: %s", c.Name, body)
 		}
 	}

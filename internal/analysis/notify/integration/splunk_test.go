@@ -18,7 +18,11 @@ import (
 
 func newCollector(t *testing.T, handler http.HandlerFunc) (*server, *integration) {
 	s := newServer(t, handler)
-	i := &integration{Integration: &config.Integration{Type: config.TypeSplunk, HookURL: config.Secret(s.URL), Timeout: time.Minute}}
+	i := &integration{Integration: &config.Integration{
+		Type:    config.TypeSplunk,
+		HookURL: config.Secret(s.URL),
+		Timeout: time.Minute,
+	}}
 	t.Cleanup(i.close)
 	return s, i
 }
@@ -39,8 +43,11 @@ func TestSplunk_FillsARequest(t *testing.T) {
 
 func TestSplunk_PartialFailures(t *testing.T) {
 	for answer, want := range map[string]int{
-		`{"code":6,"invalid-event-number":3}`: 3, `{"code":6,"invalid-event-number":5}`: 0, `{"code":6,"invalid-event-number":-1}`: 0,
-		`{"code":7,"invalid-event-number":1}`: 0, "<html>": 0,
+		`{"code":6,"invalid-event-number":3}`:  3,
+		`{"code":6,"invalid-event-number":5}`:  0,
+		`{"code":6,"invalid-event-number":-1}`: 0,
+		`{"code":7,"invalid-event-number":1}`:  0,
+		"<html>":                               0,
 	} {
 		_, i := newCollector(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, answer, http.StatusBadRequest) })
 		if got, err := i.sendBatch(t.Context(), copiesOf(record, 5)); got != want || kind(err) != "ambiguous rejected" {
@@ -92,7 +99,11 @@ func BenchmarkSplunk(b *testing.B) {
 		lifecycle.Sleep(r.Context(), 50*time.Millisecond)
 	}))
 	defer collector.Close()
-	i := &integration{Integration: &config.Integration{Type: config.TypeSplunk, HookURL: config.Secret(collector.URL), Timeout: time.Minute}}
+	i := &integration{Integration: &config.Integration{
+		Type:    config.TypeSplunk,
+		HookURL: config.Secret(collector.URL),
+		Timeout: time.Minute,
+	}}
 	i.o.PageURL = "https://page"
 	defer i.close()
 	text := recordWith(strings.Repeat("x", 140))

@@ -264,7 +264,11 @@ func TestDiscordPause(t *testing.T) {
 		{"/api/webhooks/1/a", "2000", ""}, {"/api/v6/webhooks/1/a", "2000", "0"}, {"/api/v10/webhooks/1/a", "2", ""},
 		{"/api/webhooks/1/a", "2", "0"}, // if a later version becomes the default
 	} {
-		header := http.Header{"Retry-After": {test.retryAfter}, "X-Ratelimit-Remaining": {test.remaining}, "X-Ratelimit-Reset-After": {"2"}}
+		header := http.Header{
+			"Retry-After":             {test.retryAfter},
+			"X-Ratelimit-Remaining":   {test.remaining},
+			"X-Ratelimit-Reset-After": {"2"},
+		}
 		w := webhook{service: services[config.TypeDiscord], url: parseURL("http://a"+test.path, "http")}
 		if got := w.requestedPause(header); got != 2*time.Second {
 			t.Errorf("%+v: %v", test, got)

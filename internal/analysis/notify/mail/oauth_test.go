@@ -47,7 +47,11 @@ func TestOAuth(t *testing.T) {
 				fmt.Fprint(w, test.answer)
 			}))
 			defer provider.Close()
-			s := &server{offersTLS: true, extensions: []string{"AUTH LOGIN XOAUTH2"}, replies: map[string]string{"AUTH": test.reply}}
+			s := &server{
+				offersTLS:  true,
+				extensions: []string{"AUTH LOGIN XOAUTH2"},
+				replies:    map[string]string{"AUTH": test.reply},
+			}
 			s.start(t)
 			c := settings(s.address)
 			c.MailSettings = config.MailSettings{

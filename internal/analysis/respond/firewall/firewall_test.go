@@ -20,9 +20,12 @@ func TestNameServers(t *testing.T) {
 }
 
 func TestSavedBlocks_EndOnTime(t *testing.T) {
-	address, savedAt := netip.MustParseAddr("2001:db8::1"), time.Now()
+	address := netip.MustParseAddr("2001:db8::1")
+	savedAt := time.Now()
 	saved := savedBlocks{SavedAt: savedAt, Blocks: []Block{{address.WithZone("x"), savedAt.Add(time.Hour)}}}
-	for later, want := range map[time.Duration]time.Duration{time.Minute: 59 * time.Minute, time.Hour: 0, -24 * time.Hour: time.Hour} {
+	for later, want := range map[time.Duration]time.Duration{
+		time.Minute: 59 * time.Minute, time.Hour: 0, -24 * time.Hour: time.Hour,
+	} {
 		now := savedAt.Add(later)
 		if got := max(saved.inForce(now)[address].Sub(now), 0); got != want {
 			t.Errorf("%v later, the block has %v left, want %v", later, got, want)

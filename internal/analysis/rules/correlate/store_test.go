@@ -37,7 +37,8 @@ func TestStore_AgreesWithAList(t *testing.T) {
 			hits = slices.DeleteFunc(append(hits, h), func(old *Hit) bool { return h.Time-old.Time > int64(r.Span) })
 			values, sum, next := map[uint64]bool{}, 0, uint64(0)
 			for _, old := range hits {
-				values[old.Value], sum = true, sum+int(old.Value)
+				values[old.Value] = true
+				sum += int(old.Value)
 				if old.Value == next {
 					next++
 				}
@@ -143,7 +144,8 @@ func TestStore_Origins(t *testing.T) {
 			}
 			s = next
 			h := hitAt(time.Duration(i)*time.Second, 0, 0)
-			h.Sum, h.Origin = 1, event.Origin(1+i)
+			h.Sum = 1
+			h.Origin = event.Origin(1 + i)
 			o, _ = s.Add(h)
 		}
 		if operator == "eq" {

@@ -34,8 +34,14 @@ func TestRefine(t *testing.T) {
 func TestOrder_ChecksAddresses(t *testing.T) {
 	h := newHarness(t, map[string]string{"a.xml": refined})
 	for text, want := range map[string]string{
-		"192.0.2.7:22": "srcip=192.0.2.7", "::ffff:192.0.2.7": "srcip=192.0.2.7", "[2001:DB8:0::7]:22": "srcip=2001:db8::7",
-		"fe80::7%eth0": "srcip=fe80::7", "192.0.2.7.example.com": "srchost:192.0.2.7.example.com", "-": "", "UNKNOWN": "", "a;b": "",
+		"192.0.2.7:22":          "srcip=192.0.2.7",
+		"::ffff:192.0.2.7":      "srcip=192.0.2.7",
+		"[2001:DB8:0::7]:22":    "srcip=2001:db8::7",
+		"fe80::7%eth0":          "srcip=fe80::7",
+		"192.0.2.7.example.com": "srchost:192.0.2.7.example.com",
+		"-":                     "",
+		"UNKNOWN":               "",
+		"a;b":                   "",
 	} {
 		if got := fields(h.decode(t, "Mar  3 08:15:02 h door: from "+text, "x", time.Time{})); got != want {
 			t.Errorf("%s gives %q, want %q", text, got, want)
@@ -55,7 +61,8 @@ func TestRefine_NamesMistakes(t *testing.T) {
 		loader := NewLoader(Options{})
 		loader.Read("a.xml", []byte(refined+`<decoder name="wrong">`+elements+`</decoder>`))
 		loader.Set()
-		if problems := loader.Problems(); len(problems) != 1 || !strings.Contains(problems[0].Error(), want) || problems[0].Line != 6 {
+		problems := loader.Problems()
+		if len(problems) != 1 || !strings.Contains(problems[0].Error(), want) || problems[0].Line != 6 {
 			t.Errorf("%s gives %v, want %q", elements, problems, want)
 		}
 	}

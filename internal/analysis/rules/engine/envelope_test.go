@@ -42,7 +42,10 @@ func envelopeWorker(t *testing.T) *Worker {
 		"etc/rules/c.yml": "sources: [{logsource: {product: test}, format: log}]\n---\n" +
 			"title: Outer\nlogsource: {product: test}\ndetection: {s: {log|contains: ann}, condition: s}\nlevel: low\n---\n" +
 			"title: Inner\nlogsource: {product: test}\ndetection: {s: {dstuser: [ann, bob]}, condition: s}\nlevel: low\n",
-	}, ruleset.Settings{DecoderIncludes: []string{"ruleset/decoders/a.xml", "etc/decoders/b.xml"}, RuleIncludes: []string{"ruleset/rules/a.xml", "etc/rules/b.xml", "etc/rules/c.yml"}}))
+	}, ruleset.Settings{
+		DecoderIncludes: []string{"ruleset/decoders/a.xml", "etc/decoders/b.xml"},
+		RuleIncludes:    []string{"ruleset/rules/a.xml", "etc/rules/b.xml", "etc/rules/c.yml"},
+	}))
 }
 
 func TestProcess_TakesOffEnvelopes(t *testing.T) {
@@ -85,14 +88,17 @@ func TestProcess_TakesOffEnvelopes(t *testing.T) {
 		if v.Rule != nil {
 			id = v.Rule.ID
 		}
-		if got := fmt.Sprintf("%s|%s|%d|%d", w.decoder(), user, id, e.Repeats); got != want || e.Full != line || user != "" && e.Hostname != "vm" {
+		got := fmt.Sprintf("%s|%s|%d|%d", w.decoder(), user, id, e.Repeats)
+		hasWrongHost := user != "" && e.Hostname != "vm"
+		if got != want || e.Full != line || hasWrongHost {
 			t.Errorf("%s\ngot  %s on %s\nwant %s", line, got, e.Hostname, want)
 		}
 	}
 }
 
 func TestProcess_EnvelopeFields(t *testing.T) {
-	e, _ := processMessage(t, envelopeWorker(t), "1:/pods/ns_p_1/web/0.log:"+inDocker(`{"container":{"id":"x"},"site":"x","time":"t"}`))
+	e, _ := processMessage(t, envelopeWorker(t),
+		"1:/pods/ns_p_1/web/0.log:"+inDocker(`{"container":{"id":"x"},"site":"x","time":"t"}`))
 	const want = "[{output.container.id x} {output.site x} {time t} {container.name web} {container.pod p} {container.namespace ns} {container.stream stdout} {site north}]"
 	if got := fmt.Sprint(e.Dynamic); got != want || e.Written.Format(time.RFC3339Nano) != envelopeStamp {
 		t.Errorf("got %s at %v", got, e.Written)

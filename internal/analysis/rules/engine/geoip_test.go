@@ -74,11 +74,11 @@ func TestGeoIP_NamesLacks(t *testing.T) {
 	}
 	inUse := expect("Rule 101 never fires: srcgeoip.asn needs a GeoIP database of autonomous systems", true)
 	file := filepath.Join(home, geoDatabase)
-	os.Truncate(file, 100)
+	mustSucceed(t, os.Truncate(file, 100))
 	expect("stays in use until the node stops: the file is cut off", true)
-	os.Truncate(file, 257<<20)
+	mustSucceed(t, os.Truncate(file, 257<<20))
 	expect("larger than 256 MiB", true)
-	os.Rename(file, file+".mmdb")
+	mustSucceed(t, os.Rename(file, file+".mmdb"))
 	expect("The GeoIP database can't be loaded", false)
 	runtime.KeepAlive(inUse)
 }

@@ -42,7 +42,10 @@ func withLocalRules(t *testing.T, rules string) (*Worker, int) {
 	source := ruleset.Source{
 		Decoders: []ruleset.File{{Name: "d.xml", Text: []byte(`<decoder name="disk"><prematch>space</prematch></decoder>
 <decoder name="forwarded"><program_name>^ossec</program_name><plugin_decoder>OSSECAlert_Decoder</plugin_decoder></decoder>`)}},
-		Rules: []ruleset.File{{Name: "r.xml", Text: []byte(strings.ReplaceAll(rules, "</rule>", "<description>d</description></rule>"))}},
+		Rules: []ruleset.File{{
+			Name: "r.xml",
+			Text: []byte(strings.ReplaceAll(rules, "</rule>", "<description>d</description></rule>")),
+		}},
 	}
 	set, problems, err := source.Compile()
 	mustSucceed(t, err)
@@ -87,7 +90,8 @@ func TestHealth_UsersRules(t *testing.T) {
 }
 
 func TestHealth_TakenID(t *testing.T) {
-	w, warnings := withLocalRules(t, `<rule id="181" level="5"><match>mine</match></rule><rule id="20" level="6"><if_sid>181</if_sid></rule>`)
+	w, warnings := withLocalRules(t,
+		`<rule id="181" level="5"><match>mine</match></rule><rule id="20" level="6"><if_sid>181</if_sid></rule>`)
 	if got := healthVerdicts(t, w); got != builtInVerdicts || warnings != 1 {
 		t.Errorf("%s with %d warnings", got, warnings)
 	}

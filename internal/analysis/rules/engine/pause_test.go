@@ -26,7 +26,8 @@ func newPausing(t *testing.T) pausing {
 		<rule id="12" level="4"><if_sid>10,11</if_sid>`+slow+`</rule>
 		<rule id="13" level="5"><if_sid>10</if_sid><match>ports</match><check_diff/></rule>
 		<rule id="14" level="5"><if_sid>13</if_sid>`+slow+`</rule></group>`, "</rule>", "<description>d</description></rule>")
-	e := newSigmaEngine(t, load(t, map[string]string{"ruleset/decoders/a.xml": testDecoders, "ruleset/rules/a.xml": rules}, ruleset.Settings{}), Options{})
+	files := map[string]string{"ruleset/decoders/a.xml": testDecoders, "ruleset/rules/a.xml": rules}
+	e := newSigmaEngine(t, load(t, files, ruleset.Settings{}), Options{})
 	w := e.Worker()
 	return pausing{t, w, e.Memory([]*Worker{w}, nil)}
 }

@@ -36,7 +36,10 @@ func TestRecord_CannotBeForged(t *testing.T) {
 	w, _ := withLocalRules(t, "")
 	genuine := recordMessage("administrator", "success")
 	text := strings.TrimPrefix(genuine, "1:testudo-record:")
-	for _, head := range []string{"1:[001] (web) any->testudo-record:", "1:[001] testudo-record:", "H:testudo-record:", "2:192.0.2.1:", "2:192.0.2.1:1:testudo-record:", "1:API-Webhook:"} {
+	for _, head := range []string{
+		"1:[001] (web) any->testudo-record:", "1:[001] testudo-record:", "H:testudo-record:", "2:192.0.2.1:",
+		"2:192.0.2.1:1:testudo-record:", "1:API-Webhook:",
+	} {
 		if got := ruleOf(t, w, head+text); got != 0 {
 			t.Errorf("%s raises rule %d", head, got)
 		}

@@ -59,11 +59,23 @@ var correlationCases = []struct {
 	{[]string{"type: value_avg, rules: a, group-by: u, condition: {field: n, gt: 50}"}, "0 a ann 90, 1 a ann 0, 2 a bob 40, 3 a bob 70", "999 X u=bob 55"},
 	{[]string{"type: value_percentile, rules: a, condition: {field: n, percentile: 50, gte: 3}"}, "0 a x 9, 1 a x 1, 2 a x 3, 3 a x 3, 4 a x 100", "999 X  3"},
 	{[]string{"type: value_percentile, rules: a, group-by: k, condition: {field: u, lte: 25}"}, "0 a ann, 1 a bob, 2 a ann, 3 a ann", "999 X k=a 25"},
-	{[]string{"type: value_median, rules: a, group-by: u, condition: {field: n, gt: 2}"}, "0 a x 9, 1 a x 1, 2 a x 2, 3 a x 100, 4 a y 3, 5 a y 3, 6 a y 0, 7 a z 2", "999 X u=x 5.5, 999 X u=y 3"},
-	{[]string{"type: temporal, group-by: u, condition: a and not b"}, "0 a ann, 1 a bob, 2 b cy, 3 a cy, 4 b di, 50 b bob, 70 b ann", "70 X u=ann 1"},
-	{[]string{"type: Temporal, rules: [a, b, c], group-by: u, condition: a and (b or c)"}, "0 c ann, 1 b ann, 2 a bob, 3 a ann, 70 b bob", "3 X u=ann 3"},
+	{
+		[]string{"type: value_median, rules: a, group-by: u, condition: {field: n, gt: 2}"},
+		"0 a x 9, 1 a x 1, 2 a x 2, 3 a x 100, 4 a y 3, 5 a y 3, 6 a y 0, 7 a z 2", "999 X u=x 5.5, 999 X u=y 3",
+	},
+	{
+		[]string{"type: temporal, group-by: u, condition: a and not b"},
+		"0 a ann, 1 a bob, 2 b cy, 3 a cy, 4 b di, 50 b bob, 70 b ann", "70 X u=ann 1",
+	},
+	{
+		[]string{"type: Temporal, rules: [a, b, c], group-by: u, condition: a and (b or c)"},
+		"0 c ann, 1 b ann, 2 a bob, 3 a ann, 70 b bob", "3 X u=ann 3",
+	},
 	{[]string{"type: temporal_ordered, condition: (a or b) and c"}, "0 c x, 1 bc x, 2 c x", "2 X  2"},
-	{[]string{"type: temporal_ordered, rules: [a, b, c], group-by: u, condition: c and a and not b"}, "0 a x, 1 c x, 2 c y, 3 a y, 4 a z, 5 c z, 6 b z", "999 X u=x 2"},
+	{
+		[]string{"type: temporal_ordered, rules: [a, b, c], group-by: u, condition: c and a and not b"},
+		"0 a x, 1 c x, 2 c y, 3 a y, 4 a z, 5 c z, 6 b z", "999 X u=x 2",
+	},
 	{[]string{"type: temporal, condition: Y and not b", "type: event_count, rules: a, condition: {gte: 2}"}, "0 a x, 1 a x", "999 X  1"},
 	{
 		[]string{"type: temporal_ordered, rules: [Y, b], group-by: u", "type: event_count, rules: a, group-by: n, condition: {gte: 2}"},

@@ -13,7 +13,10 @@ import (
 
 type networks = map[string]mmdbtest.Record
 
-var cities = mmdbtest.Build(networks{"192.0.2.0/25": mmdbtest.City("BE", "Brussels", "Ixelles"), "2001:db8::/32": mmdbtest.City("JP", "", "")})
+var cities = mmdbtest.Build(networks{
+	"192.0.2.0/25":  mmdbtest.City("BE", "Brussels", "Ixelles"),
+	"2001:db8::/32": mmdbtest.City("JP", "", ""),
+})
 
 func setOf(t testing.TB, files ...[]byte) Set {
 	t.Helper()
@@ -55,10 +58,12 @@ func maxMind(t testing.TB) Set {
 
 func TestLocate_MaxMind(t *testing.T) {
 	set := maxMind(t)
-	if p := set.Locate("81.2.69.160"); p.Label() != "GB / England" || p.City != "London" || p.CountryName != "United Kingdom" || p.Latitude < 51 {
+	p := set.Locate("81.2.69.160")
+	if p.Label() != "GB / England" || p.City != "London" || p.CountryName != "United Kingdom" || p.Latitude < 51 {
 		t.Errorf("got %+v", p)
 	}
-	if p := set.Locate("1.128.0.1"); p.ASN != "1221" || p.Organisation == "" {
+	p = set.Locate("1.128.0.1")
+	if p.ASN != "1221" || p.Organisation == "" {
 		t.Errorf("got %+v", p)
 	}
 }

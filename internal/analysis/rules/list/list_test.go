@@ -76,7 +76,8 @@ func TestParse_Many(t *testing.T) {
 
 // BenchmarkGet compares a list with a map. Half of the keys are missing.
 func BenchmarkGet(b *testing.B) {
-	keys, plain := make([]string, 200_000), map[string]string{}
+	keys := make([]string, 200_000)
+	plain := map[string]string{}
 	for i := range keys {
 		keys[i] = fmt.Sprint("host-", i)
 	}

@@ -10,7 +10,10 @@ import (
 
 func TestRead_Blocklists(t *testing.T) {
 	for _, test := range []struct{ text, keys, says string }{
-		{"; Updated: today\n192.0.2.0/25 ; see: x\n  2001:db8::/32\t# v6\n::1\n198.51.100.7\t9\n", "192.0.2.0/25 198.51.100.7 2001:db8::/32 ::1", ""},
+		{
+			"; Updated: today\n192.0.2.0/25 ; see: x\n  2001:db8::/32\t# v6\n::1\n198.51.100.7\t9\n",
+			"192.0.2.0/25 198.51.100.7 2001:db8::/32 ::1", "",
+		},
 		{"# From: x\nbad.example\n" + strings.Repeat("a", 32), strings.Repeat("a", 32) + " bad.example", ""},
 		{"a:1\n192.0.2.1\n2001:db8::/32:lab\n2001:db8::1:\n", "192.0.2.1 2001:db8::/32 2001:db8::1 a", ""},
 		{"192.0.2.1 - 192.0.2.9\n0.0.0.0 bad.example\n192.0.2.300\nForbidden\n", "", "4 such lines"},
@@ -22,7 +25,8 @@ func TestRead_Blocklists(t *testing.T) {
 		{"192.0.2.1#53:dns\n192.0.2.2:80\n", "192.0.2.1#53 192.0.2.2", ""},
 	} {
 		l, problems := Read("f", []byte(test.text))
-		if strings.Join(l.Keys(), " ") != test.keys || !strings.Contains(fmt.Sprint(problems), test.says) || test.says == "" && problems != nil {
+		hasWrongProblems := !strings.Contains(fmt.Sprint(problems), test.says) || test.says == "" && problems != nil
+		if strings.Join(l.Keys(), " ") != test.keys || hasWrongProblems {
 			t.Errorf("%q: got %q, %v", test.text, l.Keys(), problems)
 		}
 	}
@@ -75,7 +79,9 @@ func BenchmarkMillionNetworks(b *testing.B) {
 	for name, size := range map[string]int{"IPv4": 4, "IPv6": 16} {
 		b.Run(name, func(b *testing.B) {
 			var text strings.Builder
-			random, raw, addresses := rand.NewChaCha8([32]byte{}), make([]byte, size), make([]string, 2_000_000)
+			random := rand.NewChaCha8([32]byte{})
+			raw := make([]byte, size)
+			addresses := make([]string, 2_000_000)
 			for i := range addresses {
 				random.Read(raw)
 				ip, _ := netip.AddrFromSlice(raw)

@@ -7,7 +7,8 @@ import (
 )
 
 func groupWith(id int, attributes, elements string) string {
-	return fmt.Sprintf(`<group name="a,"><rule id="%d" %s><description>a</description>%s</rule></group>`, id, attributes, elements)
+	return fmt.Sprintf(`<group name="a,"><rule id="%d" %s><description>a</description>%s</rule></group>`,
+		id, attributes, elements)
 }
 
 func TestRead_TooLarge(t *testing.T) {

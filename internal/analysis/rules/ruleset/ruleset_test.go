@@ -152,7 +152,8 @@ func TestRead_HugeFiles(t *testing.T) {
 	if err != nil || source.Decoders[0].Text != nil || source.Sigma[0].Text != nil {
 		t.Fatalf("the files were read: %v", err)
 	}
-	if _, problems, err := source.Compile(); !errors.Is(err, ErrRefused) || !strings.Contains(fmt.Sprint(problems), "a.xml:1: The file is larger than 16 MiB") {
+	_, problems, err := source.Compile()
+	if !errors.Is(err, ErrRefused) || !strings.Contains(fmt.Sprint(problems), "a.xml:1: The file is larger than 16 MiB") {
 		t.Errorf("XML: %v, %v", problems, err)
 	}
 	if got := fmt.Sprint(source.CompileSigma().LeftOut); !strings.Contains(got, "left out: it is larger than 16 MiB") {

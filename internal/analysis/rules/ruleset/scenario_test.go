@@ -2,6 +2,7 @@ package ruleset_test
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -50,16 +51,20 @@ func spread(n int, a attempt, age, step time.Duration) (all []attempt) {
 const doorDecoder = `<decoder name="door"><program_name>^door$</program_name>
 <regex>^refused (\S+) from (\S+)</regex><order>dstuser, srcip checked</order></decoder>`
 
+const doorRule = `<rule id="100001" level="5"><decoded_as>door</decoded_as>
+<description>Refused.</description><group>authentication_failed,</group></rule>`
+
 // loginRules returns the shipped rules for SSH and mail, the scenarios, and a user's rules.
 func loginRules(t *testing.T, base *ruleset.Source, own string, more ...ruleset.File) *ruleset.Ruleset {
 	t.Helper()
-	isSpare := func(f ruleset.File) bool {
-		return !slices.ContainsFunc([]string{"/0010-", "/0040-", "/0050-", "/0250-", "/0500-"}, func(n string) bool { return strings.Contains(f.Name, n) })
+	needed := regexp.MustCompile(`/(0010|0040|0050|0250|0500)-`)
+	neededAndOwn := func(shipped []ruleset.File, name, text string) []ruleset.File {
+		files := slices.DeleteFunc(slices.Clone(shipped), func(f ruleset.File) bool { return !needed.MatchString(f.Name) })
+		return append(files, ruleset.File{Name: name, Text: []byte(text)})
 	}
 	source := *base
-	source.Decoders = append(slices.DeleteFunc(slices.Clone(base.Decoders), isSpare), ruleset.File{Name: "etc/decoders/own.xml", Text: []byte(doorDecoder)})
-	source.Rules = append(slices.DeleteFunc(slices.Clone(base.Rules), isSpare), ruleset.File{Name: "etc/rules/own.xml", Text: []byte(`<group name="own,">
-<rule id="100001" level="5"><decoded_as>door</decoded_as><description>Refused.</description><group>authentication_failed,</group></rule>` + own + `</group>`)})
+	source.Decoders = neededAndOwn(base.Decoders, "etc/decoders/own.xml", doorDecoder)
+	source.Rules = neededAndOwn(base.Rules, "etc/rules/own.xml", `<group name="own,">`+doorRule+own+`</group>`)
 	source.Sigma = more
 	rules, problems, err := source.Compile()
 	if err != nil || len(problems) > 0 {
@@ -83,7 +88,11 @@ func (n *storyNode) Send(record []byte) { n.sent = append(n.sent, slices.Clone(r
 
 // start begins with what the previous engine has saved.
 func (n *storyNode) start() {
-	e, err := engine.New(n.rules, engine.Options{EventTime: true, Logins: n, Responds: func(r *event.Rule) bool { return r.Description == "Block." }})
+	e, err := engine.New(n.rules, engine.Options{
+		EventTime: true,
+		Logins:    n,
+		Responds:  func(r *event.Rule) bool { return r.Description == "Block." },
+	})
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -119,8 +128,10 @@ func tell(t *testing.T, rules *ruleset.Ruleset, story []attempt, nodeCount int, 
 		now = now.Add(a.pause + time.Millisecond)
 		agent := max(a.agent, 1)
 		stamp := now.Add(-a.age).Format("2006-01-02T15:04:05-07:00")
+		text := a.with("USER", fmt.Sprint("user", i)).text
+		message := fmt.Sprintf("1:[%03d] (web%[1]d) any->auth.log:%s web %s", agent, stamp, text)
 		var e event.Event
-		if err := e.Parse(fmt.Sprintf("1:[%03d] (web%[1]d) any->auth.log:%s web %s", agent, stamp, a.with("USER", fmt.Sprint("user", i)).text), now, "m"); err != nil {
+		if err := e.Parse(message, now, "m"); err != nil {
 			t.Fatal(err)
 		}
 		n := &nodes[agent%nodeCount]
@@ -159,7 +170,8 @@ func (n *storyNode) deliver(master *engine.Correlator, note func(event.Verdict))
 func TestScenarios(t *testing.T) {
 	const minute = time.Minute
 	then := slices.Concat[[]attempt]
-	anyone, local := sshFails.with("root", "USER"), doorFails.with("192.0.2.7", "-")
+	anyone := sshFails.with("root", "USER")
+	local := doorFails.with("192.0.2.7", "-")
 	tests := []struct {
 		name, own string
 		story     []attempt
@@ -174,8 +186,16 @@ func TestScenarios(t *testing.T) {
 		{"two rules of one product", "", times(12, sshFails, sshFails.with("root", "invalid user x")), "97900@8 5763@23 5712@24"},
 		{"a second log", "", then(times(9, doorFails), times(9, sshFails)), "97900@8"},
 		{"three agents", "", times(12, doorFails.on(1), doorFails.on(2), doorFails.on(3)), "97900@8"},
-		{"repeated messages", "", times(2, doorFails, attempt{text: "door[1]: message repeated 3 times: [ refused root from 192.0.2.7]"}), "97900@4"},
-		{"repeated for a product's rule", "", times(1, sshFails, sshFails.with(": ", ": message repeated 7 times: [ ").with("ssh2", "ssh2]")), "5763@2"},
+		{
+			"repeated messages", "",
+			times(2, doorFails, attempt{text: "door[1]: message repeated 3 times: [ refused root from 192.0.2.7]"}),
+			"97900@4",
+		},
+		{
+			"repeated for a product's rule", "",
+			times(1, sshFails, sshFails.with(": ", ": message repeated 7 times: [ ").with("ssh2", "ssh2]")),
+			"5763@2",
+		},
 		{"a second victim", "", then(times(9, doorFails), times(20, doorFails.on(2))), "97900@8 97900@17"},
 		{"an outdated password", "", then(times(15, sshFails.after(15*minute)), times(3, sshLogsIn.with("root", "USER"))), "97901@15"},
 		{"a login amid guessing", "", then(times(8, doorFails.on(3)), times(3, sshLogsIn, doorFails)), "97900@8 40112@9"},
@@ -200,7 +220,10 @@ func TestScenarios(t *testing.T) {
 		{"typing errors", "", times(20, sshFails.after(minute), sshLogsIn), ""},
 		{"the attacker's own login", "", times(8, sshLogsIn.with("root", "eve"), doorFails), "97900@16"},
 		{"a login elsewhere", "", then(times(8, mailFails), times(2, sshLogsIn.on(2), sshLogsIn)), "3357@8 40112@9 40112@10"},
-		{"a login after a long attack", "", then(times(50, doorFails.after(10*time.Second)), times(1, sshLogsIn.on(2))), "97900@8 40112@51"},
+		{
+			"a login after a long attack", "",
+			then(times(50, doorFails.after(10*time.Second)), times(1, sshLogsIn.on(2))), "97900@8 40112@51",
+		},
 		{"a later login", "", then(times(8, doorFails), times(1, sshLogsIn.after(5*minute))), "97900@8"},
 		{
 			"a silenced scanner", `<rule id="100002" level="0"><if_group>authentication_failures</if_group><description>Ours.</description></rule>`,
@@ -235,9 +258,18 @@ func TestScenarios(t *testing.T) {
 		if test.own != "" {
 			rules = loginRules(t, w.Source, test.own)
 		}
-		got := []string{tell(t, rules, test.story, 1, false), tell(t, rules, test.story, 1, true), tell(t, rules, test.story, 3, false)}
-		if !slices.Equal(got, slices.Repeat([]string{test.want}, 3)) {
-			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
+		expectEverywhere(t, test.name, rules, test.story, test.want)
+	}
+}
+
+func expectEverywhere(t *testing.T, name string, rules *ruleset.Ruleset, story []attempt, want string) {
+	t.Helper()
+	for _, setup := range []struct {
+		nodes   int
+		crashes bool
+	}{{nodes: 1}, {nodes: 1, crashes: true}, {nodes: 3}} {
+		if got := tell(t, rules, story, setup.nodes, setup.crashes); got != want {
+			t.Errorf("%s, with %+v: got %q, want %q", name, setup, got, want)
 		}
 	}
 }
@@ -258,13 +290,27 @@ func TestLateLines(t *testing.T) {
 	}{
 		{"one an hour", then(spread(48, sshFails, 50*hour, hour), times(1, sshLogsIn.aged(hour))), ""},
 		{"one an hour on two agents", then(spread(9, sshFails, 10*hour, hour), spread(9, sshFails.on(2), 10*hour, hour)), ""},
-		{"a burst in a backlog", then(spread(2, sshFails, 9*hour, hour), spread(8, sshFails, 5*hour, time.Second), times(1, sshLogsIn.aged(5*hour-time.Minute))), "5763@10 40112@11"},
+		{
+			"a burst in a backlog",
+			then(spread(2, sshFails, 9*hour, hour), spread(8, sshFails, 5*hour, time.Second),
+				times(1, sshLogsIn.aged(5*hour-time.Minute))),
+			"5763@10 40112@11",
+		},
 		{"a login hours after it", then(spread(8, sshFails, 5*hour, time.Second), times(1, sshLogsIn.aged(hour))), "5763@8"},
 		{"slow guessing in a backlog", spread(20, sshFails, 20*hour, 10*time.Minute), "97901@15"},
 		{"one an hour, each on another host", eachHost, ""},
 		{"several files in a row", eachFile, ""},
-		{"an old burst amid a live attack", then(times(8, sshFails), times(1, sshFails.on(2).aged(9*hour)), times(8, sshFails.on(2).aged(2*hour)), times(1, sshLogsIn)), "5763@8 5763@17 40112@18"},
-		{"an old login forgives nothing", then(times(7, doorFails), times(1, mailFails.with(".7", ".8").aged(2*day), sshLogsIn.aged(day), doorFails)), "97900@10"},
+		{
+			"an old burst amid a live attack",
+			then(times(8, sshFails), times(1, sshFails.on(2).aged(9*hour)), times(8, sshFails.on(2).aged(2*hour)),
+				times(1, sshLogsIn)),
+			"5763@8 5763@17 40112@18",
+		},
+		{
+			"an old login forgives nothing",
+			then(times(7, doorFails), times(1, mailFails.with(".7", ".8").aged(2*day), sshLogsIn.aged(day), doorFails)),
+			"97900@10",
+		},
 		{"two wrong zones", then(times(4, sshFails.aged(5*hour)), times(4, sshFails.on(2).aged(3*hour))), "97900@8"},
 		{"a wrong zone", times(8, sshFails.aged(5*hour).after(time.Second)), "5763@8"},
 		{"three zones", times(3, sshFails.aged(5*hour), sshFails.on(2), sshFails.on(3).aged(-8*hour)), "97900@8"},

@@ -25,7 +25,10 @@ func BenchmarkShipped(b *testing.B) {
 		}
 		sets = append(sets, other)
 	}
-	for _, mix := range []string{eventmix.Logs, eventmix.JSON, "sshd:1", "sudo:1", "noise:1", "web:1", "suricata:1", "cloudtrail:1", "app:1"} {
+	for _, mix := range []string{
+		eventmix.Logs, eventmix.JSON, "sshd:1", "sudo:1", "noise:1", "web:1", "suricata:1", "cloudtrail:1",
+		"app:1",
+	} {
 		b.Run(mix, func(b *testing.B) { compareRulesets(b, mix, sets) })
 	}
 }

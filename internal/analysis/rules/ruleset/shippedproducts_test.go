@@ -29,7 +29,8 @@ func TestDocs_Products(t *testing.T) {
 		}
 	}
 	slices.SortFunc(rows, func(a, b string) int { return strings.Compare(strings.ToLower(a), strings.ToLower(b)) })
-	docpage.Check(t, "../../../../docs/reference/products.md", "products", "| Product | Send | Detected | File |\n|---|---|---|---|\n"+strings.Join(rows, ""))
+	docpage.Check(t, "../../../../docs/reference/products.md", "products",
+		"| Product | Send | Detected | File |\n|---|---|---|---|\n"+strings.Join(rows, ""))
 }
 
 func TestShipped_AddressesAreChecked(t *testing.T) {
@@ -51,7 +52,8 @@ func TestShipped_RecordingsOfRealPrograms(t *testing.T) {
 	}
 	_, rules := shipped(t)
 	for _, file := range files {
-		worker, clock := workerFor(t, rules), logtime.NewClock(time.UTC, time.Time{}, time.Now())
+		worker := workerFor(t, rules)
+		clock := logtime.NewClock(time.UTC, time.Time{}, time.Now())
 		var at time.Time
 		var high, guessing []int
 		for _, line := range dataLines(t, file) {

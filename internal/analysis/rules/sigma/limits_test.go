@@ -42,7 +42,10 @@ func TestQuota(t *testing.T) {
 // A rule can use a mapping from a later batch of files.
 func TestLoad_LateMapping(t *testing.T) {
 	set := Load([]File{
-		{Name: "a.yml", Text: []byte("title: a\nlogsource: {product: shop}\ndetection: {s: {f: a}, condition: s}\n#" + strings.Repeat("x", batchBytes))},
+		{
+			Name: "a.yml",
+			Text: []byte("title: a\nlogsource: {product: shop}\ndetection: {s: {f: a}, condition: s}\n#" + strings.Repeat("x", batchBytes)),
+		},
 		{Name: "b.yml", Text: []byte("sources: [{logsource: {product: shop}, format: json}]")},
 	}, testLists)
 	if len(set.Rules) != 1 || set.LeftOut != nil {

@@ -297,7 +297,9 @@ func TestFilters_BothForms(t *testing.T) {
 	} {
 		m := loadText("name: r\n" + ruleWith("s: {f|exists: true}\ncondition: s") + "---\nlogsource: {product: test}\n" +
 			"filter: {rules: [], a: {f|contains: a}, b: {f|contains: b}, _other: {f|neq: x}, _absent: {g|exists: false}, condition: " + condition + "}").Matcher()
-		kept := slices.DeleteFunc([]string{"a", "b", "ab", "x"}, func(f string) bool { return len(titles(m, `{"f":"`+f+`"}`)) == 0 })
+		kept := slices.DeleteFunc([]string{"a", "b", "ab", "x"}, func(f string) bool {
+			return len(titles(m, `{"f":"`+f+`"}`)) == 0
+		})
 		if got := strings.Join(kept, " "); got != want {
 			t.Errorf("%s keeps %q, want %q", condition, got, want)
 		}
