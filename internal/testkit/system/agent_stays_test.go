@@ -116,7 +116,9 @@ func TestAgentData_FollowsTheAgent(t *testing.T) {
 		host.moveTo(n)
 		c.Wait("the agent has moved", func() bool { return host.Counts().Connections > connections })
 		result := []string{"failed", "passed"}[i%2]
-		host.Line.Offer([]byte(`p:sca:{"type":"check","id":5,"policy":"Tills","policy_id":"tills","check":{"id":1,"title":"No root","result":"` + result + `"}}`))
+		const scaCheck = `p:sca:{"type":"check","id":5,"policy":"Tills","policy_id":"tills",` +
+			`"check":{"id":1,"title":"No root","result":%q}}`
+		host.Line.Offer(fmt.Appendf(nil, scaCheck, result))
 		host.Line.Offer([]byte("9:rootcheck:A process is hidden."))
 		host.Line.Offer(fmt.Appendf(nil, "3:nmap:Host: 192.0.2.1 (till), open ports: %d(tcp)", 22+i%2))
 		host.Line.Offer(fmt.Appendf(nil, "1:ports:listening %d", 22+i%2))
@@ -126,7 +128,13 @@ func TestAgentData_FollowsTheAgent(t *testing.T) {
 	check.Within(t, time.Minute, func() string {
 		const file = "logs/alerts/alerts.json"
 		alerts := a.Read(file) + b.Read(file)
-		for text, want := range map[string]int{`"previous_result"`: 2, `"id":"100101"`: 1, `"hostinfo_new"`: 1, `"hostinfo_modified"`: 2, `"id":"100100"`: 2} {
+		for text, want := range map[string]int{
+			`"previous_result"`:   2,
+			`"id":"100101"`:       1,
+			`"hostinfo_new"`:      1,
+			`"hostinfo_modified"`: 2,
+			`"id":"100100"`:       2,
+		} {
 			if got := strings.Count(alerts, text); got != want {
 				return fmt.Sprintf("%d alerts have %s, want %d", got, text, want)
 			}
@@ -139,7 +147,8 @@ func TestAgentData_FollowsTheAgent(t *testing.T) {
 	c.Wait("the master has a later keep-alive", func() bool { return lastKeepAlive(api).After(moved) })
 	a.Stop()
 	expect("0 [{{2091} [001]} {{3022} [worker1]}] 0")
-	if body := string(api.Get("/syscollector/001/packages").Body); !strings.Contains(body, "2091") || strings.Contains(body, "3022") {
+	body := string(api.Get("/syscollector/001/packages").Body)
+	if !strings.Contains(body, "2091") || strings.Contains(body, "3022") {
 		t.Errorf("the answer for one agent doesn't name it: %s", body)
 	}
 	host.Change(func() { // meanwhile the agent answers no questions

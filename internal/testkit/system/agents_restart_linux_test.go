@@ -32,9 +32,11 @@ type fakeSystemd struct {
 func newFakeSystemd(t *testing.T, home string) *fakeSystemd {
 	s := &fakeSystemd{t: t, dir: shortdir.New(t), home: home}
 	self, err := os.Executable()
-	check.Must(t, err, os.Symlink(self, filepath.Join(s.dir, "testudo")))
+	check.Must(t, err)
+	check.Must(t, os.Symlink(self, filepath.Join(s.dir, "testudo")))
 	s.notify, err = net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(s.dir, "notify")})
-	check.Must(t, err, os.WriteFile(filepath.Join(s.dir, "systemctl"), []byte("#!/bin/sh\ncat \"$0.$1\"\n"), 0o755))
+	check.Must(t, err)
+	check.Must(t, os.WriteFile(filepath.Join(s.dir, "systemctl"), []byte("#!/bin/sh\ncat \"$0.$1\"\n"), 0o755))
 	t.Cleanup(func() { s.notify.Close() })
 	return s
 }
@@ -42,7 +44,8 @@ func newFakeSystemd(t *testing.T, home string) *fakeSystemd {
 // await reads notifications until one begins with state.
 func (s *fakeSystemd) await(state string) {
 	check.Must(s.t, s.notify.SetReadDeadline(time.Now().Add(patience)))
-	for text, control := make([]byte, 256), make([]byte, 256); ; {
+	text, control := make([]byte, 256), make([]byte, 256)
+	for {
 		n, size, _, _, err := s.notify.ReadMsgUnix(text, control)
 		check.Must(s.t, err)
 		if messages, _ := unix.ParseSocketControlMessage(control[:size]); len(messages) > 0 {
@@ -57,7 +60,10 @@ func (s *fakeSystemd) await(state string) {
 
 func (s *fakeSystemd) start() {
 	s.node = exec.CommandContext(s.t.Context(), "sh", "-c", `LISTEN_PID=$$ exec testudo node --root --home "$0"`, s.home)
-	s.node.Env = append(os.Environ(), "PATH="+s.dir+":"+os.Getenv("PATH"), fmt.Sprint("NOTIFY_SOCKET=", s.notify.LocalAddr()), fmt.Sprint("LISTEN_FDS=", len(s.stored)))
+	s.node.Env = append(os.Environ(),
+		"PATH="+s.dir+":"+os.Getenv("PATH"),
+		fmt.Sprint("NOTIFY_SOCKET=", s.notify.LocalAddr()),
+		fmt.Sprint("LISTEN_FDS=", len(s.stored)))
 	s.node.ExtraFiles = s.stored
 	check.Must(s.t, s.node.Start())
 	s.await("FDSTOREREMOVE=1")
@@ -66,9 +72,10 @@ func (s *fakeSystemd) start() {
 
 // end ends the node for a job of the given type.
 func (s *fakeSystemd) end(job string) {
-	check.Must(s.t,
-		os.WriteFile(filepath.Join(s.dir, "systemctl.list-jobs"), []byte("7 testudo.service "+job+" running\n"), 0o644),
-		os.WriteFile(filepath.Join(s.dir, "systemctl.show"), fmt.Appendf(nil, "MainPID=%d\nFileDescriptorStoreMax=16\nNFileDescriptorStore=0\n", s.node.Process.Pid), 0o644))
+	jobs := "7 testudo.service " + job + " running\n"
+	unit := fmt.Sprintf("MainPID=%d\nFileDescriptorStoreMax=16\nNFileDescriptorStore=0\n", s.node.Process.Pid)
+	check.Must(s.t, os.WriteFile(filepath.Join(s.dir, "systemctl.list-jobs"), []byte(jobs), 0o644))
+	check.Must(s.t, os.WriteFile(filepath.Join(s.dir, "systemctl.show"), []byte(unit), 0o644))
 	check.Must(s.t, s.node.Process.Signal(syscall.SIGTERM))
 	check.Must(s.t, s.node.Wait())
 }
@@ -78,7 +85,8 @@ func (s *fakeSystemd) end(job string) {
 func TestRestart_KeepsSockets(t *testing.T) {
 	t.Parallel()
 	f := newCluster(t, fleet.Options{Prepare: enableArchives})
-	n, syslogPort := f.Master(), freeport.New(t)
+	n := f.Master()
+	syslogPort := freeport.New(t)
 	protocols := []string{"tcp", "udp"}
 	for _, protocol := range protocols {
 		check.Must(t, addSection(n, syslogSection(protocol, syslogPort)))

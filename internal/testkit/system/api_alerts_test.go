@@ -72,7 +72,8 @@ func allAlertPages(t *testing.T, api *client.Client, params client.ListAlertsPar
 		if err != nil || !page.Data.Complete || page.Error != 0 {
 			t.Fatalf("got %+v, %v", page, err)
 		}
-		items, params.Cursor = append(items, page.Data.Items...), page.Data.Cursor
+		items = append(items, page.Data.Items...)
+		params.Cursor = page.Data.Cursor
 		if params.Cursor == "" {
 			return items
 		}
@@ -103,14 +104,16 @@ func TestAlerts_SharedKey(t *testing.T) {
 func prepareAlerts(n *apitest.Node) {
 	storeAlerts(n, 0)
 	if n.Name == apitest.MasterName {
-		n.WriteUsers(apitest.Users{Policies: []json.RawMessage{[]byte(`{"actions": ["agent:read"], "resources": ["agent:id:002"], "effect": "allow"}`)}})
+		const policy = `{"actions": ["agent:read"], "resources": ["agent:id:002"], "effect": "allow"}`
+		n.WriteUsers(apitest.Users{Policies: []json.RawMessage{[]byte(policy)}})
 	}
 }
 
 func checkAlerts(t *testing.T, joined bool) {
 	c := apitest.Start(t, apitest.Options{FewRules: true, Joined: joined, Prepare: prepareAlerts})
 	worker := c.Nodes[1]
-	admin, restricted := apiOf(t, worker, apitest.Admin, apitest.AdminPassword), apiOf(t, worker, apitest.User, apitest.UserPassword)
+	admin := apiOf(t, worker, apitest.Admin, apitest.AdminPassword)
+	restricted := apiOf(t, worker, apitest.User, apitest.UserPassword)
 	day := client.ListAlertsParams{Since: alertsDay, Until: alertsDay, Limit: 5}
 	all := allAlertPages(t, admin, day)
 	if got := logsOf(t, all); got != "log11 log10 log9 log8 log7 log6 log5 log4 log3 log2 log1 log0" {
@@ -234,7 +237,9 @@ func TestAlerts_WithoutCluster(t *testing.T) {
 		Alone: true, FewRules: true, Prepare: func(n *apitest.Node) { storeAlerts(n, 3<<20) },
 		Configure: func(_ *apitest.Node, c *config.Config) { c.Cluster.Disabled, c.DistributedAPI = true, false },
 	}).Master()
-	if got := logsOf(t, allAlertPages(t, apiOf(t, n, apitest.Admin, apitest.AdminPassword), client.ListAlertsParams{Until: alertsDay})); got != "log9 log6 log3 log0" {
+	got := logsOf(t,
+		allAlertPages(t, apiOf(t, n, apitest.Admin, apitest.AdminPassword), client.ListAlertsParams{Until: alertsDay}))
+	if got != "log9 log6 log3 log0" {
 		t.Errorf("the pages hold %s", got)
 	}
 	a, err := ctl.New(n.Home).Alerts(t.Context(), alertsearch.Request{Operation: alertsearch.List, Until: alertsDay, Limit: alertapi.MaxRows})

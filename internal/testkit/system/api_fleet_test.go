@@ -41,7 +41,9 @@ func TestFleet_ThroughAJoinedWorker(t *testing.T) {
 			"osinfo":   `"os_name":"Debian","os_platform":"debian","os_major":"12"`,
 			"packages": fmt.Sprintf(`"name":"curl","version":"7-%d","format":"deb","item_id":"1"`, i+1),
 		} {
-			event := fmt.Appendf(nil, `d:syscollector:{"type":"dbsync_%s","operation":"INSERTED","data":{%s,"checksum":"c"}}`, table, row)
+			event := fmt.Appendf(nil,
+				`d:syscollector:{"type":"dbsync_%s","operation":"INSERTED","data":{%s,"checksum":"c"}}`,
+				table, row)
 			c.Wait("the agent has room for an event", func() bool { return sender.Offer(event) })
 		}
 	}
@@ -70,7 +72,10 @@ func TestFleet_ThroughAJoinedWorker(t *testing.T) {
 	limited := worker.Client()
 	limited.Login(apitest.User, apitest.UserPassword)
 	await(limited, "/vulnerabilities/agents", `"total": 1, "agents": 1, "covered": 1`)
-	const acceptances, terms = "/vulnerabilities/acceptances", `{"package":"curl","reason":"unused","expires":"9000-01-01T00:00:00Z"`
+	const (
+		acceptances = "/vulnerabilities/acceptances"
+		terms       = `{"package":"curl","reason":"unused","expires":"9000-01-01T00:00:00Z"`
+	)
 	if a := limited.Do(http.MethodPost, acceptances, terms+"}"); a.Status != http.StatusForbidden {
 		t.Errorf("the user of one group accepts for all agents: %s", a.Body)
 	}
@@ -82,7 +87,8 @@ func TestFleet_ThroughAJoinedWorker(t *testing.T) {
 	await(admin, diff, "unused")
 	await(limited, diff, "not shown: you lack the permission")
 	limited.Must(http.MethodDelete, acceptances+"/"+added.Data.ID, "")
-	if log := master.Read(layout.AuditLog); !strings.Contains(log, "package=curl group=shop") || !strings.Contains(log, added.Data.ID) {
+	log := master.Read(layout.AuditLog)
+	if !strings.Contains(log, "package=curl group=shop") || !strings.Contains(log, added.Data.ID) {
 		t.Errorf("the audit log lacks a change: %s", log)
 	}
 
@@ -90,7 +96,8 @@ func TestFleet_ThroughAJoinedWorker(t *testing.T) {
 		t.Helper()
 		check.Within(t, time.Minute, func() string {
 			a, err := fleetapi.Findings.Ask(t.Context(), ctl.New(worker.Home).Fleet, fleetapi.Query{})
-			if err == nil && a.Total == 1 && a.Items[0].ID == "002" && a.Lacks[0].Count == 2 && strings.Contains(a.Lacks[0].Reason, why) {
+			hasOnlyOwn := err == nil && a.Total == 1 && a.Items[0].ID == "002"
+			if hasOnlyOwn && a.Lacks[0].Count == 2 && strings.Contains(a.Lacks[0].Reason, why) {
 				return ""
 			}
 			return fmt.Sprintf("the worker's socket answers %+v, %v", a, err)

@@ -73,7 +73,8 @@ func TestTokens_OnRealNodes(t *testing.T) {
 	c.Wait("the token is good again", func() bool { return alice.Get(ownUserPath).Status == http.StatusOK })
 
 	for _, n := range c.Nodes {
-		if logs := n.Log() + n.Read("logs/api-audit.log"); strings.Contains(logs, tokenUserPassword) || strings.Contains(logs, alice.Token) {
+		logs := n.Log() + n.Read("logs/api-audit.log")
+		if strings.Contains(logs, tokenUserPassword) || strings.Contains(logs, alice.Token) {
 			t.Errorf("%s has logged a secret", n.Name)
 		}
 	}

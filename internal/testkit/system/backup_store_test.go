@@ -41,7 +41,8 @@ func awaitInStatus(t *testing.T, n *fleet.Node, text string, want bool) {
 		if err == nil && strings.Contains(string(body), text) == want {
 			return ""
 		}
-		return fmt.Sprintf("it isn't %v that the status of %s has %q (%v); its log ends:\n%s", want, n.Name, text, err, tail(n, 12))
+		return fmt.Sprintf("it isn't %v that the status of %s has %q (%v); its log ends:\n%s",
+			want, n.Name, text, err, tail(n, 12))
 	})
 }
 
@@ -56,12 +57,15 @@ func TestDailyBackup_GoesOnAfterAFailover(t *testing.T) {
 	}})
 	master, standby, worker := f.Master(), f.Workers()[0], f.Nodes()[2]
 	mustRun(t, master, "groups", "add", "saved")
-	check.Must(t, os.Mkdir(filepath.Join(master.Home, "etc/own"), 0o750), os.Symlink(t.TempDir(), filepath.Join(master.Home, "etc/own/linked")))
+	check.Must(t, os.Mkdir(filepath.Join(master.Home, "etc/own"), 0o750))
+	check.Must(t, os.Symlink(t.TempDir(), filepath.Join(master.Home, "etc/own/linked")))
 
 	server.Set(mocks3.Faults{ClockSkew: time.Hour})
 	put(t, master, keysFile, keys.File())
-	put(t, master, layout.Settings, readFile(master, layout.Settings)+fmt.Sprintf("backup: {url: %q, endpoint: %q, credentials_file: %q, time: %q}\n",
-		url, server.Endpoint(), filepath.Join(master.Home, keysFile), time.Now().Add(12*time.Hour).Format("15:04")))
+	inHalfADay := time.Now().Add(12 * time.Hour).Format("15:04")
+	section := fmt.Sprintf("backup: {url: %q, endpoint: %q, credentials_file: %q, time: %q}\n",
+		url, server.Endpoint(), filepath.Join(master.Home, keysFile), inHalfADay)
+	put(t, master, layout.Settings, readFile(master, layout.Settings)+section)
 	awaitInStatus(t, master, "60 minutes behind", true)
 	awaitInStatus(t, standby, "backup-unprepared", true)
 	awaitText(t, []*fleet.Node{worker}, layout.Settings, "Only nodes that can be the master")
@@ -99,13 +103,16 @@ func TestDailyBackup_GoesOnAfterAFailover(t *testing.T) {
 	}
 
 	mustRun(t, standby, "groups", "add", "later")
-	wantOutput(t, false, "s3:ListBucket to read. Or name other keys with --credentials-file", "restore", url, "--check", "--home", standby.Home)
-	wantOutput(t, true, "Took the cluster back to "+url+"/testudo-"+standby.Name, "restore", url, reader, "--cluster", "--yes", "--home", standby.Home)
+	wantOutput(t, false, "s3:ListBucket to read. Or name other keys with --credentials-file", "restore", url,
+		"--check", "--home", standby.Home)
+	wantOutput(t, true, "Took the cluster back to "+url+"/testudo-"+standby.Name, "restore", url, reader, "--cluster",
+		"--yes", "--home", standby.Home)
 	check.Eventually(t, "the groups have gone back", func() bool {
 		return isInHome(standby, "etc/shared/saved/agent.conf") && !isInHome(standby, "etc/shared/later/agent.conf")
 	})
 	fresh := shortdir.New(t)
-	wantOutput(t, true, "--endpoint "+server.Endpoint()+" --credentials-file "+command.EscapeArg(readerKeys)+" --cluster", "restore", url, reader, "--endpoint", server.Endpoint(), "--yes", "--home", fresh)
+	advice := "--endpoint " + server.Endpoint() + " --credentials-file " + command.EscapeArg(readerKeys) + " --cluster"
+	wantOutput(t, true, advice, "restore", url, reader, "--endpoint", server.Endpoint(), "--yes", "--home", fresh)
 	for _, n := range f.Nodes() {
 		if strings.Contains(logText(n), keys.Secret) {
 			t.Errorf("%s has logged the secret key", n.Name)
@@ -138,7 +145,8 @@ func backUpAndRestore(t *testing.T, url string, flags ...string) {
 		t.Helper()
 		wantOutput(t, succeeds, text, append(args, flags...)...)
 	}
-	f, fresh := newCluster(t, fleet.Options{Workers: 1}), shortdir.New(t)
+	f := newCluster(t, fleet.Options{Workers: 1})
+	fresh := shortdir.New(t)
 	master := f.Master()
 	put(t, master, "etc/lists/saved", "a:b\n")
 	want(false, "has no backup", "restore", url, "--home", fresh)
@@ -161,7 +169,8 @@ func backUpAndRestore(t *testing.T, url string, flags ...string) {
 	want(true, "Wrote and verified", "backup", url, "--home", empty.Home)
 	want(false, "has backups of 2 clusters", "restore", url, "--yes", "--home", fresh)
 	var listed []struct{ Node string }
-	check.Must(t, json.Unmarshal([]byte(mustRun(t, empty, append([]string{"restore", url, "--list", "--json"}, flags...)...)), &listed))
+	output := mustRun(t, empty, append([]string{"restore", url, "--list", "--json"}, flags...)...)
+	check.Must(t, json.Unmarshal([]byte(output), &listed))
 	if len(listed) != 3 {
 		t.Errorf("listed %v", listed)
 	}

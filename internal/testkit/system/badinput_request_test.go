@@ -226,7 +226,8 @@ func (s *apiSession) valid(op *contract.Operation) apiRequest {
 	if op.Body == nil {
 		return r
 	}
-	r.contentType, r.body = op.Body.ContentType, exampleBodies[op.ID]
+	r.contentType = op.Body.ContentType
+	r.body = exampleBodies[op.ID]
 	switch op.ID {
 	case "putNodeConfig":
 		r.body = s.Nodes[2].Read(config.ConfPath)

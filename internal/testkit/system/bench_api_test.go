@@ -12,7 +12,13 @@ import (
 func TestBenchAPI_MeasuresARealCluster(t *testing.T) {
 	long.Only(t, "runs a benchmark, which keeps the processors busy")
 	takeTurns(t)
-	report, err := bench.API(t.Context(), bench.APIOptions{Agents: 600, Clients: []int{2}, Crowd: 20, Pagers: 3, Time: 20 * time.Millisecond})
+	report, err := bench.API(t.Context(), bench.APIOptions{
+		Agents:  600,
+		Clients: []int{2},
+		Crowd:   20,
+		Pagers:  3,
+		Time:    20 * time.Millisecond,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +35,8 @@ func TestBenchAPI_MeasuresARealCluster(t *testing.T) {
 	if p := report.Paging; p.Pages != 6 || p.MasterPeak < p.MasterBase {
 		t.Errorf("%+v", p)
 	}
-	if table := report.Table(0); !strings.Contains(table, "GET /agents?limit=500") || !strings.Contains(table, "3 clients page") {
+	table := report.Table(0)
+	if !strings.Contains(table, "GET /agents?limit=500") || !strings.Contains(table, "3 clients page") {
 		t.Error(table)
 	}
 }

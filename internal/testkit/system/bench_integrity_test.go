@@ -24,7 +24,8 @@ func TestBenchIntegrity_MeasuresARealCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.FirstSync.Samples != 1 || r.Change.Samples != 4 || r.AllHave.Samples != 2 || r.Limit.Median <= 0 || r.FirstSync.Median <= 0 {
+	hasSamples := r.FirstSync.Samples == 1 && r.Change.Samples == 4 && r.AllHave.Samples == 2
+	if !hasSamples || r.Limit.Median <= 0 || r.FirstSync.Median <= 0 {
 		t.Errorf("figures are missing: %+v", r)
 	}
 	if parts != o.Parts() || parts != 5 {

@@ -17,7 +17,8 @@ func TestBenchVulnerabilities_MeasuresRealNodes(t *testing.T) {
 		Agents: 4, Records: 100, Turns: 1, Time: 20 * time.Millisecond, SkipsAlerts: true, Dir: shortdir.New(t),
 	})
 	check.Must(t, err)
-	if r.Findings.Fixable == 0 || r.NewFeed.CPU.Worker <= 0 || r.LargeImport.Unpacked < 9*r.Import.Unpacked || min(r.WithImport.Median, r.WithFeed.Median) <= 0 {
+	hasTimes := r.NewFeed.CPU.Worker > 0 && r.WithImport.Median > 0 && r.WithFeed.Median > 0
+	if !hasTimes || r.Findings.Fixable == 0 || r.LargeImport.Unpacked < 9*r.Import.Unpacked {
 		t.Errorf("report: %+v", r)
 	}
 	if table := r.Table(0); !strings.Contains(table, "4 agents of 700 packages") {

@@ -32,7 +32,14 @@ func TestBenchWazuh_TakesANodeThroughDayAndNight(t *testing.T) {
 	for _, row := range []string{"powershell", "200", "idle"} {
 		t.Run(row, func(t *testing.T) {
 			t.Parallel()
-			o := bench.CompareOptions{Rows: []string{row}, Ruleset: alertingRuleset(t), Agents: 2, Runs: 1, Scale: 0.01, Dir: shortdir.New(t)}
+			o := bench.CompareOptions{
+				Rows:    []string{row},
+				Ruleset: alertingRuleset(t),
+				Agents:  2,
+				Runs:    1,
+				Scale:   0.01,
+				Dir:     shortdir.New(t),
+			}
 			r, err := bench.Compare(t.Context(), o)
 			check.Must(t, err)
 			if table := r.Table(0); len(r.Rows) != 1 || !strings.Contains(table, "Testudo analysed every event") {

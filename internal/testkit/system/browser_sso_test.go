@@ -37,8 +37,15 @@ type signOnFront struct {
 func startSignOnFront(t *testing.T, accounts oidctest.Accounts) *signOnFront {
 	f := new(signOnFront)
 	balancer := httptest.NewTLSServer(&httputil.ReverseProxy{
-		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "https", r.In.Host },
-		Transport: &http.Transport{DialContext: f.dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.Out.URL.Scheme = "https"
+			r.Out.URL.Host = r.In.Host
+		},
+		Transport: &http.Transport{
+			DialContext:       f.dial,
+			DisableKeepAlives: true,
+			TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
+		},
 	})
 	t.Cleanup(balancer.Close)
 	f.url = balancer.URL
@@ -105,7 +112,11 @@ func (b *tab) signOn(account, path string) {
 
 func TestBrowser_SignOn(t *testing.T) {
 	t.Parallel()
-	f := startSignOnFront(t, oidctest.Accounts{"analyst-1": {"staff", "soc"}, "analyst-2": {"soc"}, "guest-1": {"staff", hostile}})
+	f := startSignOnFront(t, oidctest.Accounts{
+		"analyst-1": {"staff", "soc"},
+		"analyst-2": {"soc"},
+		"guest-1":   {"staff", hostile},
+	})
 	b := f.openTab(t)
 	c := startElectionWith(t, apitest.Options{Joined: true, Prepare: f.prepare})
 	grantRole(t, c.Master().Home, "groups=soc", "readonly")

@@ -42,7 +42,9 @@ func startTeam(t *testing.T) *team {
 // breakIn guesses root's password on web-01, and succeeds.
 func (c *team) breakIn(from string) {
 	for _, outcome := range strings.Fields(strings.Repeat("Failed ", 10) + "Accepted") {
-		c.web.Offer(fmt.Appendf(nil, "1:/var/log/auth.log:%s web-01 sshd[4711]: %s password for root from %s port 50022 ssh2", time.Now().Format(time.Stamp), outcome, from))
+		c.web.Offer(fmt.Appendf(nil,
+			"1:/var/log/auth.log:%s web-01 sshd[4711]: %s password for root from %s port 50022 ssh2",
+			time.Now().Format(time.Stamp), outcome, from))
 	}
 }
 
@@ -51,7 +53,8 @@ func (b *tab) reloadUntil(path, selector, text string) {
 	b.t.Helper()
 	check.Within(b.t, patience, func() string {
 		b.open(path)
-		if shown := b.evaluate(fmt.Sprintf("(document.querySelector(%q) ?? document.querySelector('h1')).innerText", selector)); !strings.Contains(shown, text) {
+		shown := b.evaluate(fmt.Sprintf("(document.querySelector(%q) ?? document.querySelector('h1')).innerText", selector))
+		if !strings.Contains(shown, text) {
 			return fmt.Sprintf("%s has %q instead of %q", selector, shown, text)
 		}
 		return ""

@@ -26,7 +26,8 @@ import (
 func TestFull_VolumesRecoverThroughOneSetting(t *testing.T) {
 	t.Parallel()
 	const volumeKiB, oldDays, dayBytes = 26 << 10, 4, 2 << 20
-	top, mounted := shortdir.New(t), t.TempDir()
+	top := shortdir.New(t)
+	mounted := t.TempDir()
 	for _, name := range []string{"node1", "node2", "node3"} {
 		check.Must(t, os.Mkdir(filepath.Join(top, name), 0o770))
 		mountTmpfs(t, filepath.Join(top, name), volumeKiB)
@@ -99,7 +100,8 @@ func sellUntilFull(t *testing.T, n *fleet.Node) (read int) {
 	sent := 0
 	var sending sync.WaitGroup
 	sending.Go(func() {
-		for padding := strings.Repeat("a ", 8<<10); ; sent++ {
+		padding := strings.Repeat("a ", 8<<10)
+		for ; ; sent++ {
 			if _, err := fmt.Fprintf(conn, "1:till:sold %d %s", sent, padding); err != nil {
 				return
 			}

@@ -33,7 +33,8 @@ func TestMigrate_AfterRollingUpgrade(t *testing.T) {
 		"two masters and a witness": {Workers: 2, Masters: 2, Witness: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o.Program, o.Prepare = previous, fitEarlierRelease
+			o.Program = previous
+			o.Prepare = fitEarlierRelease
 			migrate(t, o)
 		})
 	}

@@ -24,7 +24,8 @@ func TestReady_FromJoinToRevocation(t *testing.T) {
 	t.Parallel()
 	f := newCluster(t, fleet.Options{Workers: 1, Join: true})
 	master, worker := f.Master(), f.Workers()[0]
-	put(t, master, "etc/rules/shop.xml", `<group name="shop,"><rule id="109001" level="9"><match>order failed</match><description>Order</description></rule></group>`)
+	put(t, master, "etc/rules/shop.xml",
+		`<group name="shop,"><rule id="109001" level="9"><match>order failed</match><description>Order</description></rule></group>`)
 	check.Must(t, worker.Start())
 	sendEvent(t, worker, "1:shop:order failed early")
 	check.Must(t, master.Start())
@@ -38,7 +39,8 @@ func TestReady_FromJoinToRevocation(t *testing.T) {
 	}
 	mustRun(t, master, "ctl", "forget", worker.Name)
 	check.Eventually(t, "that the revoked node closes", isClosed)
-	check.Must(t, master.Kill(), worker.Kill())
+	check.Must(t, master.Kill())
+	check.Must(t, worker.Kill())
 	check.Must(t, worker.Start())
 	check.Eventually(t, "that it stays closed", isClosed)
 }
@@ -52,10 +54,12 @@ func TestReady_RevokedStandbyIsNotPromoted(t *testing.T) {
 	mustRun(t, master, "ctl", "forget", standby.Name)
 	check.Must(t, standby.Start())
 	awaitInStatus(t, standby, "node-revoked", true)
-	if out := runInProcess("ctl", "masters", "promote", "--force", "--yes", "--home", standby.Home); !strings.Contains(out, "can't be promoted") {
+	out := runInProcess("ctl", "masters", "promote", "--force", "--yes", "--home", standby.Home)
+	if !strings.Contains(out, "can't be promoted") {
 		t.Errorf("the promotion says: %s", out)
 	}
-	if out := runInProcess("doctor", "--home", standby.Home); strings.Contains(out, "Still works") {
+	out = runInProcess("doctor", "--home", standby.Home)
+	if strings.Contains(out, "Still works") {
 		t.Errorf("doctor says: %s", out)
 	}
 }

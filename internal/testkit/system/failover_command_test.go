@@ -16,7 +16,8 @@ import (
 func TestFailoverAdd_AFailedImportKeepsTheFixedMaster(t *testing.T) {
 	// Not parallel: a node reopens its port, which another test's child process could hold.
 	c := startElectionWith(t, apitest.Options{Alone: true})
-	master, add := c.Master(), failover.Request{Op: failover.OpAdd}
+	master := c.Master()
+	add := failover.Request{Op: failover.OpAdd}
 	c.enrol(master, "before")
 	c.refuse(master, failover.Request{Op: failover.OpAdd, Address: "127.0.0.1:1"}, "must have that port")
 

@@ -19,8 +19,12 @@ import (
 func TestFailover_NewMasterTakesOverHAProxy(t *testing.T) {
 	t.Parallel()
 	answers := map[string]string{
-		"version": `1`, "global": `{"data":{"hard_stop_after":1}}`, "backends": `{"data":[{"name":"wazuh_reporting"}]}`, "frontends": `{}`,
-		"servers": `{"data":[{"name":"s"}]}`, "native": `[{"stats":[{"name":"s","stats":{"status":"DRAIN"}}]}]`,
+		"version":   `1`,
+		"global":    `{"data":{"hard_stop_after":1}}`,
+		"backends":  `{"data":[{"name":"wazuh_reporting"}]}`,
+		"frontends": `{}`,
+		"servers":   `{"data":[{"name":"s"}]}`,
+		"native":    `[{"stats":[{"name":"s","stats":{"status":"DRAIN"}}]}]`,
 	}
 	var readied sync.Map // names of the nodes that have set the server to "ready"
 	api := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
@@ -33,14 +37,20 @@ func TestFailover_NewMasterTakesOverHAProxy(t *testing.T) {
 	t.Cleanup(api.Close)
 	c := startElectionWith(t, apitest.Options{Eligible: 3, Configure: func(n *apitest.Node, cfg *config.Config) {
 		s := config.DefaultHAProxy()
-		s.Address, s.Port = "127.0.0.1", int(netip.MustParseAddrPort(api.Listener.Addr().String()).Port())
-		s.User, s.Password, s.AgentPort = n.Name, "sesame", 1514
+		s.Address = "127.0.0.1"
+		s.Port = int(netip.MustParseAddrPort(api.Listener.Addr().String()).Port())
+		s.User = n.Name
+		s.Password = "sesame"
+		s.AgentPort = 1514
 		cfg.Cluster.HAProxy = s
 	}})
 	first := c.master(c.Nodes...)
 	first.Stop()
 	second := c.master(c.others(first)...)
-	c.Wait("the new master readies the server", func() bool { _, ok := readied.Load(second.Name); return ok })
+	c.Wait("the new master readies the server", func() bool {
+		_, ok := readied.Load(second.Name)
+		return ok
+	})
 	for _, n := range c.Nodes {
 		if _, ok := readied.Load(n.Name); ok && !strings.Contains(n.Log(), "Serving on") {
 			t.Errorf("%s changed HAProxy without being the master", n.Name)

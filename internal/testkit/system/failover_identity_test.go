@@ -25,7 +25,11 @@ func TestFailoverAdd_SaysThatAFailedPromotionLeavesTheWorkerTrusted(t *testing.T
 	t.Parallel()
 	c := startElectionWith(t, apitest.Options{Eligible: 1, Joined: true})
 	worker := c.Nodes[1]
-	add := failover.Request{Op: failover.OpAdd, Name: worker.Name, Address: strings.Replace(worker.ClusterAddress, "127.0.0.1", "127.0.0.2", 1)}
+	add := failover.Request{
+		Op:      failover.OpAdd,
+		Name:    worker.Name,
+		Address: strings.Replace(worker.ClusterAddress, "127.0.0.1", "127.0.0.2", 1),
+	}
 	c.Wait("the error names the remedy", func() bool { // the worker may not have described itself yet
 		_, err := c.try(c.Master(), add)
 		return err != nil && strings.Contains(err.Error(), "testudo ctl forget "+worker.Name)

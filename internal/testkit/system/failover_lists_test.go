@@ -26,7 +26,9 @@ func TestFailover_CountriesAndNetworks(t *testing.T) {
 	t.Parallel()
 	var blocklist atomic.Value
 	blocklist.Store("192.0.2.0/25 ; first\n")
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, blocklist.Load().(string)) }))
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, blocklist.Load().(string))
+	}))
 	t.Cleanup(server.Close)
 	c := startElectionWith(t, apitest.Options{Eligible: 2, Prepare: func(n *apitest.Node) {
 		n.Append(layout.Settings, fmt.Sprintf("lists: [{name: blocked, url: %q, every: 1s}]\n", server.URL))
@@ -46,7 +48,8 @@ func TestFailover_CountriesAndNetworks(t *testing.T) {
 		defer conn.Close()
 		c.Wait("an alert about "+address, func() bool {
 			fmt.Fprintf(conn, `1:app:{"srcip":%q}`, address)
-			return strings.Contains(n.Read("logs/alerts/alerts.json"), `"GeoLocation":{"ip":"`+address+`","country_code":"BE","region_name":"Flanders"`)
+			place := `"GeoLocation":{"ip":"` + address + `","country_code":"BE","region_name":"Flanders"`
+			return strings.Contains(n.Read(layout.AlertsJSON), place)
 		})
 	}
 	waitStatus(worker, "Rule 100900 never fires")

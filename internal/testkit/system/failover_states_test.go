@@ -25,8 +25,11 @@ func TestFailover_RemembersASilentAgent(t *testing.T) {
 	c.waitMembers(c.Nodes[0], 3)
 	first := c.master(c.Nodes...)
 	a, err := fakeagent.New(fakeagent.Config{
-		Key: key, Servers: []fakeagent.Server{{Address: first.AgentAddress}}, Version: "v4.7.1", NotifyTime: 100 * time.Millisecond,
-		System: "Linux |till |5.4.0 |#1 SMP |x86_64 [Ubuntu|ubuntu: 20.04.6 LTS (Focal Fossa)]",
+		Key:        key,
+		Servers:    []fakeagent.Server{{Address: first.AgentAddress}},
+		Version:    "v4.7.1",
+		NotifyTime: 100 * time.Millisecond,
+		System:     "Linux |till |5.4.0 |#1 SMP |x86_64 [Ubuntu|ubuntu: 20.04.6 LTS (Focal Fossa)]",
 	})
 	check.Must(t, err)
 	runInBackground(t, a.Run)
@@ -36,11 +39,14 @@ func TestFailover_RemembersASilentAgent(t *testing.T) {
 
 	first.Stop()
 	c.Wait("the next master raises the alert", func() bool {
-		alerts, _ := os.ReadFile(c.master(c.others(first)...).Path("logs/alerts/alerts.json"))
+		next := c.master(c.others(first)...)
+		alerts, _ := os.ReadFile(next.Path(layout.AlertsJSON))
 		return strings.Contains(string(alerts), "Agent disconnected: '"+key.Name)
 	})
 	got := c.get(admin, target)
-	for _, want := range []string{`"disconnected"`, `"` + first.Name + `"`, "v4.7.1", "Focal Fossa", "lastKeepAlive", "disconnection_time"} {
+	for _, want := range []string{
+		`"disconnected"`, `"` + first.Name + `"`, "v4.7.1", "Focal Fossa", "lastKeepAlive", "disconnection_time",
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %s in %s", want, got)
 		}

@@ -241,7 +241,8 @@ func TestFailover_AMasterThatLostItsStateDoesNotLead(t *testing.T) {
 	if err := os.RemoveAll(founder.Path(layout.MastersDir)); err != nil {
 		t.Fatal(err)
 	}
-	founder.Write(layout.Settings, strings.NewReplacer("\nmasters:", "\n#", "\n  - {name", "\n#").Replace(founder.Read(layout.Settings)))
+	withoutMasters := strings.NewReplacer("\nmasters:", "\n#", "\n  - {name", "\n#")
+	founder.Write(layout.Settings, withoutMasters.Replace(founder.Read(layout.Settings)))
 
 	founder.Start()
 	c.waitKey("meanwhile", founder)

@@ -109,11 +109,15 @@ func TestHealthAlerts_JoinedCluster(t *testing.T) {
 func TestHealthAlerts_FixedMaster(t *testing.T) {
 	t.Parallel()
 	chat := startChat(t)
-	f := startCluster(t, fleet.Options{Workers: 3, Prepare: func(n *fleet.Node) error { return addSection(n, webhookSection(chat.url)) }})
+	f := startCluster(t, fleet.Options{
+		Workers: 3,
+		Prepare: func(n *fleet.Node) error { return addSection(n, webhookSection(chat.url)) },
+	})
 	stopped, frozen := f.Workers()[0], f.Workers()[1]
 
 	// A frozen node keeps its connection, like one that has lost its power.
-	check.Must(t, stopped.Stop(within(t, patience)), frozen.Signal(syscall.SIGSTOP))
+	check.Must(t, stopped.Stop(within(t, patience)))
+	check.Must(t, frozen.Signal(syscall.SIGSTOP))
 	chat.expect(t, "node-down began "+frozen.Name)
 	check.Must(t, frozen.Signal(syscall.SIGCONT))
 	chat.expect(t, "node-down ended "+frozen.Name)

@@ -60,7 +60,9 @@ func endTomorrow(t *testing.T, n *fleet.Node, file, key string) {
 	pair.Leaf.NotAfter = time.Now().Add(24 * time.Hour)
 	der, err := x509.CreateCertificate(rand.Reader, pair.Leaf, pair.Leaf, pair.Leaf.PublicKey, pair.PrivateKey)
 	check.Must(t, err)
-	replaceFile(t, n, file, func(string) string { return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})) })
+	replaceFile(t, n, file, func(string) string {
+		return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+	})
 }
 
 // runInProcess runs a command inside the test, which is cheaper than a process, and returns its output.
@@ -81,7 +83,8 @@ var healthFaults = []healthFault{
 		replaceFile(t, m, config.APIConfPath, appending("port: [\n"))
 	}},
 	{"a broken rule file", "broken-file-held:etc/rules/broken.xml", "broken.xml has an error", func(t *testing.T, m, _ *fleet.Node) {
-		replaceFile(t, m, "etc/rules/broken.xml", appending(`<group name="a"><rule id="100901" level="3"><nonsense/></rule></group>`))
+		replaceFile(t, m, "etc/rules/broken.xml",
+			appending(`<group name="a"><rule id="100901" level="3"><nonsense/></rule></group>`))
 	}},
 	{"a broken agent.conf", "broken-file-held:etc/shared/default/agent.conf", "of group default", func(t *testing.T, m, _ *fleet.Node) {
 		replaceFile(t, m, "etc/shared/default/agent.conf", appending("<agent_config>"))
@@ -108,7 +111,9 @@ var healthFaults = []healthFault{
 		t.Cleanup(func() { runInProcess("ctl", "undrain", w.Name, "--home", m.Home) })
 	}},
 	{"a webhook that fails for both nodes", "alerts-undelivered:integration chat", "deliver", func(t *testing.T, m, w *fleet.Node) {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}))
 		t.Cleanup(server.Close)
 		replaceFile(t, m, config.ConfPath, appending("<ossec_config>"+webhookSection(server.URL)+"</ossec_config>"))
 		for _, n := range []*fleet.Node{m, w} {
@@ -132,7 +137,9 @@ var ownSettingsFaults = []healthFault{
 		replaceFile(t, w, layout.Settings, appending("log: [\n"))
 	}},
 	{"a worker's edit without a reload", "settings-unread", "ossec.conf", func(t *testing.T, _, w *fleet.Node) {
-		replaceFile(t, w, config.ConfPath, func(old string) string { return strings.Replace(old, "<log_alert_level>3", "<log_alert_level>4", 1) })
+		replaceFile(t, w, config.ConfPath, func(old string) string {
+			return strings.Replace(old, "<log_alert_level>3", "<log_alert_level>4", 1)
+		})
 	}},
 	{"a worker's damaged private key", "start-blocked", layout.EnrolPrivateKey, func(t *testing.T, _, w *fleet.Node) {
 		replaceFile(t, w, layout.EnrolPrivateKey, func(string) string { return "damaged" })
@@ -205,10 +212,11 @@ func (o *observer) await(t *testing.T, want []string, args ...string) {
 	t.Helper()
 	var got []string
 	var output string
-	if !check.PollSparingly(patience, 300*time.Millisecond, func() bool {
+	isAsWanted := func() bool {
 		got, output = o.problems(args...)
 		return slices.Equal(got, want)
-	}) {
+	}
+	if !check.PollSparingly(patience, 300*time.Millisecond, isAsWanted) {
 		t.Fatalf("%q reports %q, want %q:\n%s", args, got, want, output)
 	}
 }
@@ -216,21 +224,23 @@ func (o *observer) await(t *testing.T, want []string, args ...string) {
 func (o *observer) expectEverywhere(t *testing.T, fault healthFault) {
 	want := []string{fault.condition}
 	o.await(t, want, "status", "--home", o.m.Home)
-	o.await(t, want, "status", "--url", o.m.APIURL(), "--ca", o.m.APICertificate(), "--user", fleet.APIUser, "--password-file", o.password)
+	o.await(t, want, "status", "--url", o.m.APIURL(), "--ca", o.m.APICertificate(), "--user", fleet.APIUser,
+		"--password-file", o.password)
 	o.await(t, want, "doctor", "--problems", "--home", o.m.Home)
 	if fault.condition != "node-down" {
 		o.await(t, want, "status", "--home", o.w.Home)
 		o.await(t, want, "doctor", "--problems", "--home", o.w.Home)
 	}
 	var tasks []string
-	if !check.Poll(patience, 500*time.Millisecond, func() bool {
+	showsOnlyTheFault := func() bool {
 		overview, err := o.page.send(t.Context(), http.MethodGet, "/", "", http.Header{})
 		check.Must(t, err)
 		page, _, _ := strings.Cut(html.UnescapeString(overview.html), `id="more-tasks"`)
 		tasks = strings.Split(page, `<li class="task `)[1:]
 		tasks = slices.DeleteFunc(tasks, func(task string) bool { return strings.Contains(task, "file system of the home") })
 		return len(tasks) == 1 && strings.Contains(tasks[0], fault.onPage) && !strings.Contains(page, "is well")
-	}) {
+	}
+	if !check.Poll(patience, 500*time.Millisecond, showsOnlyTheFault) {
 		t.Errorf("the page has the tasks %q, want one with %q", tasks, fault.onPage)
 	}
 }

@@ -83,7 +83,8 @@ func (c electionCluster) waitMembers(n *apitest.Node, count int) {
 			return false
 		}
 		for _, m := range s.Members {
-			if !m.Reachable || m.State == replica.StateJoining || count > 2 && !m.Voter {
+			lacksVote := count > 2 && !m.Voter
+			if !m.Reachable || m.State == replica.StateJoining || lacksVote {
 				return false
 			}
 		}

@@ -180,7 +180,11 @@ func checkFileStateDB(t *testing.T, n *fleet.Node) {
 		t.Errorf("%s: cluster.db: %d bytes, %v", n.Name, len(head), err)
 		return
 	}
-	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: path, ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil }})
+	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{
+		Path:     path,
+		ReadOnly: true,
+		Setup:    func(*sqlitedb.Conn) error { return nil },
+	})
 	if err != nil {
 		t.Errorf("%s: %v", n.Name, err)
 		return

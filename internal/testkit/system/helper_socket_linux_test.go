@@ -58,7 +58,8 @@ func peerInode(c net.Conn) (uint32, error) {
 		return 0, err
 	}
 	if binary.NativeEndian.Uint16(reply[4:]) == unix.NLMSG_ERROR {
-		return 0, unix.Errno(-int32(binary.NativeEndian.Uint32(reply[unix.SizeofNlMsghdr:])))
+		negatedCode := int32(binary.NativeEndian.Uint32(reply[unix.SizeofNlMsghdr:]))
+		return 0, unix.Errno(-negatedCode)
 	}
 	return binary.NativeEndian.Uint32(reply[inodeOffset:]), nil
 }

@@ -17,7 +17,8 @@ const signOnSecretFile = "etc/sso.secret"
 // signOnSettings returns a section "sso" to append to testudo.yaml. The home also needs
 // oidctest.ClientSecret in signOnSecretFile.
 func signOnSettings(issuer, pageURL string) string {
-	return fmt.Sprintf("\nsso:\n  issuer: %s\n  client_id: %s\n  client_secret_file: %s\n  page_url: %s\n", issuer, oidctest.ClientID, signOnSecretFile, pageURL)
+	return fmt.Sprintf("\nsso:\n  issuer: %s\n  client_id: %s\n  client_secret_file: %s\n  page_url: %s\n",
+		issuer, oidctest.ClientID, signOnSecretFile, pageURL)
 }
 
 // setUpSignOn writes a node's files for single sign-on.

@@ -23,18 +23,43 @@ var sigmaLimits = []limitCase{
 	{"sigma/selections", sigmaFile, shape{sigmaHead, "  s§:\n    a: §\n", 120_000, ""}, allLoaded},
 	{"sigma/fields", sigmaFile, shape{sigmaHead + "  s:\n", "  - f§|contains: text\n", 19_000, ""}, allLoaded},
 	{"sigma/wildcards", sigmaFile, shape{sigmaHead + "  s:\n    a:\n", "    - a*§*b\n", 20_000, ""}, allLoaded},
-	{"sigma/aliases", sigmaUpload, shape{sigmaHead + "  s: {a: b}\nx: &x [" + strings.Repeat("aaaaaaaaaaaaaaaa,", 999) + "a]\ny: [", "*x,", 2000, "a]"}, wasUploaded},
+	{
+		"sigma/aliases", sigmaUpload,
+		shape{sigmaHead + "  s: {a: b}\nx: &x [" + strings.Repeat("aaaaaaaaaaaaaaaa,", 999) + "a]\ny: [", "*x,", 2000, "a]"},
+		wasUploaded,
+	},
 	{"sigma/upload", sigmaUpload, shape{sigmaHead + "  s:\n    a: [", "§,", 499_900, "1]"}, wasUploaded},
 	denseSigma,
 	{"sigma/beyond-size", sigmaFile, filled(100<<20, sigmaHead, "#\n", ""), "larger than 16 MiB"},
 	{"sigma/beyond-depth", sigmaUpload, nested(200_000, "a: ", "[", "]", ""), "levels deep"},
-	{"sigma/beyond-aliases", sigmaUpload, shape{"x: &x [" + strings.Repeat("a,", 999) + "a]\ny: [", "*x,", 100_000, "a]"}, "aliases expand"},
-	{"sigma/beyond-condition", sigmaUpload, filled(10<<20, "title: a\nlogsource: {}\ndetection:\n  s: {a: b}\n  condition: s", " or(s)", ""), "longer than 1 MiB"},
-	{"sigma/beyond-all-values", inRuleset(3, "etc/rules/*.yml"), shape{sigmaHead + "  s:\n    a|contains: [", "§,", 499_900, "1]"}, "all Sigma rules"},
-	{"sigma/beyond-all-patterns", sigmaFile, shape{sigmaHead + "  s:\n    a|re:\n", "    - §" + strings.Repeat(`\d+a?`, 200) + "\n", 15_000, ""}, "all Sigma rules"},
-	{"sigma/beyond-all-bytes", inRuleset(4, "etc/rules/*.yml"), filled(16<<20, sigmaHead+"  s:\n    a|contains:\n", "    - ¤\n", ""), "all Sigma files"},
+	{
+		"sigma/beyond-aliases", sigmaUpload,
+		shape{"x: &x [" + strings.Repeat("a,", 999) + "a]\ny: [", "*x,", 100_000, "a]"}, "aliases expand",
+	},
+	{
+		"sigma/beyond-condition", sigmaUpload,
+		filled(10<<20, "title: a\nlogsource: {}\ndetection:\n  s: {a: b}\n  condition: s", " or(s)", ""),
+		"longer than 1 MiB",
+	},
+	{
+		"sigma/beyond-all-values", inRuleset(3, "etc/rules/*.yml"),
+		shape{sigmaHead + "  s:\n    a|contains: [", "§,", 499_900, "1]"}, "all Sigma rules",
+	},
+	{
+		"sigma/beyond-all-patterns", sigmaFile,
+		shape{sigmaHead + "  s:\n    a|re:\n", "    - §" + strings.Repeat(`\d+a?`, 200) + "\n", 15_000, ""},
+		"all Sigma rules",
+	},
+	{
+		"sigma/beyond-all-bytes", inRuleset(4, "etc/rules/*.yml"),
+		filled(16<<20, sigmaHead+"  s:\n    a|contains:\n", "    - ¤\n", ""), "all Sigma files",
+	},
 	{"sigma/beyond-documents", sigmaFile, shape{"", "---\ndetection: a\n", 100_000, ""}, "documents"},
-	{"sigma/beyond-filters", sigmaFile, shape{"", sigmaSmall + "---\nfilter: {rules: any, s: {a: b}, condition: s}\n", 5000, ""}, "all Sigma rules"},
+	{
+		"sigma/beyond-filters", sigmaFile,
+		shape{"", sigmaSmall + "---\nfilter: {rules: any, s: {a: b}, condition: s}\n", 5000, ""},
+		"all Sigma rules",
+	},
 }
 
 const (
@@ -56,19 +81,39 @@ var xmlLimits = []limitCase{
 	{"xml/rules", xmlFile, shape{groupHead, smallRule, 28_000, "</group>"}, allLoaded},
 	{"xml/files", inRuleset(9_800, "etc/rules/*.xml"), shape{groupHead, smallRule, 1, "</group>"}, allLoaded},
 	{"xml/decoders", decoderFile, shape{"", `<decoder name="d§"><prematch>^text§</prematch></decoder>` + "\n", 15_000, ""}, allLoaded},
-	{"xml/tree", xmlFile, shape{shape{groupHead, smallRule, 15, ""}.nth(2), `<rule id="§" level="3"><if_group>large</if_group><description>a</description></rule>`, 15, "</group>"}, allLoaded},
+	{
+		"xml/tree", xmlFile,
+		shape{shape{groupHead, smallRule, 15, ""}.nth(2), `<rule id="§" level="3"><if_group>large</if_group><description>a</description></rule>`, 15, "</group>"},
+		allLoaded,
+	},
 	{"xml/joined-elements", xmlUpload, shape{ruleHead, "<match>|§</match>", 199_000, ruleTail}, wasUploaded},
-	{"xml/beyond-variables", xmlUpload, shape{`<var name="v">` + strings.Repeat("x", 65_000) + "</var>" + groupHead, `<rule id="§" level="3"><match>§ $v</match><description>a</description></rule>`, 1000, "</group>"}, "all XML rules"},
+	{
+		"xml/beyond-variables", xmlUpload,
+		shape{`<var name="v">` + strings.Repeat("x", 65_000) + "</var>" + groupHead, `<rule id="§" level="3"><match>§ $v</match><description>a</description></rule>`, 1000, "</group>"},
+		"all XML rules",
+	},
 	{"xml/beyond-elements", xmlUpload, filled(10<<20, ruleHead, "<a/>", ruleTail), "elements"},
 	{"xml/beyond-depth", xmlUpload, nested(1_000_000, "", "<a>", "</a>", ""), "Max recursion"},
 	{"xml/beyond-size", besideLastGood("etc/rules/large.xml"), filled(100<<20, ruleHead, "<a/>", ruleTail), "larger than 16 MiB"},
 	{"xml/beyond-rules", besideLastGood("etc/rules/large.xml"), shape{groupHead, smallRule, 160_000, "</group>"}, "all XML rules"},
-	{"xml/size", xmlFile, filled(16<<20, groupHead, `<rule id="§" level="3"><match>text§</match><description>`+strings.Repeat("a", 2000)+"</description></rule>", "</group>"), allLoaded},
+	{
+		"xml/size", xmlFile,
+		filled(16<<20, groupHead,
+			`<rule id="§" level="3"><match>text§</match><description>`+strings.Repeat("a", 2000)+"</description></rule>",
+			"</group>"),
+		allLoaded,
+	},
 	{"pattern/match", xmlFile, filled(1<<20, ruleHead+"<match>", "§|", "x</match>"+ruleTail), allLoaded},
 	{"pattern/regex", xmlFile, filled(1<<20, ruleHead+"<regex>", `§\d+|`, "x</regex>"+ruleTail), allLoaded},
 	{"pattern/pcre2-hashes", xmlFile, filled(1<<20, ruleHead+`<regex type="pcre2">`, "¤|", "x</regex>"+ruleTail), allLoaded},
 	{"pattern/pcre2-classes", xmlFile, shape{ruleHead + `<regex type="pcre2">`, `\d+a?`, 75_000, "x</regex>" + ruleTail}, allLoaded},
-	{"pattern/beyond-all", xmlUpload, filled(10<<20, groupHead, `<rule id="§" level="3"><description>a</description><regex type="pcre2">§`+strings.Repeat(`\d+a?`, 200)+"</regex></rule>", "</group>"), "all XML rules"},
+	{
+		"pattern/beyond-all", xmlUpload,
+		filled(10<<20, groupHead,
+			`<rule id="§" level="3"><description>a</description><regex type="pcre2">§`+strings.Repeat(`\d+a?`, 200)+"</regex></rule>",
+			"</group>"),
+		"all XML rules",
+	},
 	{"pattern/beyond", xmlFile, filled(5<<20, ruleHead+"<match>", "§|", "x</match>"+ruleTail), "longer than 1 MiB"},
 	{"list/keys", inRuleset(1, "etc/lists/large"), shape{"", "§:\n", 1_900_000, ""}, allLoaded},
 	{"list/blank-lines", inRuleset(1, "etc/lists/large"), filled(16<<20, "a:\n", "\n", ""), allLoaded},
@@ -78,14 +123,23 @@ var xmlLimits = []limitCase{
 
 var (
 	agentConfUpload = uploaded(asXML, "/groups/default/configuration")
-	groupFile       = atStart("etc/shared/default/large.txt", "GET /groups/default/files/large.txt/json?type=rootkit_files&wait_for_complete=true")
-	confUpload      = uploaded(asFile, "/manager/configuration")
-	confFile        = atStart("etc/ossec.conf", "GET /manager/configuration?wait_for_complete=true")
+	groupFile       = atStart("etc/shared/default/large.txt",
+		"GET /groups/default/files/large.txt/json?type=rootkit_files&wait_for_complete=true")
+	confUpload = uploaded(asFile, "/manager/configuration")
+	confFile   = atStart("etc/ossec.conf", "GET /manager/configuration?wait_for_complete=true")
 )
 
 var settingsLimits = []limitCase{
-	{"ossec.conf/labels", confFile, shape{"<ossec_config><labels>", `<label key="§">a</label>`, 199_000, "</labels></ossec_config>"}, "GET 200"},
-	{"ossec.conf/addresses", confFile, shape{"<ossec_config><global>", "<white_list>192.0.2.1</white_list>", 199_000, "</global></ossec_config>"}, "GET 200"},
+	{
+		"ossec.conf/labels", confFile,
+		shape{"<ossec_config><labels>", `<label key="§">a</label>`, 199_000, "</labels></ossec_config>"},
+		"GET 200",
+	},
+	{
+		"ossec.conf/addresses", confFile,
+		shape{"<ossec_config><global>", "<white_list>192.0.2.1</white_list>", 199_000, "</global></ossec_config>"},
+		"GET 200",
+	},
 	{"ossec.conf/size", confFile, filled(16<<20-16<<10, "", "<!-- a -->\n", ""), "GET 200"},
 	{"ossec.conf/beyond", confUpload, filled(10<<20, "<ossec_config>", "<a/>", "</ossec_config>"), "200000 elements"},
 	{"yaml/keys", toCommand("etc/testudo.yaml", "node", "-t"), filled(1<<20, "", "a§: 1\n", ""), "1000 keys"},
@@ -93,8 +147,17 @@ var settingsLimits = []limitCase{
 	{"yaml/beyond", toCommand("etc/testudo.yaml", "node", "-t"), filled(100<<20, "a: [", "1,", "1]"), "larger than"},
 	{"files.yml/groups", inDownloads, filled(256<<10, "groups:\n", " g§:\n", ""), ""},
 	{"files.yml/beyond", inDownloads, filled(16<<20, "a: [", "1,", "1]"), "256 KiB"},
-	{"agent.conf/sections", agentConfUpload, filled(10<<20, "", `<agent_config name="§"><localfile><location>/var/log/¤¤</location><log_format>syslog</log_format></localfile></agent_config>`, ""), "GET 200"},
-	{"agent.conf/elements", agentConfUpload, shape{"<agent_config><syscheck>", "<a§>1</a§>", 199_000, "</syscheck></agent_config>"}, "GET 200"},
+	{
+		"agent.conf/sections", agentConfUpload,
+		filled(10<<20, "",
+			`<agent_config name="§"><localfile><location>/var/log/¤¤</location><log_format>syslog</log_format></localfile></agent_config>`,
+			""),
+		"GET 200",
+	},
+	{
+		"agent.conf/elements", agentConfUpload,
+		shape{"<agent_config><syscheck>", "<a§>1</a§>", 199_000, "</syscheck></agent_config>"}, "GET 200",
+	},
 	{"agent.conf/beyond", agentConfUpload, filled(10<<20, "<agent_config>", "<a/>", "</agent_config>"), "elements"},
 	{"group-file/lines", groupFile, filled(16<<20, "", "/usr/lib/¤ ! name§ ::link\n", ""), "GET 200"},
 	{"group-file/beyond", groupFile, filled(16<<20, "", "\n", ""), "200000 lines"},
@@ -106,9 +169,20 @@ var apiLimits = []limitCase{
 	{"body/members", inBody(asJSON, "PUT /logtest"), filled(8<<20, logtestHead+`a"`, `,"§":1`, "}"), "Invalid field"},
 	{"body/items", inBody(asJSON, "POST /events"), filled(10<<20, `{"events": [`, `"",`, `""]}`), "bulk size"},
 	{"body/arguments", inBody(asJSON, "PUT /active-response"), filled(10<<20, `{"command": "!a", "arguments": [`, `"",`, `""]}`), "PUT"},
-	{"body/free-form", inBody(asJSON, "POST /security/rules"), filled(10<<20, `{"name": "a", "rule": {"MATCH": {"a": [`, `{},`, `1]}}}`), "POST"},
-	{"body/policy", inBody(asJSON, "POST /security/policies"), filled(10<<20, `{"name": "a", "policy": {"effect": "allow", "actions": ["agent:read"], "resources": [`, `"agent:id:§",`, `"agent:id:1"]}}`), "POST"},
-	{"body/events", inBody(asJSON, "POST /events"), shape{`{"events": [`, `"` + strings.Repeat("a ", 32_500) + `",`, 99, `"a"]}`}, "POST 200"},
+	{
+		"body/free-form", inBody(asJSON, "POST /security/rules"),
+		filled(10<<20, `{"name": "a", "rule": {"MATCH": {"a": [`, `{},`, `1]}}}`), "POST",
+	},
+	{
+		"body/policy", inBody(asJSON, "POST /security/policies"),
+		filled(10<<20, `{"name": "a", "policy": {"effect": "allow", "actions": ["agent:read"], "resources": [`,
+			`"agent:id:§",`, `"agent:id:1"]}}`),
+		"POST",
+	},
+	{
+		"body/events", inBody(asJSON, "POST /events"),
+		shape{`{"events": [`, `"` + strings.Repeat("a ", 32_500) + `",`, 99, `"a"]}`}, "POST 200",
+	},
 	{"body/beyond-depth", inBody(asJSON, "POST /events"), nested(1<<20, "", "[", "]", ""), "32 levels"},
 	{"body/beyond-size", inBody(asJSON, "POST /events"), shape{"", " ", 10<<20 + 1, ""}, "POST 413"},
 	{"logtest/event", inBody(asJSON, "PUT /logtest"), filled(65_000, logtestHead, "a ", `"}`), "full_log"},
@@ -120,11 +194,21 @@ var apiLimits = []limitCase{
 }
 
 var eventLimits = []limitCase{
-	{"event/words", asEvents, filled(65_000, "1:app:Jan  1 00:00:00 a sshd[1]: Failed password for ", "a ", "from 192.0.2.1 port 1 ssh2"), ""},
+	{
+		"event/words", asEvents,
+		filled(65_000, "1:app:Jan  1 00:00:00 a sshd[1]: Failed password for ", "a ", "from 192.0.2.1 port 1 ssh2"),
+		"",
+	},
 	{"event/json-fields", asEvents, filled(65_000, "1:app:{", `"§":1,`, `"a":1}`), ""},
 	{"event/json-items", asEvents, filled(65_000, `1:app:{"a":[`, "1,", "1]}"), ""},
 	{"event/json-depth", asEvents, nested(990, "1:app:", `{"`+strings.Repeat("a", 55)+`":[`, "]}", ""), ""},
-	{"event/windows", asEvents, filled(65_000, `f:EventChannel:{"Message":"a","Event":"<Event><System><EventID>1</EventID></System><EventData>`, "<Data Name='a§'>1</Data>", `</EventData></Event>"}`), ""},
+	{
+		"event/windows", asEvents,
+		filled(65_000,
+			`f:EventChannel:{"Message":"a","Event":"<Event><System><EventID>1</EventID></System><EventData>`,
+			"<Data Name='a§'>1</Data>", `</EventData></Event>"}`),
+		"",
+	},
 	{"syslog/lines", asSyslog, shape{"", "<13>" + strings.Repeat("a ", 32_500) + "\n", 100, ""}, ""},
 	{"syslog/beyond", asSyslog, filled(100<<20, "<13>", "a ", ""), ""},
 	{"local-log/lines", asLocalLog, shape{"", strings.Repeat("a ", 32_500) + "\n", 100, ""}, ""},
@@ -148,9 +232,17 @@ var commandLimits = []limitCase{
 	{"import/files", inArchive(50_000), shape{"", sigmaSmall, 1, ""}, "exit status 0"},
 	{"import/bytes", inArchive(4), filled(16<<20, sigmaHead+"  s:\n    a|contains:\n", "    - ¤\n", ""), "exit status 0"},
 	{"import/beyond", inArchive(1), filled(100<<20, "", "#\n", sigmaHead), "larger than 16 MiB"},
-	{"mitre/bytes", toMitre, filled(100<<20, stixHead, stixTechnique+`,"description":"`+strings.Repeat("a", 330)+`"},`+strings.Repeat(" ", 510), stixTail), "exit status 0"},
+	{
+		"mitre/bytes", toMitre,
+		filled(100<<20, stixHead,
+			stixTechnique+`,"description":"`+strings.Repeat("a", 330)+`"},`+strings.Repeat(" ", 510), stixTail),
+		"exit status 0",
+	},
 	{"mitre/beyond", toMitre, filled(100<<20, stixHead, "{},", stixTail), "objects"},
-	{"rule-test/cases", toCommand("etc/rules/large.ini", "ruleset", "test", "etc/rules/large.ini"), shape{"", "[case §]\nlog = a\nrule = none\n", 1000, ""}, "exit status 0"},
+	{
+		"rule-test/cases", toCommand("etc/rules/large.ini", "ruleset", "test", "etc/rules/large.ini"),
+		shape{"", "[case §]\nlog = a\nrule = none\n", 1000, ""}, "exit status 0",
+	},
 	{"logtest-file/beyond", toCommand("tmp/app.log", "logtest", "--file", "tmp/app.log"), filled(100<<20, "", "a ", "\n"), "cut"},
 	{"replay/beyond", toCommand("tmp/app.log", "replay", "tmp/app.log"), filled(100<<20, "", "a ", "\n"), "cut"},
 }

@@ -24,15 +24,23 @@ const (
 )
 
 var (
-	longRules   = filled(31<<19, groupHead, `<rule id="§" level="3"><match>text§</match><description>`+strings.Repeat("a", 2000)+"</description></rule>", "</group>")
+	longRules = filled(31<<19, groupHead,
+		`<rule id="§" level="3"><match>text§</match><description>`+strings.Repeat("a", 2000)+"</description></rule>",
+		"</group>")
 	longComment = "<!-- " + strings.Repeat("a", 1000) + " -->\n"
 )
 
 // clusterLimits are measured with a worker beside the master.
 var clusterLimits = []limitCase{
-	{"sync/xml", synchronised(2, "etc/rules/*.xml"), filled(31<<19, groupHead, smallRule+longComment+longComment, "</group>"), "2 files arrived"},
+	{
+		"sync/xml", synchronised(2, "etc/rules/*.xml"),
+		filled(31<<19, groupHead, smallRule+longComment+longComment, "</group>"), "2 files arrived",
+	},
 	{"sync/list", synchronised(1, "etc/lists/large"), shape{"", "§:\n", 5_200_000, ""}, "1 files arrived"},
-	{"sync/agent.conf", synchronised(8, "etc/shared/g*/agent.conf"), filled(16<<20, "<agent_config>", longComment, "</agent_config>"), "8 files arrived"},
+	{
+		"sync/agent.conf", synchronised(8, "etc/shared/g*/agent.conf"),
+		filled(16<<20, "<agent_config>", longComment, "</agent_config>"), "8 files arrived",
+	},
 	{"sync/group-file", synchronised(1, "etc/shared/default/large"), filled(600<<20, "", longComment, ""), "1 files arrived"},
 	{"sync/beyond-size", synchronised(3, "etc/rules/*.xml"), filled(200<<20, "", longComment, ""), "larger than 16 MiB"},
 	{"sync/beyond-xml", synchronised(40, "etc/rules/*.xml"), longRules, "all decoder and rule files"},
@@ -45,7 +53,10 @@ var clusterLimits = []limitCase{
 	{"peer/beyond-string", fromPeers(asString), shape{"", "a", 256<<20 + 1, ""}, "err"},
 	{"parallel/bodies", atOnce("PUT /logtest", asJSON), filled(5<<20, logtestHead+`a"`, `,"§":1`, "}"), "Invalid field"},
 	{"parallel/reads", readAtOnce, shape{"", "§:a value of forty bytes, for each of them\n", 170_000, ""}, "affected_items"},
-	{"parallel/uploads", atOnce("PUT /lists/files/large?overwrite=true&wait_for_complete=true", asFile), shape{"", "§:\n", 1_200_000, ""}, wasUploaded},
+	{
+		"parallel/uploads", atOnce("PUT /lists/files/large?overwrite=true&wait_for_complete=true", asFile),
+		shape{"", "§:\n", 1_200_000, ""}, wasUploaded,
+	},
 }
 
 // stepOfBoth measures the master and the worker while work runs.
@@ -87,7 +98,8 @@ func synchronised(count int, path string) inputPath {
 func toLocalSocket(g *gauge, input shape) {
 	g.startBoth()
 	g.stepOfBoth(func() {
-		answer, err := localsock.Ask(g.Context(), g.worker.node.LocalSocket(), localsock.ClientOptions{}, "dapi", []byte(input.text()))
+		answer, err := localsock.Ask(g.Context(), g.worker.node.LocalSocket(), localsock.ClientOptions{}, "dapi",
+			[]byte(input.text()))
 		fmt.Fprintf(&g.answers, "%.300s %v", answer, err)
 	})
 }

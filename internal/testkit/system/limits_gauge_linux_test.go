@@ -153,7 +153,8 @@ func (g *gauge) request(request, contentType, body string) (head, summary string
 // run runs a command in the node's home as a step.
 func (g *gauge) run(args ...string) {
 	cmd := exec.CommandContext(g.Context(), g.program, append(args, "--home", g.node.Home)...)
-	cmd.Args[0], cmd.Dir = "testudo", g.node.Home
+	cmd.Args[0] = "testudo"
+	cmd.Dir = g.node.Home
 	cmd.Env = append(os.Environ(), "GOMEMLIMIT=") // only a node adapts to its cgroup
 	cmd.Stdout, cmd.Stderr = &g.answers, &g.answers
 	check.Must(g, cmd.Start())

@@ -63,7 +63,8 @@ func (c limitCase) measure(t testing.TB, workers int) *gauge {
 	g := newGauge(t, workers)
 	c.via(g, c.input)
 	if answers := g.answers.String(); !strings.Contains(answers, c.want) {
-		t.Errorf("after %v and %d MiB, the answers lack %q:\n%.700s\n…\n%s", g.cpu, g.peak>>20, c.want, answers, answers[max(0, len(answers)-700):])
+		t.Errorf("after %v and %d MiB, the answers lack %q:\n%.700s\n…\n%s",
+			g.cpu, g.peak>>20, c.want, answers, answers[max(0, len(answers)-700):])
 	}
 	return g
 }
@@ -97,7 +98,9 @@ func (s shape) nth(n int) string {
 
 // filled returns a shape with as many items as fit into size bytes.
 func filled(size int, head, item, tail string) shape {
-	return shape{head, item, (size - len(head) - len(tail)) / len(shape{item: item, count: 1}.text()), tail}
+	room := size - len(head) - len(tail)
+	itemSize := len(shape{item: item, count: 1}.text())
+	return shape{head, item, room / itemSize, tail}
 }
 
 // nested returns a shape that opens and closes depth times.
@@ -147,7 +150,9 @@ func inDownloads(g *gauge, input shape) {
 	g.write("etc/shared/late/agent.conf", "<agent_config></agent_config>")
 	g.start()
 	g.step(g.node.PID(), func() {
-		check.Eventually(g, "merged.mg", func() bool { return strings.Contains(readFile(g.node, "etc/shared/late/merged.mg"), "agent_config") })
+		check.Eventually(g, "merged.mg", func() bool {
+			return strings.Contains(readFile(g.node, "etc/shared/late/merged.mg"), "agent_config")
+		})
 	})
 	g.answers.WriteString(logText(g.node))
 }

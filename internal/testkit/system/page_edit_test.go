@@ -72,7 +72,8 @@ func startEditing(t *testing.T, options apitest.Options) *office {
 		n.Write("etc/rules/office.yml", officeSigma)
 	}
 	o := &office{Cluster: apitest.Start(t, options)}
-	o.web, o.api = connectSender(t, 1, o.Nodes[1].AgentAddress), o.Master().Admin()
+	o.web = connectSender(t, 1, o.Nodes[1].AgentAddress)
+	o.api = o.Master().Admin()
 	o.Wait("web-01 has its first group", func() bool { return o.total("/agents?group=default&agents_list=001") == 1 })
 	return o
 }
@@ -107,13 +108,22 @@ func TestPage_Edit(t *testing.T) {
 
 func testEditEachKind(t *testing.T, o *office, admin *siteUser) {
 	for _, c := range []struct{ kind, file, text, good, bad, warning string }{
-		{"decoders", "etc/decoders/own.xml", "<decoder name=\"own\">\n<program_name>^own</program_name>\n</decoder>\n", "</program_name>", "</program>", "!warning"},
+		{
+			"decoders", "etc/decoders/own.xml",
+			"<decoder name=\"own\">\n<program_name>^own</program_name>\n</decoder>\n", "</program_name>",
+			"</program>", "!warning",
+		},
 		{"rules", "etc/rules/own.xml", "<group name=\"own,\">\n<rule id=\"100300\" level=\"5\"><decoded_as>own</decoded_as><description>d</description></rule>\n" +
 			"<rule id=\"100301\" level=\"5\"><if_sid>99999</if_sid><description>d</description></rule>\n</group>\n", ">own<", ">absent<", "Line 3: "},
-		{"sigma", "etc/rules/own.yml", "title: Own\ndetection: {s: {door: own}, condition: s}\nlogsource: {product: office}\n", "condition: s", "condition: absent", "!warning"},
+		{
+			"sigma", "etc/rules/own.yml",
+			"title: Own\ndetection: {s: {door: own}, condition: s}\nlogsource: {product: office}\n",
+			"condition: s", "condition: absent", "!warning",
+		},
 		{"list", "etc/lists/own", "a:1\nb:2\n", "b:2", "b:2:3", "<list>etc/lists/own</list>"},
 	} {
-		refused := admin.edit(admin.get("/page/rules/new?name=own&kind="+c.kind), "check", "", strings.Replace(c.text, c.good, c.bad, 1))
+		editor := admin.get("/page/rules/new?name=own&kind=" + c.kind)
+		refused := admin.edit(editor, "check", "", strings.Replace(c.text, c.good, c.bad, 1))
 		expectView(t, refused, 200, "Correct the mistake", "Line 2: ", "!not saved yet")
 		checked := admin.edit(refused, "check", c.bad, c.good)
 		expectView(t, checked, 200, "not saved yet", c.warning)
@@ -127,7 +137,8 @@ func testEditEachKind(t *testing.T, o *office, admin *siteUser) {
 			return strings.Contains(historyOf(t, o.Master()), "API user "+apitest.Admin+" added "+c.file)
 		})
 	}
-	expectView(t, admin.edit(admin.openFile("etc/decoders/own.xml"), "delete"), 200, "without this file, etc/rules/own.xml doesn't load")
+	expectView(t, admin.edit(admin.openFile("etc/decoders/own.xml"), "delete"), 200,
+		"without this file, etc/rules/own.xml doesn't load")
 	for _, file := range []string{"etc/rules/own.xml", "etc/decoders/own.xml", "etc/rules/own.yml", "etc/lists/own"} {
 		expectView(t, admin.edit(admin.openFile(file), "delete"), 200, "The file is deleted")
 		expectView(t, admin.openFile(file), 200, "The file doesn’t exist")
@@ -148,15 +159,16 @@ func testEditKeepsBytes(t *testing.T, o *office, admin *siteUser) {
 			t.Errorf("%.80q became %.80q", text, got)
 		}
 	}
-	expectView(t, admin.edit(admin.openFile(file), "check", "new", "typed"+strings.Repeat("x", editapi.MaxText)), 200, "more than 512 KiB", "typedxxx")
-	for _, c := range [][3]string{
+	tooLong := admin.edit(admin.openFile(file), "check", "new", "typed"+strings.Repeat("x", editapi.MaxText))
+	expectView(t, tooLong, 200, "more than 512 KiB", "typedxxx")
+	for _, c := range []struct{ file, text, reason string }{
 		{file, "a:\n\xf6:\n", "line 2 isn't UTF-8"},
 		{file, strings.Repeat("a:\n", editapi.MaxText/2), "more than 512 KiB"},
 		{"etc/lists/from-url/feed", "a:\n", "refreshes it from a URL"},
 		{"etc/rules/sigma/core/a.yml", "# nothing\n", "imported Sigma release"},
 	} {
-		o.Master().Write(c[0], c[1])
-		expectView(t, admin.openFile(c[0]), 200, c[2], "!Check and show")
+		o.Master().Write(c.file, c.text)
+		expectView(t, admin.openFile(c.file), 200, c.reason, "!Check and show")
 	}
 }
 
@@ -185,7 +197,7 @@ func testEditConflicts(t *testing.T, o *office, admin *siteUser) {
 func testEditRaces(t *testing.T, o *office) {
 	const conf = "etc/shared/default/agent.conf"
 	clients := []*apitest.Client{o.api, o.Nodes[1].Admin(), o.Nodes[2].Admin()}
-	for _, c := range [][3]string{
+	for _, c := range []struct{ file, version, format string }{
 		{"etc/lists/raced", editapi.NoFile, "key:%d\n"},
 		{conf, editapi.VersionOf(o.Master().Read(conf)), "<agent_config><!-- %d --></agent_config>"},
 	} {
@@ -193,16 +205,17 @@ func testEditRaces(t *testing.T, o *office) {
 		var writers sync.WaitGroup
 		for i := range statuses {
 			writers.Go(func() {
-				r := clients[i/2].NewRequest(http.MethodPut, "/files/text?path="+c[0]+"&version="+c[1], fmt.Sprintf(c[2], i))
+				target := "/files/text?path=" + c.file + "&version=" + c.version
+				r := clients[i/2].NewRequest(http.MethodPut, target, fmt.Sprintf(c.format, i))
 				r.Header.Set("Content-Type", "application/octet-stream")
 				statuses[i] = clients[i/2].Send(r).Status
 			})
 		}
 		writers.Wait()
-		want := fmt.Sprintf(c[2], slices.Index(statuses, http.StatusOK))
+		want := fmt.Sprintf(c.format, slices.Index(statuses, http.StatusOK))
 		slices.Sort(statuses)
-		if got := o.Master().Read(c[0]); got != want || fmt.Sprint(statuses) != "[200 409 409 409 409 409]" {
-			t.Errorf("%s: statuses %v, and the file has %q", c[0], statuses, got)
+		if got := o.Master().Read(c.file); got != want || fmt.Sprint(statuses) != "[200 409 409 409 409 409]" {
+			t.Errorf("%s: statuses %v, and the file has %q", c.file, statuses, got)
 		}
 	}
 }
@@ -219,17 +232,21 @@ func testGroupViews(t *testing.T, o *office, admin, owner *siteUser) {
 	expectView(t, admin.post(view{}, web+"/add", url.Values{"agent": {"002"}}), 403, "Nothing was changed")
 	expectView(t, admin.post(from, web+"/add", url.Values{"agent": {"001", "002"}}), 200, "2 agents have joined", "db-01 Member")
 	expectView(t, admin.post(from, web+"/add", url.Values{"agent": {"002", "003"}}), 200, "1 agent has joined", "Agent 002: ")
-	expectView(t, admin.post(from, web, url.Values{"agent": {"002", "003"}}), 200, "2 agents have left", "web-01 Active default", "!db-01")
+	expectView(t, admin.post(from, web, url.Values{"agent": {"002", "003"}}), 200, "2 agents have left",
+		"web-01 Active default", "!db-01")
 	expectView(t, admin.get("/page/groups/absent"), 404, "There is no such group")
 
-	o.Master().Write("etc/shared/web/agent.conf", "<agent_config>\n<wodle name=\"aws-s3\"><bucket><secret_key>hush-hush</secret_key></bucket></wodle>\n<!-- old -->\n</agent_config>\n")
+	o.Master().Write("etc/shared/web/agent.conf",
+		"<agent_config>\n<wodle name=\"aws-s3\"><bucket><secret_key>hush-hush</secret_key></bucket></wodle>\n<!-- old -->\n</agent_config>\n")
 	editor := admin.get(web + "/configuration")
 	expectView(t, admin.edit(editor, "check", "</bucket>", ""), 200, "Line 2: ")
-	expectView(t, admin.edit(admin.edit(editor, "check", "old", "new"), "save"), 200, "The file is saved", "hush-hush", "<!-- new -->")
+	expectView(t, admin.edit(admin.edit(editor, "check", "old", "new"), "save"), 200, "The file is saved", "hush-hush",
+		"<!-- new -->")
 
 	from = owner.get(web + "/configuration")
 	expectView(t, from, 200, "you lack the permission group:update_config", "<!-- new -->", "!hush", "!Check and show")
-	expectView(t, owner.post(from, web+"/configuration", url.Values{"text": {"<agent_config/>"}}), 200, "Nothing was changed", "!hush")
+	expectView(t, owner.post(from, web+"/configuration", url.Values{"text": {"<agent_config/>"}}), 200,
+		"Nothing was changed", "!hush")
 	expectView(t, owner.get(web+"/add"), 200, "1 agent that you may see", "!db-01", "!default")
 	expectView(t, owner.post(from, web+"/add", url.Values{"agent": {"002"}}), 403, "!db-01")
 	for _, path := range []string{"default", "default/add", "default/configuration", "absent", "absent/configuration"} {

@@ -18,7 +18,10 @@ import (
 const updatesView = "/page/vulnerabilities"
 
 var officeAdvisories = []feedtest.Advisory{
-	{Package: "linux", CVE: "CVE-2020-90001", Fixed: "6.1.90-1", Severity: feed.High, IsExploited: true, Title: "A local user can become root."},
+	{
+		Package: "linux", CVE: "CVE-2020-90001", Fixed: "6.1.90-1", Severity: feed.High, IsExploited: true,
+		Title: "A local user can become root.",
+	},
 	{Package: "linux", CVE: "CVE-2020-90002", Fixed: "6.1.99-1", Severity: feed.Medium},
 	{Package: "openssl", CVE: "CVE-2020-90003", Fixed: "3.0.14-1", Severity: feed.Critical, Title: hostile},
 	{Package: "openssl", CVE: "CVE-2020-90004", Severity: feed.Low},
@@ -35,7 +38,9 @@ func (o *office) addVulnerabilities(t *testing.T, admin *siteUser) {
 		o.send(from, `d:syscollector:{"type":"dbsync_`+table+`","operation":"INSERTED","data":{`+fields+`,"checksum":"1"}}`)
 	}
 	install := func(on sender, name, source, version string) {
-		report(on, "packages", fmt.Sprintf(`"name":%q,"item_id":%[1]q,"source":%q,"version":%q,"format":"deb","architecture":"amd64"`, name, source, version))
+		report(on, "packages",
+			fmt.Sprintf(`"name":%q,"item_id":%[1]q,"source":%q,"version":%q,"format":"deb","architecture":"amd64"`,
+				name, source, version))
 	}
 	const id agent.ID = 4
 	o.api.Must(http.MethodPost, "/agents/insert", fmt.Sprintf(`{"id":"004","name":"desk-004","ip":"any","key":"%064x"}`, int(id)))
@@ -49,13 +54,15 @@ func (o *office) addVulnerabilities(t *testing.T, admin *siteUser) {
 		install(host, "libssl3", "openssl", "3.0.11-1")
 	}
 	install(o.db, "libcurl4", "curl", "7.88.1-9")
-	report(o.db, "ports", `"protocol":"tcp","local_ip":"0.0.0.0","local_port":5432,"state":"listening","process":"postgres","inode":1,"item_id":"1"`)
+	report(o.db, "ports",
+		`"protocol":"tcp","local_ip":"0.0.0.0","local_port":5432,"state":"listening","process":"postgres","inode":1,"item_id":"1"`)
 	advisories := slices.Concat(officeAdvisories, feedtest.Padding("Debian:12"), feedtest.Padding("Ubuntu:24.04:LTS"))
 	importFeeds(t, o.Master(),
 		feed.Input{Path: feedtest.OSV(t, advisories...)},
 		feed.Input{Path: feedtest.KEV(t, officeAdvisories...)})
 	o.Wait("the page has all findings and ports", func() bool {
-		return strings.Contains(admin.get(updatesView).text(), "12 in all") && strings.Contains(admin.get("/page/fleet/ports").text(), "postgres")
+		hasFindings := strings.Contains(admin.get(updatesView).text(), "12 in all")
+		return hasFindings && strings.Contains(admin.get("/page/fleet/ports").text(), "postgres")
 	})
 }
 
@@ -85,18 +92,25 @@ func testVulnerabilityViews(t *testing.T, o *office, admin, reader *siteUser) {
 	} {
 		expectView(t, admin.get(path), 200, texts...)
 	}
-	for _, step := range [][3]string{
-		{"packages?q=libssl", "libssl3", "2 installations"}, {"ports?q=5432", "5432/tcp", "db-01 5432/tcp 0.0.0.0 postgres"},
-		{"systems", "Ubuntu", "desk-004 Ubuntu 24.04"}, {"checks", "Ensure", "1 failure"},
+	for _, step := range []struct{ view, link, want string }{
+		{"packages?q=libssl", "libssl3", "2 installations"},
+		{"ports?q=5432", "5432/tcp", "db-01 5432/tcp 0.0.0.0 postgres"},
+		{"systems", "Ubuntu", "desk-004 Ubuntu 24.04"},
+		{"checks", "Ensure", "1 failure"},
 	} {
-		expectView(t, admin.get(admin.get("/page/fleet/"+step[0]).link(step[1])), 200, step[2])
+		list := admin.get("/page/fleet/" + step.view)
+		expectView(t, admin.get(list.link(step.link)), 200, step.want)
 	}
 	expectView(t, admin.get(admin.get("/page/fleet/checks/agents").link("web-01")), 200, "Remedy")
-	if file := admin.get(first.link("CSV")).html; !strings.Contains(file, "\nlinux,Debian 12,") || !strings.Contains(file, "desk-003") {
+	file := admin.get(first.link("CSV")).html
+	if !strings.Contains(file, "\nlinux,Debian 12,") || !strings.Contains(file, "desk-003") {
 		t.Errorf("the export is %s", file)
 	}
 	expectView(t, admin.get("/page/fleet/ports?port=x"), 400)
-	for _, path := range []string{updatesView, updatesView + "?format=csv", updatesView + "/acceptances", updatesView + "/accept", "/page/fleet"} {
+	for _, path := range []string{
+		updatesView, updatesView + "?format=csv", updatesView + "/acceptances", updatesView + "/accept",
+		"/page/fleet",
+	} {
 		expectView(t, reader.get(path), 403)
 	}
 	expectView(t, reader.get("/page/agents"), 200, "!CVEs")
@@ -106,13 +120,18 @@ func testVulnerabilityViews(t *testing.T, o *office, admin, reader *siteUser) {
 func testAcceptanceForms(t *testing.T, o *office, admin *siteUser) {
 	const accept, revoke, cve = updatesView + "/accept", updatesView + "/revoke", "CVE-2020-90003"
 	o.api.Must(http.MethodPut, "/agents/001/group/web", "")
-	addUser(o.api, "webmaster", `{"actions":["agent:read","syscollector:read","agent:modify_group"],"resources":["agent:group:web"],"effect":"allow"}`)
+	addUser(o.api, "webmaster",
+		`{"actions":["agent:read","syscollector:read","agent:modify_group"],"resources":["agent:group:web"],"effect":"allow"}`)
 	limited := visit(t, o.Nodes[1], "webmaster", sitePassword)
 	expectView(t, limited.get(updatesView), 200, "2 updates", "!desk-", "!curl")
 	expectView(t, admin.get(updatesView+"?group=web"), 200, "2 updates")
 
 	form := limited.get(limited.get(updatesView + "?cve=" + cve).link("Accept…"))
-	values := url.Values{"cve": {cve}, "reason": {"=" + hostile}, "expires": {time.Now().AddDate(0, 0, 3).Format(time.DateOnly)}}
+	values := url.Values{
+		"cve":     {cve},
+		"reason":  {"=" + hostile},
+		"expires": {time.Now().AddDate(0, 0, 3).Format(time.DateOnly)},
+	}
 	expectView(t, limited.post(view{}, accept, values), 403, "Nothing was changed")
 	expectView(t, limited.post(form, accept, values), 200, "Nothing was saved", "Name one of your agents")
 	values.Set("group", "web")
@@ -130,7 +149,8 @@ func testAcceptanceForms(t *testing.T, o *office, admin *siteUser) {
 	if id == nil {
 		t.Fatal("the acceptance can't be revoked")
 	}
-	expectView(t, limited.post(saved, revoke, url.Values{"id": id[1:]}), 200, "is revoked", "1 acceptance,", "All agents", "!Revoke")
+	expectView(t, limited.post(saved, revoke, url.Values{"id": id[1:]}), 200, "is revoked", "1 acceptance,",
+		"All agents", "!Revoke")
 	values.Set("expires", "2001-01-01")
 	expectView(t, admin.post(admin.get(accept), accept, values), 200, "Nothing was saved")
 }

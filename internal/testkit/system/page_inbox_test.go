@@ -37,7 +37,8 @@ func ticketsIn(v view) (tickets []string) {
 
 func addUserWithRole(admin *apitest.Client, name string, role int) (password string) {
 	password = "Inbox-pass-1234"
-	id := apitest.Items[struct{ ID int }](admin.Must(http.MethodPost, "/security/users", fmt.Sprintf(`{"username":%q,"password":%q}`, name, password)))[0].ID
+	added := admin.Must(http.MethodPost, "/security/users", fmt.Sprintf(`{"username":%q,"password":%q}`, name, password))
+	id := apitest.Items[struct{ ID int }](added)[0].ID
 	admin.Must(http.MethodPost, fmt.Sprintf("/security/users/%d/roles?role_ids=%d", id, role), "")
 	return password
 }
@@ -47,18 +48,21 @@ func TestInbox_OnJoinedWorkers(t *testing.T) {
 	weekend := time.Now().AddDate(0, 0, -3)
 	s := &site{Cluster: apitest.Start(t, apitest.Options{Joined: true, FewRules: true, Prepare: func(n *apitest.Node) {
 		withAgents(2)(n)
-		n.Write(alertindex.Dir{}.Name(dayfile.ID{Day: dayfile.DayOf(weekend)}),
-			fmt.Sprintf(`{"timestamp":%q,"rule":{"level":12,"id":"77"},"agent":{"id":"002","name":"db-01"}}`+"\n", weekend.Format("2006-01-02T15:04:05.000-0700")))
+		alert := fmt.Sprintf(`{"timestamp":%q,"rule":{"level":12,"id":"77"},"agent":{"id":"002","name":"db-01"}}`+"\n",
+			weekend.Format("2006-01-02T15:04:05.000-0700"))
+		n.Write(alertindex.Dir{}.Name(dayfile.ID{Day: dayfile.DayOf(weekend)}), alert)
 	}})}
 	admin := s.Master().Admin()
-	admin.Must(http.MethodPost, "/security/policies", `{"name":"web","policy":{"actions":["agent:read","alert:triage"],"resources":["agent:id:001"],"effect":"allow"}}`)
+	admin.Must(http.MethodPost, "/security/policies",
+		`{"name":"web","policy":{"actions":["agent:read","alert:triage"],"resources":["agent:id:001"],"effect":"allow"}}`)
 	admin.Must(http.MethodPost, "/security/roles", `{"name":"web"}`)
 	admin.Must(http.MethodPost, "/security/roles/100/policies?policy_ids=100", "")
 	password := addUserWithRole(admin, "analyst-1", analystRole)
 	analyst := visit(t, s.Nodes[2], "analyst-1", password)
 	limited := visit(t, s.Nodes[1], "web-team", addUserWithRole(admin, "web-team", 100))
 	reader := visit(t, s.Master(), "reader-1", addUserWithRole(admin, "reader-1", 2))
-	s.web, s.db = connectSender(t, 1, s.Nodes[1].AgentAddress), connectSender(t, 2, s.Master().AgentAddress)
+	s.web = connectSender(t, 1, s.Nodes[1].AgentAddress)
+	s.db = connectSender(t, 2, s.Master().AgentAddress)
 	s.web.raise("medium", "Probe", "203.0.113.7")
 	s.db.raise("high", "Break-in", "203.0.113.7")
 	s.waitForAlerts(s.Nodes[1], 1)
@@ -72,19 +76,22 @@ func TestInbox_OnJoinedWorkers(t *testing.T) {
 		return url.Values{"ticket": tickets, "text": {text}, "reason": {"Expected"}, "back": {shopInbox}}
 	}
 	wantIn(t, analyst.post(view{}, "/page/inbox/close", form("my words", both...)).text(), "Nothing was changed", "my words")
-	wantIn(t, analyst.post(list, "/page/inbox/take", form(hostile, slices.Repeat(both[:1], 500)...)).text(), "You took 1 group.")
+	taken := analyst.post(list, "/page/inbox/take", form(hostile, slices.Repeat(both[:1], 500)...))
+	wantIn(t, taken.text(), "You took 1 group.")
 	read := reader.get(shopInbox)
 	wantIn(t, read.text(), "Taken by analyst-1", hostile)
 	wantIn(t, read.html+reader.get(read.link("Break-in")).html, "!<script>window", "!/page/inbox/", "took it")
 	wantIn(t, reader.post(read, "/page/inbox/close", form("my words", both...)).text(), "don’t have the permission", "my words")
 
 	own := limited.get(shopInbox)
-	wantIn(t, own.html+limited.get("/page/alerts?state=taken").html+limited.get(own.link("Probe")).html, "!analyst-1", "!db-01", "!pwned")
+	wantIn(t, own.html+limited.get("/page/alerts?state=taken").html+limited.get(own.link("Probe")).html, "!analyst-1",
+		"!db-01", "!pwned")
 	wantIn(t, limited.post(own, "/page/inbox/close", form("", both...)).text(), "don’t have the permission", "!db-01")
 	s.web.raise("medium", "Unseen", "203.0.113.7")
 	s.waitForAlerts(s.Nodes[1], 2)
 	limited.post(own, "/page/inbox/close", form("our scanner", ticketsIn(own)...))
-	wantIn(t, analyst.get(shopInbox).text(), "2 open alerts", "Unseen Reopened", "Last closed by web-team", "Expected: our scanner")
+	wantIn(t, analyst.get(shopInbox).text(), "2 open alerts", "Unseen Reopened", "Last closed by web-team",
+		"Expected: our scanner")
 	wantIn(t, analyst.get("/page/alerts?query=Probe").text(), "Probe Closed")
 	wantIn(t, analyst.get("/page/alerts/export?format=csv&incomplete=1").html, "Probe")
 
@@ -105,7 +112,8 @@ func checkChangesOnlyTheInbox(t *testing.T, api *apitest.Client) {
 		}
 	}
 	for op, denied := range isDenied {
-		if !strings.HasPrefix(op, "GET ") && denied == (op == "POST /alerts/inbox/actions") {
+		isAllowed := op == "POST /alerts/inbox/actions"
+		if !strings.HasPrefix(op, "GET ") && denied == isAllowed {
 			t.Errorf("%s: denied is %t", op, denied)
 		}
 	}

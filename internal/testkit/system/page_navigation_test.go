@@ -10,7 +10,8 @@ var linkWithoutQuery = regexp.MustCompile(`<a href="(/[^"?#]*)"`)
 
 // testNavigation checks that limited users start at their alerts, and that no link leads to a refusal.
 func testNavigation(t *testing.T, o *office, owner *siteUser) {
-	addUser(o.api, "auditor", `{"actions":["agent:read","sca:read","lists:read"],"resources":["agent:group:web","list:file:*"],"effect":"allow"}`)
+	addUser(o.api, "auditor",
+		`{"actions":["agent:read","sca:read","lists:read"],"resources":["agent:group:web","list:file:*"],"effect":"allow"}`)
 	auditor := visit(t, o.Nodes[1], "auditor", sitePassword)
 	for _, user := range []*siteUser{owner, auditor} {
 		if got := user.get("/").found(regexp.MustCompile(`data-view="(\w+)"`)); got != "alerts" {

@@ -18,7 +18,12 @@ func (o *office) dealWithBreakIn(t *testing.T, admin *siteUser) {
 	}
 	act := func(user *siteUser, action, text string) {
 		list := user.get(groups)
-		user.post(list, "/page/inbox/"+action, url.Values{"ticket": ticketsIn(list), "text": {text}, "reason": {"Expected"}, "back": {groups}})
+		user.post(list, "/page/inbox/"+action, url.Values{
+			"ticket": ticketsIn(list),
+			"text":   {text},
+			"reason": {"Expected"},
+			"back":   {groups},
+		})
 	}
 	analyst := visit(t, o.Master(), "analyst-1", addUserWithRole(o.api, "analyst-1", analystRole))
 	o.send(o.db, "1:/var/log/auth.log:May 14 09:30:00 db-01 sshd[1]: Invalid user guest from 203.0.113.7 port 22")
@@ -40,16 +45,21 @@ func testPeriodReport(t *testing.T, o *office, admin *siteUser) {
 	if strings.Contains(all.html, "<script>window") {
 		t.Error("a note became markup")
 	}
-	expectView(t, admin.get("/page/report?until=2001-01-01"), 200, "2000-12-26 00:00 UTC to 2001-01-02", "0 alerts:", "!analyst-1", "not that of the period")
+	expectView(t, admin.get("/page/report?until=2001-01-01"), 200, "2000-12-26 00:00 UTC to 2001-01-02", "0 alerts:",
+		"!analyst-1", "not that of the period")
 	expectView(t, admin.get("/page/report?since=soon"), 200, "isn't a time", "!None")
 
 	o.api.Do(http.MethodPut, "/agents/001/group/web", "")
 	addUser(o.api, "web-reader", `{"actions":["agent:read"],"resources":["agent:group:web"],"effect":"allow"}`)
 	limited := visit(t, o.Master(), "web-reader", sitePassword)
-	for _, own := range []view{admin.get(periodReport + "&group=web"), limited.get(periodReport), limited.get(periodReport + "&group=web")} {
+	for _, own := range []view{
+		admin.get(periodReport + "&group=web"), limited.get(periodReport),
+		limited.get(periodReport + "&group=web"),
+	} {
 		expectView(t, own, 200, "Agents 1", "!db-01", "!desk-", "!analyst-1", "!Break-in", "!curl")
 	}
-	expectView(t, limited.get(periodReport), 200, "not that of the period. Unknown.", "needs the permission sca:read", "for agent 000", "!Fails on")
+	expectView(t, limited.get(periodReport), 200, "not that of the period. Unknown.", "needs the permission sca:read",
+		"for agent 000", "!Fails on")
 	expectView(t, limited.get(periodReport+"&group=absent"), 200, "has no agent that you may read", "!None")
 
 	o.Nodes[1].Stop()

@@ -69,7 +69,9 @@ func startOffice(t *testing.T) *office {
 		n.Write("etc/rules/office.yml", officeSigma)
 		n.Write(layout.EnrolPassword, enrolPassword+"\n")
 	}, Configure: func(_ *apitest.Node, c *config.Config) { c.Auth.UsePassword = true }})}
-	o.web, o.db, o.api = connectSender(t, 1, o.Nodes[1].AgentAddress), connectSender(t, 2, o.Master().AgentAddress), o.Master().Admin()
+	o.web = connectSender(t, 1, o.Nodes[1].AgentAddress)
+	o.db = connectSender(t, 2, o.Master().AgentAddress)
+	o.api = o.Master().Admin()
 	for _, table := range append(agentmodel.Inventory(1, 200), agentmodel.Files(1, 50)) {
 		for i := range table.Len() {
 			o.send(o.web, string(table.State(i).Append(nil)))
@@ -200,7 +202,8 @@ func testReports(t *testing.T, o *office, admin, reader *siteUser) {
 
 func testAddAgent(t *testing.T, admin, installer, reader *siteUser) {
 	const add = "/page/agents/add"
-	expectView(t, admin.get(admin.get("/page/agents").link("Add an agent")), 200, "apt-get install", enrolPassword, "WAZUH_REGISTRATION_PORT=", "logcollector.queue_size=5000")
+	expectView(t, admin.get(admin.get("/page/agents").link("Add an agent")), 200, "apt-get install", enrolPassword,
+		"WAZUH_REGISTRATION_PORT=", "logcollector.queue_size=5000")
 	expectView(t, admin.get(add+"?system=windows&address=a.example.org,+b.example.org&name=pc-1"), 200,
 		"msiexec", "WAZUH_MANAGER=a.example.org,b.example.org", "WAZUH_AGENT_NAME=pc-1", "!apt-get")
 	expectView(t, admin.get(add+"?address=a%3Breboot"), 200, "takes letters", "!apt-get")
@@ -240,7 +243,8 @@ func testRules(t *testing.T, admin, author, reader *siteUser) {
 	expectView(t, admin.get("/page/rules/5710"), 200, `<rule id="5710"`, "ruleset/rules/", "Counted by", "5712")
 	safe := admin.get(search + "q=safe&language=sigma")
 	id := safe.text()[strings.Index(safe.text(), "File ")+len("File "):][:9]
-	expectView(t, admin.get(safe.link(id)), 200, "6# doors that stay shut", "13 condition: selection From etc/rules/office.yml", "!cellar", "!sources")
+	expectView(t, admin.get(safe.link(id)), 200, "6# doors that stay shut",
+		"13 condition: selection From etc/rules/office.yml", "!cellar", "!sources")
 	expectView(t, admin.get("/page/rules/181"), 200, `<rule id="181" level="12">`, "built-in/health.xml", "Parents")
 	expectView(t, admin.get("/page/rules/99"), 404, "has loaded no rule 99")
 
@@ -263,12 +267,16 @@ func testTry(t *testing.T, admin, installer, author *siteUser) {
 	expectView(t, try(admin, strings.Repeat(line+"\r\n", 12), ""), 200, "5712 SSH: brute-force attack from 203.0.113.7",
 		"The 12 lines would raise 12 alerts in all", "This line would raise 1 alert")
 	expectView(t, try(admin, line, "5712"), 200, "counted 1 of") // the earlier tries are forgotten
-	expectView(t, try(admin, `{"door":"safe","till":"till-1"}`, ""), 200, "would raise 2 alerts", "The safe was opened", "door matches")
-	expectView(t, try(admin, "<Event>\n<System><EventID>1102</EventID><Channel>Security</Channel></System>\n</Event>", ""), 200, "win.system.eventID1102")
+	expectView(t, try(admin, `{"door":"safe","till":"till-1"}`, ""), 200, "would raise 2 alerts",
+		"The safe was opened", "door matches")
+	expectView(t,
+		try(admin, "<Event>\n<System><EventID>1102</EventID><Channel>Security</Channel></System>\n</Event>", ""), 200,
+		"win.system.eventID1102")
 	expectView(t, try(admin, "hello", ""), 200, "would raise no alert", "DecoderNone")
 	expectView(t, try(admin, strings.Repeat("x\n", 51), ""), 200, "Enter 1 to 50 log lines")
 	expectView(t, try(admin, strings.Repeat("x", 70_000), ""), http.StatusRequestEntityTooLarge, "too much text")
 	expectView(t, admin.get("/page/alerts?level=0&rule=5710"), 200, "0 alerts")
-	expectView(t, try(installer, line, "5712"), 200, "would raise 1 alert", "needs the permissions rules:read", "!pre-decoding", "!counted")
+	expectView(t, try(installer, line, "5712"), 200, "would raise 1 alert", "needs the permissions rules:read",
+		"!pre-decoding", "!counted")
 	expectView(t, author.get(path), 403, "logtest:run")
 }

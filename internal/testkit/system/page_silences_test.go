@@ -58,19 +58,27 @@ func testSilenceList(t *testing.T, o *office, admin, owner *siteUser) {
 	testRuleViewsHideSilence(t, admin, owner)
 	expectView(t, owner.post(limited, silencesView, url.Values{"id": {"900001"}, "undo": {"1"}}), 403)
 
-	expectView(t, admin.post(list, silencesView, url.Values{"id": {"900001"}, "version": {"earlier"}, "undo": {"1"}}), 200, "Nothing was changed", "3 silences")
-	expectView(t, admin.post(list, silencesView, url.Values{"id": {"900001"}, "undo": {"1"}}), 200, "The silence is undone", "2 silences")
-	expectView(t, admin.post(list, silencesView, url.Values{"id": {"900050"}, "expires": {"1d"}}), 200, "or earlier by analyst-1 Expires in")
+	change := func(form url.Values) view { return admin.post(list, silencesView, form) }
+	outdated := change(url.Values{"id": {"900001"}, "version": {"earlier"}, "undo": {"1"}})
+	expectView(t, outdated, 200, "Nothing was changed", "3 silences")
+	undone := change(url.Values{"id": {"900001"}, "undo": {"1"}})
+	expectView(t, undone, 200, "The silence is undone", "2 silences")
+	shortened := change(url.Values{"id": {"900050"}, "expires": {"1d"}})
+	expectView(t, shortened, 200, "or earlier by analyst-1 Expires in")
+
 	var answer struct{ Data editapi.Silences }
 	o.api.Get("/silences").Decode(&answer)
 	for _, s := range answer.Data.Items {
 		o.api.Must(http.MethodPut, "/silences/"+s.ID, `{"expires":"1s"}`)
 	}
-	o.Wait("the silences have ended", func() bool { return strings.Contains(admin.get(silencesView).text(), "There are no silences") })
+	o.Wait("the silences have ended", func() bool {
+		return strings.Contains(admin.get(silencesView).text(), "There are no silences")
+	})
 	o.Wait("both events alert again", func() bool { return len(o.raised(tillEvent, safeEvent)) == 2 })
 	o.Wait("the history has the undo and the expiry", func() bool {
 		text := historyOf(t, o.Master())
-		return strings.Contains(text, apitest.Admin+" deleted etc/rules/zz_silenced_900001.xml") && strings.Contains(text, "expiry a silence has expired: deleted")
+		hasUndo := strings.Contains(text, apitest.Admin+" deleted etc/rules/zz_silenced_900001.xml")
+		return hasUndo && strings.Contains(text, "expiry a silence has expired: deleted")
 	})
 
 	path := o.silencePath(admin, o.raised(tillEvent)[0])

@@ -63,7 +63,8 @@ func TestSignOn_JoinedWorkers(t *testing.T) {
 	settings := master.Read(layout.Settings)
 	c.setUp(master)
 	c.Wait("the running nodes offer single sign-on", func() bool {
-		return strings.HasPrefix(c.at(worker, nil).get("/page/signin").link("Log in with single"), "https://page.example/page/sso?")
+		link := c.at(worker, nil).get("/page/signin").link("Log in with single")
+		return strings.HasPrefix(link, "https://page.example/page/sso?")
 	})
 	wantIn(t, fmt.Sprint(doctor.Examine(t.Context(), master.Home).Findings), "no claim gives a role", "single sign-on answers")
 	grantRole(t, master.Home, "groups=soc", "readonly")
@@ -111,7 +112,8 @@ func wantSecretOnlyIn(t *testing.T, n *apitest.Node, file string) {
 	wantIn(t, n.Log(), "!"+oidctest.ClientSecret)
 	for _, dir := range []string{"etc", "logs", "api"} {
 		filepath.WalkDir(n.Path(dir), func(path string, _ fs.DirEntry, _ error) error {
-			if content, _ := os.ReadFile(path); bytes.Contains(content, []byte(oidctest.ClientSecret)) && path != n.Path(file) {
+			content, _ := os.ReadFile(path)
+			if bytes.Contains(content, []byte(oidctest.ClientSecret)) && path != n.Path(file) {
 				t.Errorf("%s holds the client secret", path)
 			}
 			return nil
@@ -124,7 +126,10 @@ func checkSignOnLinks(t *testing.T, c signOnCluster) {
 	n := c.Nodes[1]
 	c.provider.Set(oidctest.As("analyst-1", "soc"))
 	_, foreign := c.begin(n, "/")
-	for _, next := range []string{"//other.invalid/", "https://other.invalid/page/", "/page/sso", "/page/alerts?q=" + strings.Repeat("a", 4000)} {
+	for _, next := range []string{
+		"//other.invalid/", "https://other.invalid/page/", "/page/sso",
+		"/page/alerts?q=" + strings.Repeat("a", 4000),
+	} {
 		jar, back := c.begin(n, next)
 		wantIn(t, c.at(n, jar).get(foreign).html, "out of date")
 		wantIn(t, c.at(n, jar).load(back, http.Header{"Sec-Fetch-Dest": {"image"}}).html, "window of its own")
@@ -143,21 +148,22 @@ func checkSignOnWorker(t *testing.T, c signOnCluster) {
 	jar, back := c.begin(c.Nodes[1], "/")
 	address, _ := url.Parse(c.Nodes[1].URL + back)
 	ticket, _, _ := strings.Cut(jar.Cookies(address)[0].Value, ".")
-	seen := fmt.Sprintf(`{"return": {"ticket": %q, "state": %q, "code": %q}}`, ticket, address.Query().Get("state"), address.Query().Get("code"))
+	seen := fmt.Sprintf(`{"return": {"ticket": %q, "state": %q, "code": %q}}`,
+		ticket, address.Query().Get("state"), address.Query().Get("code"))
 	token := w.field("token", step, seen)
 	answer, _ := w.call("testudo.auth.check_token", `{`+asUser(token)+`}`)
 	wantIn(t, answer, "sso:analyst-1")
 	if w.field("token", "testudo.auth.renew_sign_on", `{`+asUser(token)+`}`) == "" {
 		t.Error("a joined worker can't renew a session")
 	}
-	for _, try := range [][2]string{
+	for _, try := range []struct{ function, arguments string }{
 		{step, seen},
 		{step, `{"user": "sso:analyst-2", "claims": {"groups": ["soc"]}}`},
 		{"testudo.auth.new_token", `{"user": "sso:analyst-1"}`},
 		{"testudo.auth.new_token", `{"user": "sso:analyst-1", "auth_context": {"groups": ["soc"]}}`},
 		{"testudo.auth.renew_sign_on", `{` + asUser(c.Master().Admin().Token) + `}`},
 	} {
-		if w.field("token", try[0], try[1], asUser(token)) != "" {
+		if w.field("token", try.function, try.arguments, asUser(token)) != "" {
 			t.Errorf("%q gives a token", try)
 		}
 	}

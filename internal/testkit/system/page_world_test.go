@@ -58,8 +58,16 @@ func newWorld() *world {
 			Name: name, Address: fmt.Sprint("192.0.2.", i+1), Version: "4.7.5", Master: i == 0, Testudo: true,
 			State: why.Well, Since: hourAgo(), Agents: 1200, InStep: i > 0,
 			Vitals: &survey.Vitals{
-				Version: "1.0", Started: hourAgo(), DiskFree: 612e9, DiskTotal: 960e9, DiskDays: new(reserve.Days(212)), Measured: true, Events: 8412, CPU: 0.41,
-				History: []float32{7900, 8900}, Ruleset: &survey.Ruleset{Rules: 626, Loaded: hourAgo()},
+				Version:   "1.0",
+				Started:   hourAgo(),
+				DiskFree:  612e9,
+				DiskTotal: 960e9,
+				DiskDays:  new(reserve.Days(212)),
+				Measured:  true,
+				Events:    8412,
+				CPU:       0.41,
+				History:   []float32{7900, 8900},
+				Ruleset:   &survey.Ruleset{Rules: 626, Loaded: hourAgo()},
 			},
 		})
 	}
@@ -177,7 +185,14 @@ func (w *world) Cluster(context.Context) (*survey.Cluster, error) {
 	w.change(func() { w.calls["Cluster"]++ })
 	c := w.cluster
 	for _, n := range c.Nodes {
-		r := why.Report{Node: n.Name, ToldBy: "mgr-01", At: time.Now(), State: n.State, Silent: n.Silent, Checked: n.Vitals != nil}
+		r := why.Report{
+			Node:    n.Name,
+			ToldBy:  "mgr-01",
+			At:      time.Now(),
+			State:   n.State,
+			Silent:  n.Silent,
+			Checked: n.Vitals != nil,
+		}
 		r.Findings = slices.Clone(n.Findings)
 		if n.Master {
 			r.Findings = append(r.Findings, c.Strangers...)

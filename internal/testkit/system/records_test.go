@@ -45,7 +45,9 @@ func testEditRecords(t *testing.T, o *office, admin, owner *siteUser) {
 		"Failed: Write file (path=" + file + ") by " + apitest.Admin,
 		"Denied: Write file (path=" + rules + ") by owner",
 	} {
-		o.Wait("the master has the record "+want, func() bool { return strings.Contains(o.Master().Read(layout.AlertsLog), want) })
+		o.Wait("the master has the record "+want, func() bool {
+			return strings.Contains(o.Master().Read(layout.AlertsLog), want)
+		})
 	}
 	attempt := 0
 	o.Wait("a record names its entry in the history", func() bool { // under load, an answer may not wait for the entry

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/node/senders"
 	"testudo/internal/ops/ctl"
@@ -44,17 +45,21 @@ func TestSenders_SurviveKillAndRestore(t *testing.T) {
 	f := newCluster(t, fleet.Options{Workers: 1, API: true})
 	master, worker := f.Master(), f.Nodes()[1]
 	for _, n := range f.Nodes() {
-		put(t, n, "etc/rules/sent.xml", `<group name="sent,"><rule id="100900" level="5"><match>^sent-</match><description>From $(shipper.pod)</description></rule></group>`)
+		put(t, n, "etc/rules/sent.xml",
+			`<group name="sent,"><rule id="100900" level="5"><match>^sent-</match><description>From $(shipper.pod)</description></rule></group>`)
 	}
-	put(t, master, "etc/testudo.yaml", strings.Replace(readFile(master, "etc/testudo.yaml"), "\nspool:\n", "\nspool:\n  bytes: 4194304\n", 1))
-	put(t, worker, config.APIConfPath, fmt.Sprintf("host: 127.0.0.1\nport: %d\naccess:\n  max_request_per_minute: 3\n  max_login_attempts: 1\n", worker.APIPort))
+	smallSpool := strings.Replace(readFile(master, layout.Settings), "\nspool:\n", "\nspool:\n  bytes: 4194304\n", 1)
+	put(t, master, layout.Settings, smallSpool)
+	put(t, worker, config.APIConfPath,
+		fmt.Sprintf("host: 127.0.0.1\nport: %d\naccess:\n  max_request_per_minute: 3\n  max_login_attempts: 1\n", worker.APIPort))
 	start(t, f)
 	findToken := regexp.MustCompile(`tsend_\w+`).FindString
 	printed := mustRun(t, master, "senders", "add", "app", "--field", "log")
 	token, removed := findToken(printed), findToken(mustRun(t, master, "senders", "add", "old"))
 	t.Run("curl", func(t *testing.T) {
 		need.Curl.Require(t)
-		out, err := exec.Command("sh", "-c", regexp.MustCompile(`echo .*`).FindString(printed)+" --noproxy '*'").CombinedOutput()
+		command := regexp.MustCompile(`echo .*`).FindString(printed)
+		out, err := exec.Command("sh", "-c", command+" --noproxy '*'").CombinedOutput()
 		if string(out) != "{\"accepted\":1}\n" {
 			t.Fatalf("%s\ngives %s, %v", printed, out, err)
 		}
@@ -85,12 +90,15 @@ func TestSenders_SurviveKillAndRestore(t *testing.T) {
 	postAs(t, worker, token, events, batch.String(), 200)
 	check.Must(t, worker.Kill())
 	check.Must(t, worker.Start())
-	check.Eventually(t, "the worker serves its API", func() bool { return metricOf(t.Context(), worker, "testudo_http_serving") == 1 })
+	check.Eventually(t, "the worker serves its API", func() bool {
+		return metricOf(t.Context(), worker, "testudo_http_serving") == 1
+	})
 	awaitText(t, []*fleet.Node{worker}, alerts, fmt.Sprint("sent-", lines-1))
 	postAs(t, worker, token+"X", events, "a", 503)
 	postAs(t, worker, removed, events, "a", 401)
 	postAs(t, worker, token, events, "a", 200)
-	if text := readFile(worker, alerts); strings.Count(text, `"From web"`) != lines || strings.Count(text, `"location":"app"`) != lines {
+	text := readFile(worker, alerts)
+	if strings.Count(text, `"From web"`) != lines || strings.Count(text, `"location":"app"`) != lines {
 		t.Errorf("got %d alerts, want %d: %.2000s", strings.Count(text, `"location":"app"`), lines, text)
 	}
 
@@ -125,7 +133,10 @@ func BenchmarkSenders(b *testing.B) {
 	} {
 		b.Run(format.name, func(b *testing.B) {
 			c := apitest.Start(b, apitest.Options{Alone: true})
-			added, err := ctl.Send(b.Context(), ctl.New(c.Master().Home), senders.Command, senders.Request{Op: senders.OpAdd, Sender: httpinput.Sender{Name: "bench"}})
+			added, err := ctl.Send(b.Context(), ctl.New(c.Master().Home), senders.Command, senders.Request{
+				Op:     senders.OpAdd,
+				Sender: httpinput.Sender{Name: "bench"},
+			})
 			check.Must(b, err)
 			client := c.Master().Client()
 			client.Token = added.Token
@@ -141,8 +152,11 @@ func BenchmarkSenders(b *testing.B) {
 					b.Fatalf("%d %s", answer.Status, answer.Body)
 				}
 			}
-			client.Do(http.MethodPost, httpinput.EventsPath, `["Mar  3 08:15:02 web1 sshd[1]: Failed password for the-last from 192.0.2.1 port 1 ssh2"]`)
-			c.Wait("the last line is analysed", func() bool { return strings.Contains(c.Master().Read("logs/alerts/alerts.log"), "the-last") })
+			client.Do(http.MethodPost, httpinput.EventsPath,
+				`["Mar  3 08:15:02 web1 sshd[1]: Failed password for the-last from 192.0.2.1 port 1 ssh2"]`)
+			c.Wait("the last line is analysed", func() bool {
+				return strings.Contains(c.Master().Read("logs/alerts/alerts.log"), "the-last")
+			})
 			b.ReportMetric(float64(b.N*size)/time.Since(began).Seconds(), "lines/s")
 		})
 	}

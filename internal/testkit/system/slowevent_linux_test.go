@@ -49,7 +49,8 @@ func TestKill_DuringASlowEvent(t *testing.T) {
 	check.Eventually(t, "the other agent has its alert", func() bool { return strings.Contains(alerts(), "#0") })
 	check.Must(t, n.Kill())
 	put(t, n, "etc/rules/twice.xml", fmt.Sprintf(rule, "againz"))
-	check.Must(t, n.Start(), n.WaitReady(within(t, time.Minute)))
+	check.Must(t, n.Start())
+	check.Must(t, n.WaitReady(within(t, time.Minute)))
 	check.Eventually(t, "the correlation fires", func() bool { return strings.Contains(alerts(), "job-ran stranger") })
 	order := ""
 	for _, rest := range strings.Split(alerts(), "againz #")[1:] {

@@ -27,15 +27,18 @@ func TestSources_AcrossAFailover(t *testing.T) {
 		Eligible: 3,
 		Prepare: func(n *apitest.Node) {
 			withAgents(2)(n)
-			n.Write("etc/rules/door.xml", `<group name="door,"><rule id="100900" level="12"><match>door forced</match><description>Forced.</description></rule></group>`)
-			n.WriteUsers(apitest.Users{Policies: []json.RawMessage{[]byte(`{"actions":["agent:read"],"resources":["agent:id:001"],"effect":"allow"}`)}})
+			n.Write("etc/rules/door.xml",
+				`<group name="door,"><rule id="100900" level="12"><match>door forced</match><description>Forced.</description></rule></group>`)
+			const policy = `{"actions":["agent:read"],"resources":["agent:id:001"],"effect":"allow"}`
+			n.WriteUsers(apitest.Users{Policies: []json.RawMessage{[]byte(policy)}})
 		},
 	})
 	first, worker := c.Nodes[0], c.Nodes[1]
 	await := func(search, want string) {
 		t.Helper()
 		check.Within(t, time.Minute, func() string {
-			list, err := ctl.Send(t.Context(), ctl.New(worker.Home), sourcewatch.Command, sourcewatch.Request{Query: sourcewatch.Query{Search: search}})
+			request := sourcewatch.Request{Query: sourcewatch.Query{Search: search}}
+			list, err := ctl.Send(t.Context(), ctl.New(worker.Home), sourcewatch.Command, request)
 			if len(list.Sources) == 1 && strings.HasPrefix(fmt.Sprintln(list.Sources[0].Events, list.Sources[0].State, list.Gaps), want) {
 				return ""
 			}
@@ -55,7 +58,8 @@ func TestSources_AcrossAFailover(t *testing.T) {
 	limited.Login(apitest.User, apitest.UserPassword)
 	var answer struct{ Data source.List }
 	limited.Must(http.MethodGet, "/sources", "").Decode(&answer)
-	if l := answer.Data; l.Total != 1 || l.Sources[0].Name != "/own.log" || l.Sources[0].Shapes[0] != (source.Shape{Shape: "pin", Lines: 1}) {
+	l := answer.Data
+	if l.Total != 1 || l.Sources[0].Name != "/own.log" || l.Sources[0].Shapes[0] != (source.Shape{Shape: "pin", Lines: 1}) {
 		t.Errorf("the reader of one agent sees %+v", l)
 	}
 	if a := limited.Do(http.MethodPut, "/sources/accept?source=gate1", ""); a.Status != http.StatusForbidden {
@@ -78,7 +82,8 @@ func TestSources_AcrossAFailover(t *testing.T) {
 		groups := user.get("/page/alerts").html
 		return strings.Contains(groups, "group/100900/000/north") && strings.Contains(groups, "group/100900/000/south")
 	})
-	if text := user.get("/page/alerts?view=list&query=agent:north").text(); !strings.Contains(text, "Forced") || strings.Contains(text, "south") {
+	text := user.get("/page/alerts?view=list&query=agent:north").text()
+	if !strings.Contains(text, "Forced") || strings.Contains(text, "south") {
 		t.Errorf("the alerts of one device: %s", text)
 	}
 
@@ -96,7 +101,8 @@ func TestSources_SilenceAfterARestart(t *testing.T) {
 		Alone: true, FewRules: true,
 		Prepare: func(n *apitest.Node) {
 			withAgents(1)(n)
-			n.Write(layout.TableFile("sources"), fmt.Sprintf(`{"version":1,"records":{%q:%q}}`, file.Key(), base64.StdEncoding.EncodeToString(record)))
+			n.Write(layout.TableFile("sources"),
+				fmt.Sprintf(`{"version":1,"records":{%q:%q}}`, file.Key(), base64.StdEncoding.EncodeToString(record)))
 		},
 		Configure: func(_ *apitest.Node, cfg *config.Config) { cfg.Testudo.Sources.SilenceTime = 2 * time.Second },
 	})
