@@ -44,7 +44,7 @@ const (
 	RuleFolderDefault    Code = 1210
 	RuleFolderAbsent     Code = 1211
 	RuleFileName         Code = 1212 // the path leads out of the rules directory; added after Wazuh 4.7.5
-	StatsParameters      Code = 1307
+	ComponentMissing     Code = 1307
 	StatsAbsent          Code = 1308
 	StatsDamaged         Code = 1309
 	NotForManager        Code = 1310

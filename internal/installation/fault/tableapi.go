@@ -43,7 +43,7 @@ var apiCodes = map[Code]definition{
 	RuleFolderDefault:    {ClassBadRequest, "The bundled rules cannot be changed", "Put your own rules into etc/rules."},
 	RuleFolderAbsent:     {ClassBadRequest, "The rule directory does not exist", "Create the directory on the master."},
 	RuleFileName:         {ClassBadRequest, "The file name leads out of the directory of rules", "Give a name without a directory."},
-	StatsParameters:      {ClassBadRequest, "Invalid parameters for statistics", "Give a valid date."},
+	ComponentMissing:     {ClassBadRequest, "Invalid parameters", "Name both a component and its configuration."},
 	StatsAbsent:          {ClassBadRequest, "Stats file does not exist", "For totals, choose a day on which the node has analysed events. For a daemon's counters, check that the daemon runs and writes its .state file."},
 	StatsDamaged:         {ClassInternal, "Stats file is damaged", ""},
 	NotForManager:        {ClassBadRequest, "Not available for the manager", "Ask for the node's own statistics instead."},

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -115,4 +117,17 @@ func FuzzClean(f *testing.F) {
 		}
 		allLines(t, strings.NewReader(data), 10)
 	})
+}
+
+func TestReadSecret_CutsNothing(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "secret")
+	for size, want := range map[int]int{5000: 5000, maxSecretFile: maxSecretFile, maxSecretFile + 1: 0} {
+		if err := os.WriteFile(name, []byte(strings.Repeat("x", size)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		got, err := ReadSecret(name, "token", Trimmed)
+		if len(got) != want || (err != nil) != (want == 0) {
+			t.Errorf("read %d of %d bytes: %v", len(got), size, err)
+		}
+	}
 }

@@ -69,10 +69,10 @@ func (a *API) activeConf(ctx context.Context, c *dapi.Call, args activeArgs) (re
 }
 
 // findComponent returns the component that a request names. Errors:
-// fault.StatsParameters, UnknownComponent, ConfigUnknown.
+// fault.ComponentMissing, UnknownComponent, ConfigUnknown.
 func findComponent(args activeArgs) (component, error) {
 	if args.Component == "" || args.Config == "" {
-		return component{}, fault.New(fault.StatsParameters, nil)
+		return component{}, fault.New(fault.ComponentMissing, nil)
 	}
 	names := make([]string, len(components))
 	for i, part := range components {

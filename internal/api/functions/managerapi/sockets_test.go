@@ -40,7 +40,7 @@ func TestActiveConf(t *testing.T) {
 		{"connection closed", "mail", mail, ``, "", fault.SocketIO, fault.ClassException},
 		{"not there", "syscheck", "", ``, "", fault.SocketRefused, fault.ClassBadRequest},
 		{"no component", "zzz", "", ``, "", fault.UnknownComponent, fault.ClassBadRequest},
-		{"none named", "", "", ``, "", fault.StatsParameters, fault.ClassBadRequest},
+		{"none named", "", "", ``, "", fault.ComponentMissing, fault.ClassBadRequest},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
