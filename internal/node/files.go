@@ -45,7 +45,8 @@ func newFiles(ctx context.Context, b *base) (s *files, err error) {
 	s.run("table of keys", b.keys.Run)
 	var unreadable error
 	if b.holders, unreadable = keystore.OpenHolders(b.home, b.keys); unreadable != nil {
-		b.log.Warn("Can't read the earlier names of renamed agents; users of single groups don't see the alerts with those names.",
+		b.log.Warn("Can't read the earlier names of renamed agents; users of single groups don't see the alerts with those names. "+
+			"Repair or delete the file, and restart the node.",
 			"error", unreadable)
 	}
 	s.settings = newKeeper(b)

@@ -188,6 +188,23 @@ func TestRun_RestoredRetentionWaitsADayFromTheStart(t *testing.T) {
 	})
 }
 
+func TestRetain_ANewWaitKeepsAnUnusableList(t *testing.T) {
+	for content, isTooNew := range map[string]bool{"damaged": false, `{"version":2}`: true} {
+		synctest.Test(t, func(t *testing.T) {
+			w, _, names := lagging(t, journalSeries[0], 10, 0)
+			put(t, w, files{layout.RetentionWaits: content})
+			other := []config.Limit{config.DaysLimit(config.ArchiveDaysSetting, 3)}
+			if err := grace.Add(w.Home, other); isTooNew != (err != nil) {
+				t.Errorf("%s: %v", content, err)
+			}
+			if err := w.finishDays(t.Context(), dateOf(time.Now())); err == nil {
+				t.Errorf("%s: the file was replaced", content)
+			}
+			wantKept(t, w, names[0], true)
+		})
+	}
+}
+
 func TestRetain_AnotherValueDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _, names := lagging(t, journalSeries[0], 10, 0)

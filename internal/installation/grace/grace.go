@@ -8,7 +8,6 @@ package grace
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"path"
 	"slices"
 	"sync"
@@ -66,7 +65,10 @@ var changing sync.Mutex
 // Load returns the limits that wait in the home dir. After an error, delete nothing.
 func Load(dir string) (Waits, error) {
 	s, err := file.LoadFrom(dir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if statefile.MustKeep(err) {
+		return nil, fmt.Errorf("%w; repair the file, or delete it to put all retention into force", err)
+	}
+	if errors.Is(err, statefile.ErrDamaged) {
 		return nil, fmt.Errorf("%w; 'testudo alerts prune' replaces the file", err)
 	}
 	now := time.Now()
@@ -98,7 +100,13 @@ func Add(dir string, limits []config.Limit) error {
 	}
 	changing.Lock()
 	defer changing.Unlock()
-	waits, _ := Load(dir) // replace a damaged file
+	waits, err := Load(dir)
+	if errors.Is(err, statefile.ErrDamaged) {
+		return nil // all limits wait until an operator confirms them
+	}
+	if err != nil {
+		return err
+	}
 	waits = waits.without(limits)
 	for _, l := range limits {
 		if !waits.Has(l) {
@@ -145,11 +153,14 @@ func Begin(dir string) (Waits, error) {
 	return waits, err
 }
 
-// Confirm puts limits into force.
+// Confirm puts limits into force. It replaces a damaged file.
 func Confirm(dir string, limits []config.Limit) error {
 	changing.Lock()
 	defer changing.Unlock()
 	waits, err := Load(dir)
+	if statefile.MustKeep(err) {
+		return err
+	}
 	if err == nil && !slices.ContainsFunc(limits, waits.Has) {
 		return nil
 	}

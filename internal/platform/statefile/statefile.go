@@ -24,6 +24,12 @@ var (
 	ErrTooNew = errors.New("from a later release")
 )
 
+// MustKeep reports whether a file may still hold valid state although loading it has failed with
+// err: it is too new, or can't be read at present. Saving would destroy that state.
+func MustKeep(err error) bool {
+	return err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrDamaged)
+}
+
 // maxBytes bounds the memory that loading a damaged file takes.
 const maxBytes = 256 << 20
 

@@ -30,11 +30,14 @@ type Holders struct {
 	home confine.Dir
 	keys *keytable.Table
 
+	keepsFile bool // the file may have renames that names lacks
+
 	mu    sync.Mutex
 	names map[string][]string
 }
 
-// OpenHolders reads the renames of a home. After an error, the result knows no renames.
+// OpenHolders reads the renames of a home. After an error, the result knows no renames. Unless
+// the file is damaged, it then keeps new renames only in memory.
 func OpenHolders(home confine.Dir, keys *keytable.Table) (*Holders, error) {
 	saved, err := renamesFile.Load(home)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -43,7 +46,7 @@ func OpenHolders(home confine.Dir, keys *keytable.Table) (*Holders, error) {
 	if saved.Names == nil {
 		saved.Names = map[string][]string{}
 	}
-	return &Holders{home: home, keys: keys, names: saved.Names}, err
+	return &Holders{home: home, keys: keys, keepsFile: statefile.MustKeep(err), names: saved.Names}, err
 }
 
 // IsFormer reports whether an alert with this id and name is from another agent than the id's holder.
@@ -73,6 +76,9 @@ func (h *Holders) Renamed(former map[agent.ID]string) error {
 			names = append(names, key.Name)
 		}
 		h.names[id.String()] = names[max(len(names)-maxNames, 0):]
+	}
+	if h.keepsFile {
+		return nil
 	}
 	return renamesFile.Save(h.home, renames{renamesFile.Version, h.names})
 }

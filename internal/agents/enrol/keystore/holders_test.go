@@ -41,3 +41,18 @@ func TestHolders(t *testing.T) {
 		t.Error("the next holder has inherited an earlier name")
 	}
 }
+
+func TestHolders_KeepAFileOfALaterRelease(t *testing.T) {
+	const later = `{"version":2}`
+	root, dir := newHome(t)
+	write(t, dir, layout.Keys, "001 web any aaaa\n")
+	write(t, dir, layout.AgentNames, later)
+	h, _ := OpenHolders(root, keytable.Open(keytable.File{Home: root}))
+	check.Must(t, h.Renamed(map[agent.ID]string{1: "www"}))
+	if h.IsFormer(1, agent.HashName("www")) {
+		t.Error("the rename isn't known")
+	}
+	if got, err := root.ReadFile(layout.AgentNames); string(got) != later {
+		t.Errorf("the file has %q: %v", got, err)
+	}
+}

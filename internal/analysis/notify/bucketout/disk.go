@@ -18,10 +18,14 @@ var diskFile = statefile.File[disk]{Name: layout.BucketDisk, Mode: 0o640, Versio
 
 // diskID returns the number by which the bucket tells this home from the node's earlier ones.
 func diskID(home confine.Dir) (uint64, error) {
-	if d, err := diskFile.Load(home); err == nil {
+	d, err := diskFile.Load(home)
+	if err == nil {
 		return d.ID, nil
 	}
-	d := disk{diskFile.Version, uint64(time.Now().UnixNano())}
+	d = disk{diskFile.Version, uint64(time.Now().UnixNano())}
+	if statefile.MustKeep(err) {
+		return d.ID, err // only for this run
+	}
 	return d.ID, diskFile.Save(home, d)
 }
 

@@ -127,8 +127,7 @@ func (s Shelf) stateFile(day int, key uint64) statefile.File[state] {
 func (s Shelf) load(id dayfile.ID, key uint64) (state, error) {
 	saved, err := s.stateFile(id.Day, key).LoadFrom(s.dir.Home)
 	isUsable := err == nil && saved.isValid() && saved.Key == key && saved.File.Day == id.Day
-	isReadError := err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, statefile.ErrDamaged)
-	if isUsable || isReadError {
+	if isUsable || statefile.MustKeep(err) {
 		return saved, err
 	}
 	return state{Version: stateVersion, File: id, Key: key}, nil
