@@ -316,7 +316,7 @@ func (m *Master) add(ctx context.Context, w candidate, replace []keystore.Entry)
 		Entry:     keystore.Entry{ID: w.id, Name: w.name, Address: w.address.Stored, Secret: secret},
 		Requested: w.address.Requested, Replace: replace, Groups: w.groups, Undelivered: w.held || w.fromWorker,
 	})
-	m.reportKeyWrite(err)
+	m.reportKeyWrite(ctx, err)
 	if err != nil {
 		m.rows.unreserve(places)
 		if c, is := errors.AsType[*keystore.ConflictError](err); is {

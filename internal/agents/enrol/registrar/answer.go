@@ -139,7 +139,7 @@ func (m *Master) remove(ctx context.Context, id string, purge bool, only *keysto
 	}
 	entry, err = m.cfg.Keys.Remove(ctx, id, purge)
 	if !errors.Is(err, keystore.ErrUnknown) {
-		m.reportKeyWrite(err)
+		m.reportKeyWrite(ctx, err)
 	}
 	if err != nil {
 		m.rows.unreserve(1)
@@ -276,9 +276,14 @@ var conditionKeys = status.Declaration{
 // clears it after the next successful write. It ignores transient errors. It also
 // ignores the error for an unreadable client.keys, because separate health conditions
 // report that until the file is repaired.
-func (m *Master) reportKeyWrite(err error) {
+func (m *Master) reportKeyWrite(ctx context.Context, err error) {
 	_, passing := errors.AsType[*keystore.ConflictError](err)
-	for _, known := range []error{context.Canceled, context.DeadlineExceeded, keystore.ErrClosed, keystore.ErrBusy, keystore.ErrEntry, agent.ErrKeysUnreadable, ledger.ErrDeposed} {
+	ignored := []error{
+		context.Cause(ctx), // any error that has ended a worker's session, such as EOF
+		context.Canceled, context.DeadlineExceeded,
+		keystore.ErrClosed, keystore.ErrBusy, keystore.ErrEntry, agent.ErrKeysUnreadable, ledger.ErrDeposed,
+	}
+	for _, known := range ignored {
 		passing = passing || errors.Is(err, known)
 	}
 	switch {

@@ -3,6 +3,7 @@ package registrar
 import (
 	"context"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -257,5 +258,28 @@ func (u crashedKeys) Unclean() (time.Time, bool) { return time.Now(), true }
 func (u crashedKeys) Each(f func(keystore.Entry) bool) {
 	for _, e := range u.entries {
 		f(e)
+	}
+}
+
+// hangingUpKeys ends a request's session just before its key is written.
+type hangingUpKeys struct {
+	*keystore.Store
+	hangUp context.CancelCauseFunc
+}
+
+func (k hangingUpKeys) Add(ctx context.Context, a keystore.Addition) (keystore.Entry, error) {
+	k.hangUp(io.EOF)
+	return k.Store.Add(ctx, a)
+}
+
+func TestRegister_AnEndedSessionIsNoFailedWrite(t *testing.T) {
+	w := newFixture(t)
+	ctx, hangUp := context.WithCancelCause(t.Context())
+	defer hangUp(nil)
+	cfg := w.cfg
+	cfg.Keys = hangingUpKeys{w.keys, hangUp}
+	_, err := NewMaster(cfg).Register(ctx, request(t, line("web")), "192.0.2.7")
+	if err == nil || len(w.health.All()) > 0 || w.log.Count("Can't write") > 0 {
+		t.Errorf("error %v, conditions %v, log:\n%s", err, w.health.All(), w.log)
 	}
 }
