@@ -57,7 +57,7 @@ func (c *Node) checkJSON(e *command.Env, cfg *config.Config, problems []config.P
 			Line:     p.Line,
 			Setting:  p.Path,
 			Code:     int(p.Code),
-			Text:     p.Text,
+			Text:     p.Reason(),
 		})
 	}
 	if c.Verbose {

@@ -249,6 +249,13 @@ func TestLoad_NameWarnings(t *testing.T) {
 	}
 }
 
+func TestLoad_NamesAMistypedTagPlainly(t *testing.T) {
+	_, got := loadConf(t, "<ossec_config>\n<alerts></alert>\n</ossec_config>\n")
+	if want := "etc/ossec.conf:2: error: closing tag </alert> does not match <alerts> of line 2\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestLoad_NoConf(t *testing.T) {
 	home := t.TempDir()
 	c, problems := Load(LoadOptions{Home: home})

@@ -53,8 +53,19 @@ func (p Problem) String() string {
 	if p.Path != "" && p.Code != fault.ClusterJSON {
 		b.WriteString(p.Path + ": ")
 	}
-	b.WriteString(p.Text)
+	b.WriteString(p.Reason())
 	return b.String()
+}
+
+// Reason returns Text for people. For an unreadable ossec.conf it omits Wazuh's misleading preamble
+// and the repeated line, which only the API and the log of wazuh-clusterd keep.
+func (p Problem) Reason() string {
+	if p.Code != fault.ReadConfig {
+		return p.Text
+	}
+	preamble := fault.New(fault.ReadConfig, fault.UnknownComponent.Text()+": ").Error()
+	reason := strings.TrimPrefix(p.Text, preamble)
+	return strings.TrimSuffix(reason, fmt.Sprint(": line ", p.Line))
 }
 
 // HasErrors reports whether any problem prevents a node from starting.

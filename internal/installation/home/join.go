@@ -89,7 +89,7 @@ func JoinedConf(dir, master string) ([]byte, error) {
 	})
 	got, problems := config.CheckJoinedConf(path, bytes.NewReader(text))
 	if i := slices.IndexFunc(problems, func(p config.Problem) bool { return p.Severity == config.SeverityError }); i >= 0 {
-		return nil, fmt.Errorf("%s: %s: %s; correct that first", path, problems[i].Path, problems[i].Text)
+		return nil, fmt.Errorf("%s: %s: %s; correct that first", path, problems[i].Path, problems[i].Reason())
 	}
 	if got.Key != "" || got.Role != config.Worker || len(got.Nodes) == 0 || got.Nodes[0] != master {
 		return nil, fmt.Errorf("can't edit <cluster> in %s; remove its <key>, and set <node_type> to worker and <node> to %s", path, master)

@@ -231,16 +231,16 @@ func (x *exam) addConfigProblem(p config.Problem) {
 		remedy := "If the node joined with a token, restore " + identity.Path + " from a backup. " +
 			"Otherwise correct " + p.File + "; 'testudo node -t' checks it again."
 		x.fail(remedy, "%s", text).
-			quoting(p.Text).about(thisNode, checkup.SettingsInvalid.Name, "settings-held", checkup.StartBlocked.Name)
+			quoting(p.Reason()).about(thisNode, checkup.SettingsInvalid.Name, "settings-held", checkup.StartBlocked.Name)
 	case p.Severity == config.SeverityError:
 		remedy := "Correct " + p.File
 		if _, err := os.Stat(p.File); errors.Is(err, fs.ErrNotExist) {
 			remedy = "Put " + p.File + " back, or create a new home with 'testudo init'"
 		}
 		x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text).
-			quoting(p.Text).about(thisNode, checkup.SettingsInvalid.Name, "settings-held")
+			quoting(p.Reason()).about(thisNode, checkup.SettingsInvalid.Name, "settings-held")
 	case p.Severity == config.SeverityWarning:
-		warning := x.warn("Correct it; 'testudo node -t' checks it again.", "%s", text).quoting(p.Text)
+		warning := x.warn("Correct it; 'testudo node -t' checks it again.", "%s", text).quoting(p.Reason())
 		if x.cfg.APIError != nil && strings.HasSuffix(p.File, config.APIConfPath) {
 			warning.about(thisNode, "settings-held")
 		}

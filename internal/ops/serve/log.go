@@ -37,13 +37,15 @@ func (r *runner) logProblems() {
 	}
 	for _, p := range r.Problems {
 		var where []slog.Attr
+		text := p.Text
 		if !r.AsClusterd {
+			text = p.Reason()
 			if p.Path != "" {
 				where = append(where, slog.String("setting", p.Path))
 			}
 			where = append(where, slog.String("file", p.File), slog.Int("line", p.Line))
 		}
-		r.log.Logger().LogAttrs(context.Background(), levels[p.Severity], p.Text, where...)
+		r.log.Logger().LogAttrs(context.Background(), levels[p.Severity], text, where...)
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
 	"testudo/internal/platform/textfile"
@@ -156,8 +155,7 @@ func (h *home) describe(p config.Problem) string {
 	if p.Path != "" {
 		place += ": " + p.Path
 	}
-	preamble := fault.New(fault.ReadConfig, fault.UnknownComponent.Text()+": ").Error() // Wazuh's words for any syntax error
-	return place + ": " + strings.TrimSuffix(strings.TrimPrefix(p.Text, preamble), ".")
+	return place + ": " + strings.TrimSuffix(p.Reason(), ".")
 }
 
 // checkLoss returns a softError if the number of files in ruleset/ has fallen from good to next by
