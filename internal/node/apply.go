@@ -159,7 +159,7 @@ func (b *base) applyLocked(ctx context.Context) error {
 		}
 		if a.apply != nil {
 			if err := a.apply(ctx, next); err != nil {
-				err = fmt.Errorf("%s: %w", a.name, err)
+				err = fmt.Errorf("%s: %w%s", a.name, err, lowPortHint(err))
 				failures, now.Failures = append(failures, err), append(now.Failures, err.Error())
 				continue
 			}

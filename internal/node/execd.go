@@ -74,7 +74,8 @@ func newExecd(b *base, isReady func() bool, held func() error) (*execdService, e
 	s.applies("execd", func(c *config.Config) []any { return []any{&c.Execd, &c.Testudo.Execd} }, nil) // "testudo execd" reads the files itself
 	b.restarts = restart.New(restart.Config{
 		Config: b.withCurrentKey, NeedsRestart: b.NeedsRestart, IsReady: isReady, Held: held,
-		Rebuild: b.options.Restart, Failure: b.options.StartFailure, IsReused: b.options.SteppedAside != nil,
+		Unapplied: func() []string { return b.settingsStatus().Failures },
+		Rebuild:   b.options.Restart, Failure: b.options.StartFailure, IsReused: b.options.SteppedAside != nil,
 		Health: b.health, Log: b.log,
 	})
 	if b.options.Restart != nil {

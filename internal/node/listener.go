@@ -151,6 +151,11 @@ func listenerHint(err error) string {
 	if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, unixsock.ErrInUse) {
 		return "; if that is the wazuh-remoted of the installation, set services.listener to external in " + layout.Settings
 	}
+	return lowPortHint(err)
+}
+
+// lowPortHint returns advice to append to an error if the node may not open a port, and otherwise "".
+func lowPortHint(err error) string {
 	if bind, ok := errors.AsType[*net.OpError](err); ok && !strings.HasPrefix(bind.Net, "unix") && errors.Is(err, syscall.EACCES) {
 		return "; the port" + preflight.LowPortHint
 	}

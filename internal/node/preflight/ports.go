@@ -18,6 +18,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 	"testudo/internal/platform/handover"
+	"testudo/internal/platform/lowport"
 )
 
 // wantedPort is a port that a node opens at start-up.
@@ -129,7 +130,8 @@ func (c *check) ports(ctx context.Context) {
 				c.add(severity, p.setting, "", name+" is in use by another program; stop that program or choose another port"+externalHint(p.service))
 			}
 		case errors.Is(err, syscall.EACCES):
-			if !c.running || c.pid == os.Getpid() { // a node running in another process may have CAP_NET_BIND_SERVICE, so don't report it
+			mayNodeOpen := c.running && c.pid != os.Getpid() && !lowport.IsDeniedTo(c.pid)
+			if !mayNodeOpen {
 				c.add(severity, p.setting, "", name+LowPortHint)
 			}
 		default:

@@ -58,6 +58,7 @@ var condLastGood = status.Declaration{
 type Config struct {
 	Config       func() *config.Config // returns the node's configuration
 	NeedsRestart func() []string
+	Unapplied    func() []string // returns the errors of the changes that a reload couldn't apply
 	IsReady      func() bool
 	Held         func() error // returns why this node, as the master, holds back its settings, or nil
 	// Rebuild stops the node and builds it again. If it is nil, the node can't restart.
@@ -110,6 +111,7 @@ func (r *Restarter) State() rollout.State {
 	s.Unread = now.Changed(r.read)
 	r.mu.Unlock()
 	s.NeedsRestart = r.cfg.NeedsRestart() // after Unread, so that it includes the reload that has read the files
+	s.Unapplied = r.cfg.Unapplied()
 	s.RefusesKey = running.Testudo.RefuseSharedKey
 	if len(s.Unread) > 0 { // comments, a rotated key and settings.follow need no restart
 		isOther := func(name string) bool { return name != config.FollowSetting }

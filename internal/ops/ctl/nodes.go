@@ -24,6 +24,7 @@ type Node struct {
 	NeedsRestart []string `json:"needs_restart,omitempty"` // names of settings
 	Unread       []string `json:"unread,omitempty"`        // changed files that the node hasn't read
 	Failure      string   `json:"failure,omitempty"`       // why it couldn't start with its new settings
+	Unapplied    []string `json:"unapplied,omitempty"`     // the errors of the changes that it can't apply
 	Behind       string   `json:"behind,omitempty"`        // why it lacks the master's current settings
 
 	Agents  *int `json:"agents,omitempty"` // connected agents; nil if the node doesn't tell
@@ -64,9 +65,9 @@ func WithStates(nodes []Node, report rollout.Report) []Node {
 		if !ok || s.Run == "" {
 			continue
 		}
-		rows[i] = Node{n.Node, n.Auth, "current", s.NeedsRestart, s.Unread, s.Failure, s.Behind, n.Agents, n.Drained}
+		rows[i] = Node{n.Node, n.Auth, "current", s.NeedsRestart, s.Unread, s.Failure, s.Unapplied, s.Behind, n.Agents, n.Drained}
 		switch {
-		case s.Failure != "":
+		case s.Failure != "" || len(s.Unapplied) > 0:
 			rows[i].Settings = "failed"
 		case s.IsDue():
 			rows[i].Settings = "restart"
@@ -97,7 +98,10 @@ func NodesTable(nodes []Node, width int) string {
 	}
 	for _, n := range nodes {
 		note(n, " runs with its last good settings, because it can't start with the new ones: ", n.Failure)
-		note(n, " needs a restart for ", strings.Join(n.NeedsRestart, ", "))
+		note(n, " can't apply a change: ", strings.Join(n.Unapplied, "; "))
+		if len(n.Unapplied) == 0 { // a restart would meet the same error
+			note(n, " needs a restart for ", strings.Join(n.NeedsRestart, ", "))
+		}
 		note(n, " hasn't applied the changes in ", strings.Join(n.Unread, ", "))
 		note(n, " doesn't have the master's current settings: ", n.Behind)
 		if n.Settings == "own" {

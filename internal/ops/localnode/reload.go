@@ -47,6 +47,9 @@ func Reload(ctx context.Context, dir string) error {
 	if !await(ctx, reloadTimeout, hasRead) {
 		return errors.Join(ctx.Err(), errors.New("the node hasn't read its settings; see 'testudo doctor'"))
 	}
+	if len(state.Unapplied) > 0 {
+		return fmt.Errorf("the node has read its settings, but can't apply a change: %s", strings.Join(state.Unapplied, "; "))
+	}
 	if len(state.NeedsRestart) > 0 {
 		return fmt.Errorf("the node has read its settings, but these need a restart: %s; "+
 			"run 'testudo restart', and 'testudo doctor' if that fails", strings.Join(state.NeedsRestart, ", "))

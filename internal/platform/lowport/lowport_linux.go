@@ -44,6 +44,16 @@ func Allow() error {
 	return unix.Capset(header, &held[0])
 }
 
+// IsDeniedTo reports whether a process is known to lack CAP_NET_BIND_SERVICE.
+func IsDeniedTo(pid int) bool {
+	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3, Pid: int32(pid)}
+	var held [2]unix.CapUserData
+	if pid <= 0 || unix.Capget(&header, &held[0]) != nil {
+		return false
+	}
+	return held[0].Permitted&bindService == 0
+}
+
 func capabilities() (*unix.CapUserHeader, *[2]unix.CapUserData, error) {
 	header, held := &unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, new([2]unix.CapUserData)
 	return header, held, os.NewSyscallError("capget", unix.Capget(header, &held[0]))

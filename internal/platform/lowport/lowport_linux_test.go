@@ -38,6 +38,7 @@ func TestSetuid(t *testing.T) {
 	} else if err != nil {
 		t.Fatal(err)
 	}
+	expectOnlyAChildIsDenied(t)
 	threads, _ := filepath.Glob("/proc/self/task/*/status")
 	if len(threads) == 0 || os.Getuid() != 65534 {
 		t.Fatalf("%d threads of user %d", len(threads), os.Getuid())
@@ -50,4 +51,18 @@ func TestSetuid(t *testing.T) {
 	if status, err := exec.CommandContext(t.Context(), "cat", "/proc/self/status").Output(); !strings.Contains(string(status), "CapPrm:\t0000000000000000\n") {
 		t.Errorf("a child: %v\n%s", err, status)
 	}
+}
+
+func expectOnlyAChildIsDenied(t *testing.T) {
+	t.Helper()
+	child := exec.CommandContext(t.Context(), "/bin/sh", "-c", "echo")
+	out, _ := child.StdoutPipe() // Read fails without it
+	if err := child.Start(); err != nil {
+		t.Fatal(err)
+	}
+	_, err := out.Read(make([]byte, 1))
+	if err != nil || !IsDeniedTo(child.Process.Pid) || IsDeniedTo(os.Getpid()) || IsDeniedTo(0) {
+		t.Errorf("IsDeniedTo doesn't single out the child: %v", err)
+	}
+	_ = child.Wait()
 }
