@@ -75,3 +75,12 @@ func TestLostSnapshot_Metrics(t *testing.T) {
 		}
 	}
 }
+
+func TestMaster_SaysSinceWhenAFormerMasterIsGone(t *testing.T) {
+	w := healthyWorld()
+	w.absent = []member.Departure{{Name: "former", BeforeStart: true}}
+	f := w.master().Report("former").Findings[0]
+	if !strings.Contains(f.Text, "at least since "+formatTime(began)) || f.Since == nil || strings.Contains(f.Waits, "worker") {
+		t.Errorf("%+v", f)
+	}
+}

@@ -202,10 +202,12 @@ func (m *Master) reportDeparted(registry Registry, d member.Departure) Report {
 		Code:   code,
 		Remedy: advice,
 		Text:   fmt.Sprintf("Its session from %s, started at %s, ended: %s.", d.Address, formatTime(d.Connected), d.Reason),
-		Waits:  "the worker, which retries automatically while it is running",
+		Waits:  "the node, which retries automatically while it is running",
 	})
 	if d.Ended.IsZero() {
-		f.Text = "It belongs to the cluster, but hasn't connected to this master."
+		f.Text = fmt.Sprintf("It belongs to the cluster, but has been absent at least since %s, when %s took over or started as the master.",
+			formatTime(m.cfg.Started), m.cfg.Name)
+		f.Since = optionalTime(m.cfg.Started)
 	} else if d.BeforeStart {
 		f.Text = fmt.Sprintf("It hasn't connected since this master started. Its last recorded contact, from %s, was at %s.", d.Address, formatTime(d.Ended))
 	}
