@@ -106,12 +106,12 @@ func (c *cluster) task(p why.Problem) task {
 
 func plainTask(p why.Problem) task {
 	title := cmp.Or(p.Title, "A node needs attention") // older nodes send no titles
-	t := task{Tone: warn, Title: title, Text: []string{sentence(p.Text)}}
+	t := task{Tone: warn, Title: title, Text: []string{sentence(p.Detail())}}
 	if p.Severity == why.Critical {
 		t.Tone = bad
 	}
-	if p.Remedy != "" {
-		t.Steps = []step{{Text: p.Remedy}}
+	if advice := p.Advice(); advice != "" {
+		t.Steps = []step{{Text: advice}}
 	}
 	if p.Since != nil {
 		t.Since = *p.Since

@@ -87,8 +87,8 @@ func (r *record) began(p why.Problem) event.Health {
 	if isLoss(r.Name) && r.Severity == why.Note {
 		e.Summary += " (stopped on purpose, or still starting)"
 	}
-	e.Detail = p.Text
-	e.Remedy = p.Remedy
+	e.Detail = p.Detail()
+	e.Remedy = p.Advice()
 	if r.Repeats > 0 {
 		e.Detail += fmt.Sprintf(" The problem has returned, so it counts as over only after %.0f min without it.",
 			r.quietTime().Minutes())

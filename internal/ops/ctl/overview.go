@@ -107,6 +107,7 @@ func asFindings(problems []why.Problem) []why.Finding {
 	for i, p := range problems {
 		findings[i] = p.Finding
 		findings[i].Text = p.Line()
+		findings[i].Remedy = p.Advice()
 	}
 	return findings
 }

@@ -40,7 +40,7 @@ func (x *exam) verdict(ctx context.Context) {
 
 // addProblem adds a finding for p, unless a check has already described that fault in more detail.
 func (x *exam) addProblem(p why.Problem) {
-	remedy := cmp.Or(p.Remedy, seeDetails(p.Node))
+	remedy := cmp.Or(p.Advice(), seeDetails(p.Node))
 	for i := range x.Findings {
 		if f := &x.Findings[i]; f.Severity != Fine && f.Name == "" && x.describes(f, p) {
 			f.Name = p.Name

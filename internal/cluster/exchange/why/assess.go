@@ -33,7 +33,8 @@ type Problem struct {
 	Finding
 	Nodes []string // Node, and the other nodes that have the same shared problem
 
-	namesNode bool // Text says which node is meant
+	namesNode bool      // Text says which node is meant
+	others    []Finding // of the other nodes in Nodes, whose texts and remedies may differ
 }
 
 // Line returns the problem's text, with the names of its nodes.
@@ -41,15 +42,56 @@ func (p Problem) Line() string {
 	if p.namesNode {
 		return p.Text
 	}
+	if detail := p.Detail(); detail != p.Text {
+		return detail
+	}
 	return ListNodes(p.Nodes) + ": " + p.Text
 }
 
+// Detail is like Text, but true for all nodes of the problem.
+func (p Problem) Detail() string { return p.byNode(func(f Finding) string { return f.Text }) }
+
+// Advice is like Remedy, but complete for all nodes of the problem.
+func (p Problem) Advice() string { return p.byNode(func(f Finding) string { return f.Remedy }) }
+
+// byNode returns the text on which all nodes agree, or else each text with the names of its nodes.
+func (p Problem) byNode(textOf func(Finding) string) string {
+	findings := append([]Finding{p.Finding}, p.others...)
+	slices.SortFunc(findings, func(a, b Finding) int { return cmp.Compare(a.Node, b.Node) })
+	var texts []string
+	nodes := map[string][]string{}
+	for _, f := range findings {
+		if text := textOf(f); text != "" {
+			texts = appendOnce(texts, text)
+			nodes[text] = append(nodes[text], f.Node)
+		}
+	}
+	if len(texts) == 1 {
+		return texts[0]
+	}
+
+	var parts, rest []string
+	for _, text := range texts {
+		if len(parts) < maxListed {
+			parts = append(parts, "On "+ListNodes(nodes[text])+": "+text)
+		} else {
+			rest = append(rest, nodes[text]...)
+		}
+	}
+	if rest != nil {
+		parts = append(parts, "For "+ListNodes(rest)+", see 'testudo doctor NODE'.")
+	}
+	return strings.Join(parts, " ")
+}
+
+// maxListed is the number of nodes, or of their differing texts, that one line shows.
+const maxListed = 5
+
 // ListNodes joins the names that come first in the alphabet, and counts the rest.
 func ListNodes(names []string) string {
-	const most = 5
 	names = slices.Sorted(slices.Values(names))
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	if len(names) > maxListed {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), len(names)-maxListed)
 	}
 	return strings.Join(names, ", ")
 }
@@ -235,8 +277,9 @@ func (a *Assessment) add(p Problem) {
 		return
 	}
 	known := &a.Problems[i]
-	if p.Node != "" {
-		known.Nodes = appendOnce(known.Nodes, p.Node)
+	if p.Node != "" && !slices.Contains(known.Nodes, p.Node) {
+		known.Nodes = append(known.Nodes, p.Node)
+		known.others = append(known.others, p.Finding)
 	}
 	known.Sudden = known.Sudden || p.Sudden
 	known.Planned = known.Planned || p.Planned

@@ -97,6 +97,27 @@ func TestAssess_EachFaultOnce(t *testing.T) {
 	}
 }
 
+func TestAssess_KeepsEachNodesOwnText(t *testing.T) {
+	shared := status.Declaration{Name: "lost", Severity: Warning, Shared: true}
+	for counts, want := range map[string]string{
+		"4 4":           "a, b: Lost 4. | Send 4.",
+		"1 2 1":         "On a, c: Lost 1. On b: Lost 2. | On a, c: Send 1. On b: Send 2.",
+		"1 2 3 4 5 6 7": "On e: Send 5. For f, g, see 'testudo doctor NODE'.",
+	} {
+		var reports []Report
+		for i, count := range strings.Fields(counts) {
+			r := raising(fmt.Sprintf("%c", 'a'+i))
+			r.addConditions(status.Conditions{shared.With("Lost "+count, "Send "+count)}, onNode(r.Node))
+			reports = slices.Insert(reports, 0, r)
+		}
+		problems := Assess(reports).Problems
+		got := problems[0].Line() + " | " + problems[0].Advice()
+		if len(problems) != 1 || !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestAssess_NamesEveryLostNode(t *testing.T) {
 	a := Assess(reportsOf(func(w *world) {
 		for i := range 3 * maxLost {
