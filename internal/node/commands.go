@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/exchange/authority"
@@ -19,6 +20,7 @@ import (
 	"testudo/internal/node/history"
 	"testudo/internal/node/holdings"
 	"testudo/internal/node/pruning"
+	"testudo/internal/node/report"
 	"testudo/internal/node/senders"
 	"testudo/internal/node/sourcewatch"
 )
@@ -36,6 +38,7 @@ var operatorCommands = []operator.Spec{
 	history.Command.Spec(),
 	holdings.Command.Spec(),
 	pruning.Command.Spec(),
+	report.ReceiptCommand.Spec(),
 	rollout.Command.Spec(),
 	senders.Command.Spec(),
 	sharedkey.Command.Spec(),
@@ -94,14 +97,19 @@ func (n *Node) handlers() operator.Handlers {
 	upload := func(ctx context.Context, _ struct{}) (drain.Uploaded, error) {
 		return drain.Upload(ctx, n.notify.pool.Hurry), nil // Late: n.notify is built later
 	}
+	accept := func(_ context.Context, r forward.Receipt) (struct{}, error) {
+		n.notify.pool.Accept(r) // Late: n.notify is built later
+		return struct{}{}, nil
+	}
 	own := operator.Handlers{
 		alertsearch.Command.Name: func(ctx context.Context, request []byte) ([]byte, error) {
 			return n.http.alerts.Handle(ctx, request) // Late: n.http is built later
 		},
-		drain.UploadCommand.Name: drain.UploadCommand.Handler(upload),
-		failover.Command.Name:    failover.Command.Handler(n.election.controller.Handle),
-		pruning.Command.Name:     n.pruner().Handler(n.roles.handler(pruning.Command.Name)),
-		rollout.Command.Name:     rollout.ServeLocal(n.cfg.Cluster.NodeName, n.restarts, n.roles.handler(rollout.Command.Name)),
+		drain.UploadCommand.Name:   drain.UploadCommand.Handler(upload),
+		failover.Command.Name:      failover.Command.Handler(n.election.controller.Handle),
+		pruning.Command.Name:       n.pruner().Handler(n.roles.handler(pruning.Command.Name)),
+		report.ReceiptCommand.Name: report.ReceiptCommand.Handler(accept),
+		rollout.Command.Name:       rollout.ServeLocal(n.cfg.Cluster.NodeName, n.restarts, n.roles.handler(rollout.Command.Name)),
 	}
 	h := operator.Handlers{}
 	for _, c := range operatorCommands {

@@ -46,7 +46,7 @@ func (c *Restore) restoreLedger(e *command.Env, cluster string, made time.Time, 
 		"restore the other master-eligible nodes, or forget them and invite new ones."
 	if kept != "" {
 		message = "Took the cluster back to " + c.source() + ". " +
-			"To undo that, run 'testudo restore " + command.EscapeArg(kept) + "' on the master."
+			"To undo that, run 'testudo restore " + screen.EscapeArg(kept) + "' on the master."
 	}
 	report.Message = message
 	return e.Show(c.JSON, report, screen.Printable(message)+"\n") // no table: the members are still taking up their roles

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/lazyregexp"
+	"testudo/internal/platform/screen"
 )
 
 // hintPattern matches a hint: a single-quoted command in a message, such as 'testudo
@@ -71,7 +72,7 @@ func (e *Env) CompleteHints(run *kong.Context, modelFor func(words []string) *ko
 // SetHome selects the home that suggested commands refer to.
 func (h *Hints) SetHome(dir string) {
 	h.home = ""
-	h.dir = EscapeArg(dir)
+	h.dir = screen.EscapeArg(dir)
 	if !IsImplied(dir) {
 		h.home = h.dir
 	}
@@ -89,23 +90,17 @@ func IsImplied(dir string) bool {
 // program was called.
 func programName(called string) string {
 	if _, err := exec.LookPath("testudo"); err != nil {
-		return EscapeArg(called)
+		return screen.EscapeArg(called)
 	}
 	return "testudo"
 }
-
-var shellSpecial = lazyregexp.New(`[^\w/.+:@%,\x{80}-\x{10FFFF}-]`)
-
-// EscapeArg escapes a word for a shell. It uses backslashes instead of quotes, because
-// the suggested command is itself enclosed in quotes.
-func EscapeArg(word string) string { return shellSpecial.ReplaceAllString(word, `\$0`) }
 
 // FlagArg returns " FLAG VALUE" for a suggested command, or "" if value is empty.
 func FlagArg(flag, value string) string {
 	if value == "" {
 		return ""
 	}
-	return " " + flag + " " + EscapeArg(value)
+	return " " + flag + " " + screen.EscapeArg(value)
 }
 
 // Complete adds the program path and --home to every testudo command that text

@@ -27,6 +27,7 @@ import (
 	"testudo/internal/node/history"
 	"testudo/internal/node/holdings"
 	"testudo/internal/node/pruning"
+	"testudo/internal/node/report"
 	"testudo/internal/node/senders"
 	"testudo/internal/node/sourcewatch"
 )
@@ -231,9 +232,10 @@ var table = map[string]row{
 
 // socketOnly lists the commands of the local socket that are left out of table on purpose.
 var socketOnly = []string{
-	alertsearch.Command.Name, // it ignores permissions; users have the operations below /alerts
-	sourcewatch.Command.Name, // likewise; users have /sources
-	drain.UploadCommand.Name, // only a backup needs it
+	alertsearch.Command.Name,   // it ignores permissions; users have the operations below /alerts
+	sourcewatch.Command.Name,   // likewise; users have /sources
+	drain.UploadCommand.Name,   // only a backup needs it
+	report.ReceiptCommand.Name, // only local commands deliver alerts
 }
 
 // HasDecisionOn reports whether a command is listed as either open or closed to users of the API.

@@ -91,6 +91,9 @@ func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, er
 	if err != nil {
 		return nil, fmt.Errorf("send the %s as user %s: %w. %s", noun, s.user, err, forward.Remedy(err))
 	}
+	if got.Delivered > 0 && got.Failed+got.Unreadable == 0 {
+		s.tellNode(ctx, forward.Receipt{Destination: d.Name, Since: o.Since, Until: o.Until})
+	}
 	return &ResendReport{
 		OK:          got.Failed+got.Unreadable == 0,
 		Destination: d.Name,
@@ -113,7 +116,8 @@ func (s *Sender) notesOn(o ResendOptions) (notes []string) {
 	if s.cfg.Bucket.IsUsed() {
 		notes = append(notes, "Only this node's files were read, not the bucket.")
 	}
-	return notes
+	return append(notes, fmt.Sprintf("This covers only the %s of node %s. In a cluster, send them on each node.",
+		o.Noun(), s.cfg.Cluster.NodeName))
 }
 
 // findDestination returns the one destination that o names.

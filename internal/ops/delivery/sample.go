@@ -58,6 +58,11 @@ func (s *Sender) SendSample(ctx context.Context, asked string, level int) (*Samp
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
+	for _, t := range report.Destinations {
+		if t.OK {
+			s.tellNode(ctx, forward.Receipt{Destination: t.Destination})
+		}
+	}
 	report.OK = report.Off == nil && !slices.ContainsFunc(report.Destinations, func(t forward.Trial) bool { return !t.OK })
 	return report, nil
 }

@@ -7,10 +7,14 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"time"
 
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/preflight"
+	"testudo/internal/node/report"
+	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/owned"
 )
@@ -49,6 +53,19 @@ func Open(ctx context.Context, dir string, stayRoot bool) (s *Sender, err error)
 
 // Close closes the home.
 func (s *Sender) Close() error { return s.home.Close() }
+
+// receiptTime is how long a command waits for the node to take a receipt.
+const receiptTime = 5 * time.Second
+
+// tellNode lets the running node end the warnings that r disproves.
+func (s *Sender) tellNode(ctx context.Context, r forward.Receipt) {
+	if _, isRunning := home.LockHolder(s.cfg.Home); !isRunning {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, receiptTime)
+	defer cancel()
+	_, _ = ctl.Send(ctx, ctl.New(s.cfg.Home), report.ReceiptCommand, r) // without it, the warnings only end later
+}
 
 // becomeNodeUser gives up root if the node does, so that files and programs meet the same
 // permissions. Unlike the node, it changes no file's owner.

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/cli/command"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/mocks3"
+	"testudo/internal/platform/screen"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"

@@ -105,7 +105,7 @@ func (f *Forwarder) pollAcks(ctx context.Context) {
 		f.period.noteAcks(err)
 	}
 	if acks.GivenUp > 0 {
-		f.lose(&f.status.Failed, acks.GivenUp, "A destination hasn't acknowledged alerts; they are not sent again.",
+		f.lose(&f.status.Failed, loss{Undated: acks.GivenUp}, "A destination hasn't acknowledged alerts; they are not sent again.",
 			"accepted twice but never acknowledged, so they may have arrived")
 	}
 	if err != nil && ctx.Err() == nil {

@@ -93,7 +93,7 @@ func (f *Forwarder) fill(ctx context.Context) (added int, isFull bool) {
 		r := Record{File: f.in.at.File, Offset: f.in.began.Offset, Text: text}
 		t, isFull, err := f.d.Bulk.Add(r)
 		if err != nil {
-			f.lose(&f.status.Unreadable, 1, damagedRecord, fmt.Sprintf("%s at byte %d: %v", r.File, r.Offset, err))
+			f.lose(&f.status.Unreadable, loss{Unreadable: 1}, damagedRecord, fmt.Sprintf("%s at byte %d: %v", r.File, r.Offset, err))
 		}
 		for err != nil && r.skipTornStart() {
 			t, isFull, err = f.d.Bulk.Add(r)
@@ -102,6 +102,7 @@ func (f *Forwarder) fill(ctx context.Context) (added int, isFull bool) {
 			continue
 		}
 		added++
+		f.unflushed.extend(spanOf(t, t))
 		if f.oldest.IsZero() { // only this goroutine writes it
 			f.setOldest(t, r.File, r.Offset)
 		}
@@ -127,6 +128,7 @@ func (f *Forwarder) flush(ctx, sending context.Context) error {
 		f.reportSend(0, err)
 		if err == nil {
 			f.hasSent = true
+			f.unflushed = span{}
 			f.clearOldest()
 			return nil
 		}

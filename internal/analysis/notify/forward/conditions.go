@@ -43,8 +43,8 @@ var alertsReduced = status.Declaration{
 	Shared:   true,
 }
 
-// alertsLost means that alerts failed, were skipped or were unreadable in the last ten minutes
-// (docs/notifications.md#check-that-alerts-arrive).
+// alertsLost means that alerts were skipped in the last three days, or failed or were unreadable in
+// the last ten minutes (docs/notifications.md#check-that-alerts-arrive).
 var alertsLost = status.Declaration{
 	Name:     "alerts-lost:",
 	Subject:  "DESTINATION",

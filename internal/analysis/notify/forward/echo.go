@@ -46,8 +46,13 @@ func (f *Forwarder) reportAttempt(alerts []*Alert, err error) {
 
 // loseAlerts is lose for alerts that may be echoes.
 func (f *Forwarder) loseAlerts(counter *uint64, alerts []*Alert, message, cause string) {
-	f.lostEchoes += uint64(countEchoes(alerts))
-	f.lose(counter, len(alerts), message, cause)
+	for _, a := range alerts {
+		if a.isEcho() {
+			f.countLoss(counter, 1, message, cause)
+		} else {
+			f.lose(counter, loss{Alerts: 1, span: spanOf(a.Time, a.Time)}, message, cause)
+		}
+	}
 }
 
 // FaultsOf returns the lists in which a Bulk notes a fault of the given JSON record.

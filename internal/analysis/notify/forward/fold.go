@@ -91,9 +91,10 @@ func (f *foldSender) skipOld() {
 
 func (f *foldSender) giveUp(counter *uint64, m *message, text, cause string) {
 	if m.Count == 1 && m.alert().isEcho() {
-		f.lostEchoes++
+		f.countLoss(counter, 1, text, cause)
+	} else {
+		f.lose(counter, loss{Alerts: m.Count, span: spanOf(m.First, m.Last)}, text, cause)
 	}
-	f.lose(counter, m.Count, text, cause)
 	f.queue.remove(m)
 }
 

@@ -197,6 +197,5 @@ func newForwarder(o Options, d Destination) *Forwarder {
 	o.Health = o.Health.Scope()
 	f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name), reduced: map[string]time.Time{}, batchSize: maxBatchAlerts}
 	f.in = reader{dir: filepath.Join(o.Home.Name(), d.Source.dir()), source: d.Source, lost: f.reportGap}
-	f.losses = status.Losses{Health: o.Health, Condition: alertsLost.For(d.Name)}
 	return f
 }

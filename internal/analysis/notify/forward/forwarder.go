@@ -14,7 +14,6 @@ import (
 	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/status"
 )
 
 const (
@@ -60,6 +59,7 @@ type Forwarder struct {
 	evidence   evidence
 
 	urgentSearch urgentSearch
+	unflushed    span      // of the records in d.Bulk
 	batchSize    int       // the most alerts in the next batch
 	unacked      int       // see Acks.Pending
 	polledAt     time.Time // of the latest call of PollAcks
@@ -76,14 +76,13 @@ type Forwarder struct {
 	savedSize int      // size of stateFile, if this process has written it
 
 	sendLog, readLog, saveLog, lossLog, cutLog, repeatLog, foldLog, ackLog logging.Recurring
-	losses                                                                 status.Losses
-	lastLoss                                                               string // why alerts were lost most recently
-	lostEchoes                                                             uint64 // the echoes among the losses in status
 
 	warning sync.Mutex // keeps watch from raising a condition that a delivery has just cleared
+	shown   loss       // the loss that alertsLost describes; guarded by warning
 
 	mu      sync.Mutex
 	status  Status
+	lost    loss                 // the cause of the condition alertsLost
 	failure error                // the cause of the condition alertsUndelivered, or nil
 	reduced map[string]time.Time // for each field of the condition alertsReduced, its latest fallback
 	oldest  time.Time            // the time of the first alert that is waiting for delivery, or zero
@@ -260,7 +259,7 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 			a, ok = f.d.Source.readRest(string(record), h, &f.document)
 		}
 		if !ok {
-			f.lose(&f.status.Unreadable, 1, damagedRecord, "see "+f.in.at.File)
+			f.lose(&f.status.Unreadable, loss{Unreadable: 1}, damagedRecord, "see "+f.in.at.File)
 		} else if f.d.Wants(a) && !f.skipIfOld(a) {
 			a.locate(&f.in)
 			return a

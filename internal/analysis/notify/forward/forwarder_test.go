@@ -53,7 +53,7 @@ func TestForwarder_KeepsAlertsForAnUnavailableDestination(t *testing.T) {
 		s.expectStatus(Status{Skipped: 2, Errors: 6, Behind: 130 * 60, Error: "no"}, "alerts-lost:test", "alerts-undelivered:test")
 		s.fail(nil)
 		s.expect(21*time.Minute, "a", "b")
-		s.expectStatus(Status{Delivered: 2, Skipped: 2, Errors: 6})
+		s.expectStatus(Status{Delivered: 2, Skipped: 2, Errors: 6}, "alerts-lost:test")
 	})
 }
 

@@ -92,13 +92,10 @@ func (f *Forwarder) continueCounts(old *Forwarder) {
 	old.mu.Lock()
 	defer old.mu.Unlock()
 	f.status = old.status
-	f.lastLoss = old.lastLoss
-	f.lostEchoes = old.lostEchoes
+	f.lost = old.lost
 	f.reduced = maps.Clone(old.reduced)
-	f.losses = old.losses
 	f.status.Error = ""
 	f.status.Fallbacks = maps.Clone(old.status.Fallbacks)
-	f.losses.Health = f.o.Health
 }
 
 // Run delivers alerts until ctx ends.

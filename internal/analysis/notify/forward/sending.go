@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"testudo/internal/platform/screen"
 )
 
 // This file keeps a crash from repeating a delivery. Nobody can know whether the delivery that
@@ -48,7 +50,8 @@ func (f *Forwarder) skipUnderWay() {
 	if u := f.state.UnderWay; u.Alerts > 0 {
 		f.state.position = u.End
 		f.state.UnderWay = underWay{}
-		f.lose(&f.status.Failed, u.Alerts, "The node crashed during a delivery; it isn't repeated, because it may have arrived.",
-			fmt.Sprintf("a crash during the delivery of %d alerts from %s on, which may have arrived", u.Alerts, time.Unix(u.Since, 0).Format(time.DateTime)))
+		f.lose(&f.status.Failed, loss{Undated: u.Alerts}, "The node crashed during a delivery; it isn't repeated, because it may have arrived.",
+			fmt.Sprintf("a crash during the delivery of %s from %s on, which may have arrived",
+				screen.Plural(u.Alerts, "alert"), time.Unix(u.Since, 0).Format(time.DateTime)))
 	}
 }

@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -33,6 +34,7 @@ type state struct {
 	Sent  int    `json:"sent,omitempty"`  // number of deliveries in that hour
 	Level int    `json:"level,omitempty"` // the highest level that was delivered in that hour
 
+	Lost     loss        `json:"lost,omitzero"` // only if alerts were skipped
 	UnderWay underWay    `json:"under_way,omitzero"`
 	Queue    *savedQueue `json:"queue,omitempty"` // only in the mode Folded
 }
@@ -76,6 +78,7 @@ func (f *Forwarder) restore() {
 	err := f.load()
 	if err == nil {
 		f.saved = f.state
+		f.lost = cmp.Or(f.lost, f.state.Lost)
 		f.state.Destination = f.d.Name
 		f.skipUnderWay()
 		f.save() // writes only after a crash, or if the position is inherited
@@ -150,6 +153,7 @@ func (f *Forwarder) encodeState() ([]byte, error) {
 // note overwrites the saved state in place, or calls save if it can't. Overwriting is cheap
 // enough for every delivery, and survives a crash of the process.
 func (f *Forwarder) note() {
+	f.state.Lost = f.lossToSave()
 	data, err := f.encodeState()
 	f.mustNote = false
 	if err == nil && len(data) == f.savedSize {
@@ -172,6 +176,7 @@ func (f *Forwarder) closeNoting() {
 
 // save writes the state if it has changed.
 func (f *Forwarder) save() {
+	f.state.Lost = f.lossToSave()
 	if f.state == f.saved || f.period != nil {
 		return
 	}

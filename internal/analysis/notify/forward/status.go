@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"slices"
 	"time"
 
 	"testudo/internal/platform/screen"
@@ -160,6 +159,10 @@ func (f *Forwarder) warnIfFailing() {
 	if s.Behind > 0 {
 		detail += fmt.Sprintf(" The oldest alert has waited for %s, and the backlog is %s.",
 			time.Duration(s.Behind)*time.Second, screen.Size(f.backlog(at)))
+	} else if f.d.expires() {
+		detail = fmt.Sprintf("The last attempt to deliver alerts to %s, at %s, failed: %s. No alert waits. "+
+			"This warning ends with the next delivery, or a successful 'testudo alerts test %s' on that node.",
+			s.Name, s.LastErrorAt.UTC().Format(time.RFC3339), failure, f.nameInCommand())
 	}
 	f.o.Health.Raise(condition, detail, Remedy(failure))
 }
@@ -169,9 +172,11 @@ const maxFallbackFields = 64
 
 // reportOutcome counts the records that a Bulk has finished with.
 func (f *Forwarder) reportOutcome(o Outcome) {
-	f.lostEchoes += uint64(len(o.Echoes.Refused))
-	for _, cause := range slices.Concat(o.Echoes.Refused, o.Refused) {
-		f.lose(&f.status.Failed, 1, refusedMessage, cause)
+	for _, cause := range o.Echoes.Refused {
+		f.countLoss(&f.status.Failed, 1, refusedMessage, cause)
+	}
+	for _, cause := range o.Refused {
+		f.lose(&f.status.Failed, loss{Alerts: 1, span: f.unflushed}, refusedMessage, cause)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -229,26 +234,5 @@ func (f *Forwarder) reportRead(err error) {
 // reportGap records that a file couldn't be read, so an unknown number of alerts may have
 // been lost.
 func (f *Forwarder) reportGap(file string, err error) {
-	f.lose(&f.status.Unreadable, 1, "A destination may have missed alerts.", fmt.Sprintf("%s: %v", file, err))
-}
-
-// lose adds n to a counter of f.status, and logs the message with its cause.
-func (f *Forwarder) lose(counter *uint64, n int, message, cause string) {
-	f.mu.Lock()
-	*counter += uint64(n)
-	f.mu.Unlock()
-	f.lastLoss = cause
-	f.lossLog.Fail(f.log, slog.LevelWarn, message, slog.String("cause", cause))
-}
-
-// warnOfLosses keeps a warning raised for some time after alerts were lost.
-func (f *Forwarder) warnOfLosses() {
-	lost := f.status.Failed + f.status.Skipped + f.status.Unreadable // only this goroutine writes them
-	f.losses.Update(time.Now(), lost-f.lostEchoes, func() (detail, remedy string) {
-		remedy = "Look them up in " + f.d.Source.dir() + ". After mending the cause, send them again; see 'testudo alerts resend --help'."
-		if f.d.Mirror != nil {
-			remedy = "If a backup has the file, restore it; the node then uploads it."
-		}
-		return fmt.Sprintf("%d alerts didn't reach %s; the latest: %s.", lost, f.d.Name, f.lastLoss), remedy
-	})
+	f.lose(&f.status.Unreadable, loss{Unreadable: 1}, "A destination may have missed alerts.", fmt.Sprintf("%s: %v", file, err))
 }

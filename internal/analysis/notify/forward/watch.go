@@ -26,10 +26,13 @@ const (
 // of its own, because a slow destination blocks the one that delivers.
 func (f *Forwarder) watch(ctx context.Context) {
 	var behindLog logging.Recurring
+	var logged span
 	for lifecycle.Sleep(ctx, lifecycle.Aligned(watchInterval)) {
 		reduced := f.recentlyReduced()
 		s, _ := f.snapshot()
 		f.warnIfFailing()
+		f.warnOfLosses()
+		logged = f.logRemedy(logged)
 		f.warnIfBehind(&s, &behindLog)
 		f.warnOfFallbacks(reduced, s.Fallbacks)
 	}

@@ -46,7 +46,7 @@ var workerCommands = []string{
 // closedCommands lists the operators' commands that are left out of workerCommands on purpose.
 var closedCommands = []string{
 	"t_alerts", "t_forget", "t_gaps", "t_history", "t_identity", "t_key",
-	"t_lossy", "t_masters", "t_prune", "t_senders", "t_sources", "t_upload",
+	"t_lossy", "t_masters", "t_prune", "t_receipt", "t_senders", "t_sources", "t_upload",
 }
 
 // HasDecisionOn reports whether an operator's command is listed as either open or closed to restricted workers.
