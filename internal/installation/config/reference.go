@@ -55,7 +55,8 @@ func heading(section string, set map[string]string) string {
 			return section
 		}
 	}
-	if section == "bucket" || section == "backup" || section == "sso" {
+	switch section {
+	case "backup", "bucket", "sources", "sso", "vulnerabilities":
 		return "#" + section
 	}
 	return section

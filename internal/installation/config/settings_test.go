@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -79,6 +80,19 @@ func TestSettings_ReferenceWithValues(t *testing.T) {
 	c, problems := loadSettings(t, text)
 	if c.Testudo.Metrics.Address != "127.0.0.1:7000" || c.Testudo.Log.Format != "json" || problems != "" {
 		t.Errorf("got %+v and %s", c.Testudo, problems)
+	}
+}
+
+// Followers of the first release refuse any other section, even an empty one.
+func TestSettings_ReferenceOpensOnlyReleasedSections(t *testing.T) {
+	released := strings.Fields(`settings metrics log services agentdb local users sendsync enrolment requests executor
+		integrity correlation spool history notifications mail indexer retention agentless execd
+		limits`)
+	for line := range strings.Lines(Reference(nil)) {
+		section, isHeading := strings.CutSuffix(line, ":\n")
+		if isHeading && !strings.Contains(section, "#") && !slices.Contains(released, section) {
+			t.Errorf("the section %s isn't commented out", section)
+		}
 	}
 }
 

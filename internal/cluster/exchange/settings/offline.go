@@ -42,7 +42,7 @@ func Join(dir string, snapshot []byte, save bool) (savedIn string, err error) {
 		}
 		next, err := k.plan(set, local)
 		if err != nil {
-			return fmt.Errorf("this node can't use the cluster's settings: %w", err)
+			return fmt.Errorf("this node can't use the cluster's settings: %w; if the master runs a later release, upgrade this node first", err)
 		}
 		if err := k.acceptEmptied(next, mastersFiles(next)); err != nil {
 			return err
