@@ -6,7 +6,6 @@ package lastgood
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -106,10 +105,7 @@ func Load(dir string) (Saved, error) {
 
 // Update lets change edit the saved files of the home dir. It writes them only if they differ afterwards.
 func Update(dir string, change func(*Saved)) error {
-	old, err := Load(dir)
-	if statefile.MustKeep(err) {
-		return fmt.Errorf("%w; repair or delete the file", err)
-	}
+	old, _ := Load(dir) // an unusable file is replaced
 	next := Saved{Version: savedFile.Version, Proven: maps.Clone(old.Proven), Accepted: maps.Clone(old.Accepted)}
 	change(&next)
 	if next.Proven.Equal(old.Proven) && next.Accepted.Equal(old.Accepted) {
