@@ -111,7 +111,7 @@ func TestDailyBackup_GoesOnAfterAFailover(t *testing.T) {
 		return isInHome(standby, "etc/shared/saved/agent.conf") && !isInHome(standby, "etc/shared/later/agent.conf")
 	})
 	fresh := shortdir.New(t)
-	advice := "--endpoint " + server.Endpoint() + " --credentials-file " + command.EscapeArg(readerKeys) + " --cluster"
+	advice := "--endpoint " + server.Endpoint() + " --credentials-file " + screen.EscapeArg(readerKeys) + " --cluster"
 	wantOutput(t, true, advice, "restore", url, reader, "--endpoint", server.Endpoint(), "--yes", "--home", fresh)
 	for _, n := range f.Nodes() {
 		if strings.Contains(logText(n), keys.Secret) {

@@ -277,6 +277,7 @@ func TestRegister_AnEndedSessionIsNoFailedWrite(t *testing.T) {
 	ctx, hangUp := context.WithCancelCause(t.Context())
 	defer hangUp(nil)
 	cfg := w.cfg
+	cfg.Metrics = status.NewRegistry("testudo")
 	cfg.Keys = hangingUpKeys{w.keys, hangUp}
 	_, err := NewMaster(cfg).Register(ctx, request(t, line("web")), "192.0.2.7")
 	if err == nil || len(w.health.All()) > 0 || w.log.Count("Can't write") > 0 {
