@@ -29,18 +29,18 @@ func (r *Row) Caption() Caption { return Caption{r.Description, r.Hint} }
 
 // Common returns the caption of the alerts of both c and other.
 func (c Caption) Common(other Caption) Caption {
-	c.Description = CommonText(c.Description, other.Description)
+	c.Description = commonText(c.Description, other.Description)
 	if c.Hint != other.Hint {
 		c.Hint = ""
 	}
 	return c
 }
 
-// Title returns the words that all descriptions of the group share. If there are none, it
-// gives an example.
+// Title returns the words that all descriptions of the group share. If they are too few, it
+// gives the latest description as an example.
 func (g *Group) Title() string {
 	switch {
-	case g.Caption.Description != "" && g.Caption.Description != omission:
+	case isReadable(g.Caption.Description, g.Latest.Description):
 		return g.Caption.Description
 	case g.Latest.Description != "":
 		return asExample(g.Latest.Description, g.Count)
@@ -179,9 +179,18 @@ func (j *job) addCaptions(r *reply) {
 			v.Label = v.example.Description
 			v.IsCommon = true
 			if v.Count > 1 {
-				v.Label = j.store.generalise(v.example)
+				v.setLabel(j.store.generalise(v.example), v.example.Description)
 			}
 		}
+	}
+}
+
+// setLabel labels a rule with the words that all its alerts share, or with an example if they are too few.
+func (v *nodeValue) setLabel(shared, example string) {
+	v.Label = example
+	v.IsCommon = isReadable(shared, example)
+	if v.IsCommon {
+		v.Label = shared
 	}
 }
 
@@ -202,11 +211,11 @@ func (l *ruleLabel) add(v nodeValue) {
 	case l.text == "":
 		l.text = text
 	default:
-		l.text = CommonText(l.text, text)
+		l.text = CommonTitle(l.text, text)
 	}
 }
 
-// String returns the label, or "" unless it is known to fit all alerts.
+// String returns the label, or "" if a node has sent none.
 func (l *ruleLabel) String() string {
 	if l.isPartial {
 		return ""

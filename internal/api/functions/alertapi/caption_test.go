@@ -79,6 +79,27 @@ func TestGroups_CaptionOfAnOlderNode(t *testing.T) {
 	}
 }
 
+func TestTitles_AreReadable(t *testing.T) {
+	const down = "a: The node is down"
+	for other, want := range map[string]string{
+		down:                                down,
+		"b: The node is down":               "… The node is down",
+		"a: The master holds back a change": "e.g. " + down,
+		"b: The master holds back a change": "e.g. " + down,
+	} {
+		g := Group{Count: 2, Latest: Row{Description: down}, Caption: Caption{Description: commonText(down, other)}}
+		v := nodeValue{Value: Value{Count: 2}}
+		v.setLabel(g.Caption.Description, down)
+		var label ruleLabel
+		label.add(v)
+		for i, got := range []string{g.Title(), label.String(), CommonTitle(down, other), CommonTitle(want, down), CommonTitle(down, want)} {
+			if got != want {
+				t.Errorf("title %d with %q is %q, want %q", i, other, got, want)
+			}
+		}
+	}
+}
+
 func TestGeneralise(t *testing.T) {
 	for _, c := range []struct{ written, description, want string }{
 		{"$(srcuser) ran a command as root.", "an ran a command as root.", "… ran a command as root."},
@@ -97,7 +118,7 @@ func TestGeneralise(t *testing.T) {
 func FuzzCommonText(f *testing.F) {
 	f.Add("from 192.0.2.1 to a b", "from 192.0.2.10 to b")
 	f.Fuzz(func(t *testing.T, a, b string) {
-		for word := range strings.FieldsSeq(CommonText(a, b)) {
+		for word := range strings.FieldsSeq(commonText(a, b)) {
 			isShared := slices.Contains(wordsOf(a), word) && slices.Contains(wordsOf(b), word)
 			if a != b && word != omission && !isShared {
 				t.Errorf("%q isn't in both %q and %q", word, a, b)

@@ -26,7 +26,7 @@ func commonTerm(bucket tree, field string) (text string, count int) {
 	for _, term := range bucket.buckets(field) {
 		value := shorten([]byte(term.text("key")), maxDescription)
 		if count > 0 {
-			value = CommonText(text, value)
+			value = commonText(text, value)
 		}
 		text = value
 		count += term.count()
@@ -53,12 +53,13 @@ func (s *indexerSearch) labelRule(v *nodeValue, bucket tree) {
 	if count == 0 {
 		return
 	}
-	v.Label = description
-	v.IsCommon = count == v.Count
-	rule, _ := strconv.Atoi(v.Value.Value) // no rule has the id 0
-	wording, isKnown := s.Store.ruleWording(rule, bucket.buckets(descriptionField)[0].text("key"))
-	if isKnown && !v.IsCommon {
-		v.Label = wording
-		v.IsCommon = true
+	example := bucket.buckets(descriptionField)[0].text("key")
+	if count != v.Count {
+		rule, _ := strconv.Atoi(v.Value.Value) // no rule has the id 0
+		description = ""
+		if wording, isKnown := s.Store.ruleWording(rule, example); isKnown {
+			description = wording
+		}
 	}
+	v.setLabel(description, shorten([]byte(example), maxDescription))
 }

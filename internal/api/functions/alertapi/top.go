@@ -232,7 +232,7 @@ type nodeTop struct {
 
 type nodeValue struct {
 	Value
-	IsCommon bool `json:"is_common,omitempty"` // a rule's Label fits all its alerts; an older node sends an example
+	IsCommon bool `json:"is_common,omitempty"` // a rule's Label fits all its alerts; otherwise it is an example
 	example  *Row // its description becomes the label
 }
 

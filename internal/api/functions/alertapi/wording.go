@@ -12,13 +12,16 @@ import (
 // omission takes the place of words that not all alerts are known to share.
 const omission = "…"
 
+// examplePrefix marks a description that may not fit all alerts.
+const examplePrefix = "e.g. "
+
 var (
 	variable    = lazyregexp.New(`\$\([^)]*\)`) // in a rule's description
 	addressLike = lazyregexp.New(`\d{1,3}(\.\d{1,3}){3}|[[:xdigit:]]*(:[[:xdigit:]]*)+:[[:xdigit:]]+|[[:xdigit:]:]+::`)
 )
 
-// CommonText returns the words that two descriptions share, with "…" in place of the others.
-func CommonText(a, b string) string {
+// commonText returns the words that two descriptions share, with "…" in place of the others.
+func commonText(a, b string) string {
 	if a == b {
 		return a
 	}
@@ -144,5 +147,25 @@ func asExample(description string, count int) string {
 	if count == 1 || description == "" {
 		return description
 	}
-	return "e.g. " + omitAddresses(description)
+	return examplePrefix + omitAddresses(strings.TrimPrefix(description, examplePrefix))
+}
+
+// isReadable reports whether the shared words of some descriptions still say what happened: they
+// must be more than half of the words of one of them.
+func isReadable(shared, description string) bool {
+	return 2*countWords(shared) > countWords(description)
+}
+
+func countWords(text string) int {
+	return len(slices.DeleteFunc(wordsOf(text), func(word string) bool { return word == omission }))
+}
+
+// CommonTitle returns a title for the alerts of two titles: their shared words, or else a as an example.
+func CommonTitle(a, b string) string {
+	shared := commonText(a, b)
+	hasExample := strings.HasPrefix(a, examplePrefix) || strings.HasPrefix(b, examplePrefix)
+	if hasExample || !isReadable(shared, a) {
+		return asExample(a, 2)
+	}
+	return shared
 }

@@ -165,7 +165,7 @@ func threadsOf(entries []*inbox.Entry) (threads []*Thread) {
 		switch t := known[keyOf(e)]; {
 		case e.Action != inbox.Close:
 		case t != nil:
-			t.Title = alertapi.CommonText(t.Title, e.Description)
+			t.Title = alertapi.CommonTitle(t.Title, e.Description)
 		default:
 			t = &Thread{Closing: e, Title: e.Description}
 			known[keyOf(e)] = t
