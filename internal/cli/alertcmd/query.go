@@ -57,6 +57,11 @@ func (f *searchFlags) withSearch(e *command.Env, r alertsearch.Request, args []s
 	if err != nil {
 		return command.UsageError{Text: err.Error()}
 	}
+	return f.withSource(e, r, run)
+}
+
+// withSource is like withSearch, but doesn't check the request.
+func (f *searchFlags) withSource(e *command.Env, r alertsearch.Request, run func(*alertSearch) error) error {
 	node, err := f.Target(e, f.HomeFlag)
 	if err != nil {
 		return err

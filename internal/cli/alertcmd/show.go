@@ -16,7 +16,7 @@ import (
 // alertsShowCmd implements "testudo alerts show".
 type alertsShowCmd struct {
 	searchFlags
-	Reference string `arg:"" help:"The reference that list has printed, or the alert's own id, such as 1797629512.123. Only an id needs --archives."`
+	Reference string `arg:"" help:"The reference that list has printed, or the alert's own id, such as 1797629512.123. Only an id needs --archives. An ID from the inbox stands for its latest alert."`
 }
 
 // Help returns the extra paragraph shown by --help and in the man page.
@@ -26,25 +26,40 @@ func (*alertsShowCmd) Help() string {
 
 // Run prints one alert.
 func (c *alertsShowCmd) Run(e *command.Env) error {
-	return c.withSearch(e, alertsearch.Request{Operation: alertsearch.Get, Reference: c.Reference}, nil, func(s *alertSearch) error {
-		a, err := s.finish()
-		switch {
-		case alertsource.RefusalStatus(err) == http.StatusServiceUnavailable:
-			return command.WithExitCode(err, command.ExitIncomplete)
-		case err != nil:
-		case a.Item == nil:
-			err = errors.New("the node's answer has no alert")
-		case c.JSON:
-			err = command.WritePlainJSON(e.Out, a.Item.Alert)
-		default:
-			err = e.Print(alertFields(a.Item))
-		}
-		if err != nil {
-			return err
-		}
-		s.warn(a)
-		return s.outcome()
-	})
+	r := alertsearch.Request{Operation: alertsearch.Get, Reference: c.Reference}
+	if alertsource.IsGroupID(c.Reference) {
+		return c.withSource(e, r, c.printLatest)
+	}
+	return c.withSearch(e, r, nil, c.print)
+}
+
+func (c *alertsShowCmd) printLatest(s *alertSearch) (err error) {
+	s.request.Reference, err = s.source.LatestOf(s.Ctx, c.Reference)
+	if err != nil {
+		return err
+	}
+	s.say("This is the group's latest alert.")
+	return c.print(s)
+}
+
+func (c *alertsShowCmd) print(s *alertSearch) error {
+	a, err := s.finish()
+	switch {
+	case alertsource.RefusalStatus(err) == http.StatusServiceUnavailable:
+		return command.WithExitCode(err, command.ExitIncomplete)
+	case err != nil:
+	case a.Item == nil:
+		err = errors.New("the node's answer has no alert")
+	case c.JSON:
+		err = command.WritePlainJSON(s.Out, a.Item.Alert)
+	default:
+		err = s.Print(alertFields(a.Item))
+	}
+	if err != nil {
+		return err
+	}
+	s.warn(a)
+	return s.outcome()
 }
 
 // alertFields returns a line for each value of an alert. It isn't a screen.Table, which would

@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/api/functions/editapi"
 	"testudo/internal/cli/command"
+	"testudo/internal/ops/alertsource"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
 )
@@ -100,19 +101,24 @@ func changeSilence(e *command.Env, f *command.ClusterFlags, operation string, ar
 	if err != nil {
 		return err
 	}
+	return reportChange(e, f, s, headline)
+}
+
+// reportChange adds a changed silence to the command's record, and prints it below a headline.
+func reportChange(e *command.Env, f *command.ClusterFlags, s *editapi.Silence, headline string) error {
 	e.Record.Details.Add("rule", strconv.Itoa(s.Rule))
 	e.Record.Details.Add("file", s.Path)
 	if f.JSON {
 		return command.WriteJSON(e.Verbatim(), s)
 	}
-	_, err = fmt.Fprint(e.Verbatim(), headline+"\n"+describeSilence(s))
+	_, err := fmt.Fprint(e.Verbatim(), headline+"\n"+describeSilence(s))
 	return err
 }
 
 // silencesAddCmd implements "testudo silences add".
 type silencesAddCmd struct {
 	command.ClusterFlags
-	Alert  string   `arg:"" help:"The reference that 'testudo alerts list' has printed, or the alert's own id."`
+	Alert  string   `arg:"" help:"The reference that 'testudo alerts list' has printed, or the alert's own id. An ID from the inbox stands for its latest alert."`
 	Field  []string `placeholder:"NAME" help:"The fields that must be the same, such as agent and data.srcip. Default: the alert's origin, and its users or files."`
 	Reason string   `required:"" placeholder:"TEXT" help:"Why these alerts aren't needed."`
 	Until  string   `default:"never" placeholder:"TIME" help:"A duration such as 7d or 12h; the last day, as YYYY-MM-DD in UTC; or a time in RFC 3339. Default: no expiry."`
@@ -120,11 +126,27 @@ type silencesAddCmd struct {
 
 // Run adds the silence.
 func (c *silencesAddCmd) Run(e *command.Env) error {
-	args := ctl.Args{"alert": c.Alert, "reason": c.Reason, "expires": c.Until, "author": ctl.Implied{Value: command.Account()}}
+	node, err := c.Target(e, c.HomeFlag)
+	if err != nil {
+		return err
+	}
+	reference := c.Alert
+	if alertsource.IsGroupID(c.Alert) {
+		source := alertsource.Open(node)
+		defer source.Close()
+		if reference, err = source.LatestOf(e.Ctx, c.Alert); err != nil {
+			return err
+		}
+	}
+	args := ctl.Args{"alert": reference, "reason": c.Reason, "expires": c.Until, "author": ctl.Implied{Value: command.Account()}}
 	if c.Field != nil {
 		args["fields"] = c.Field
 	}
-	return changeSilence(e, &c.ClusterFlags, "addSilence", args, "Added:")
+	s, err := ctl.Data[editapi.Silence](node.Call(e.Ctx, "addSilence", args))
+	if err != nil {
+		return node.Advise(err)
+	}
+	return reportChange(e, &c.ClusterFlags, s, "Added:")
 }
 
 // silencesRemoveCmd implements "testudo silences remove".

@@ -119,8 +119,31 @@ func (s *Source) AddGroup(ctx context.Context, r *inbox.Request, text, query str
 	return nil
 }
 
-// findGroup returns a group that has a ticket, and the gaps of the search.
-func (s *Source) findGroup(ctx context.Context, id GroupID, query string) (_ *alertsearch.Group, gaps []string, _ error) {
+// IsGroupID reports whether text has the form of a GroupID.
+func IsGroupID(text string) bool { return idForm.MatchString(text) }
+
+// LatestOf returns the reference of the latest alert that a GroupID stands for.
+func (s *Source) LatestOf(ctx context.Context, text string) (string, error) {
+	id, err := parseID(text)
+	if err != nil {
+		return "", err
+	}
+	id.state = inbox.All
+	a, gaps, err := s.searchGroups(ctx, id, "")
+	if err != nil {
+		return "", err
+	}
+	i := slices.IndexFunc(a.Groups, id.hasNameOf)
+	if i < 0 || a.Groups[i].Last.UnixMilli() != id.last {
+		return "", fmt.Errorf("can't find the latest alert of %s; list the groups again. %s", text, strings.Join(gaps, " "))
+	}
+	return a.Groups[i].Latest, nil
+}
+
+func (id GroupID) hasNameOf(g alertsearch.Group) bool { return IDOf(&g, id.state).name == id.name }
+
+// searchGroups returns the groups with the rule, agent and period of id, and the gaps of the search.
+func (s *Source) searchGroups(ctx context.Context, id GroupID, query string) (_ *alertsearch.Answer, gaps []string, _ error) {
 	stamp := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339Nano) }
 	r := alertsearch.Request{
 		Operation: alertsearch.Groups,
@@ -138,7 +161,16 @@ func (s *Source) findGroup(ctx context.Context, id GroupID, query string) (_ *al
 	for _, gap := range a.Gaps {
 		gaps = append(gaps, alertsearch.GapText(gap))
 	}
-	i := slices.IndexFunc(a.Groups, func(g alertsearch.Group) bool { return IDOf(&g, id.state).name == id.name })
+	return a, gaps, nil
+}
+
+// findGroup returns a group that has a ticket, and the gaps of the search.
+func (s *Source) findGroup(ctx context.Context, id GroupID, query string) (*alertsearch.Group, []string, error) {
+	a, gaps, err := s.searchGroups(ctx, id, query)
+	if err != nil {
+		return nil, nil, err
+	}
+	i := slices.IndexFunc(a.Groups, id.hasNameOf)
 	if i >= 0 && a.Groups[i].Inbox != nil && a.Groups[i].Inbox.Ticket != "" {
 		return &a.Groups[i], gaps, nil
 	}
