@@ -63,6 +63,9 @@ func (h *Handler) addAgent(r *request) (content, error) {
 	case group != "" && !slices.Contains(groups, group):
 		p.Problem = "The group doesn’t exist, or you may not read it. Choose another."
 	default:
+		if setup.HasOwnAddress && h.hasOtherNodes(r) {
+			setup.Notes = append(setup.Notes, agentsetup.FailoverNote+" in the form below")
+		}
 		for _, note := range setup.Notes {
 			p.Notes = append(p.Notes, sentence(strings.ReplaceAll(note, "this machine", "the machine of "+h.cfg.Node)))
 		}
@@ -71,4 +74,9 @@ func (h *Handler) addAgent(r *request) (content, error) {
 		}
 	}
 	return content{template: "agentadd", title: "Add an agent", data: p, still: true}, nil
+}
+
+func (h *Handler) hasOtherNodes(r *request) bool {
+	all, err := h.surveys.get(r.Context(), "", h.cfg.Survey.Cluster)
+	return err == nil && len(all.Nodes) > 1
 }

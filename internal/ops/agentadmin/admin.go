@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/enrol/agentsetup"
@@ -14,6 +15,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/screen"
 )
 
@@ -75,6 +77,25 @@ func Open(ctx context.Context, node ctl.Target) (*Admin, error) {
 		groups:     &apiGroups{node: node},
 		remoteKeys: apiKeys{node.Client},
 	}, nil
+}
+
+// Setup is like Agents.Setup, but also warns if the agent would know only one of several nodes.
+func (a *Admin) Setup(ctx context.Context, o agentsetup.Options) (*agentsetup.Setup, error) {
+	setup, err := a.Agents.Setup(ctx, o)
+	if err == nil && setup.HasOwnAddress && a.hasOtherNodes(ctx) {
+		setup.Notes = append(setup.Notes, agentsetup.FailoverNote+" in --address")
+	}
+	return setup, err
+}
+
+func (a *Admin) hasOtherNodes(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	nodes, err := a.node.Nodes(ctx, nil)
+	if err != nil && !a.node.IsRemote() {
+		return localnode.MayBeWorker(a.node.Where)
+	}
+	return len(nodes) > 1
 }
 
 // FindOrManager is like Find, but also knows agent 000, which isn't in client.keys.

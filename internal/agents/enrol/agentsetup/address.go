@@ -14,6 +14,10 @@ import (
 // between them.
 const addressVariable = "TESTUDO_AGENT_ADDRESS"
 
+// FailoverNote is the warning for Setup.HasOwnAddress in a cluster. The caller adds where to give the addresses.
+const FailoverNote = "the agent gets only this node's address, so it can't move to another node if this one fails; " +
+	"give a load balancer's address, or those of all nodes with commas,"
+
 func publishedAddresses() []string {
 	return strings.Fields(strings.ReplaceAll(os.Getenv(addressVariable), ",", " "))
 }

@@ -70,6 +70,8 @@ type Setup struct {
 	Variables []string // NAME=VALUE for the installer, without characters that a shell would interpret
 	Password  string   // "" if enrolment needs none
 	Notes     []string // warnings about setups in which the commands aren't enough
+
+	HasOwnAddress bool // no address was given, so the agent gets only this node's
 }
 
 // New returns the setup of an agent for the node with the given settings. It fails if the options
@@ -90,7 +92,8 @@ func New(cfg *config.Config, o Options) (*Setup, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, port := &Setup{Version: choice.Presented, Notes: o.notes(cfg)}, cfg.Remote.Secure
+	s := &Setup{Version: choice.Presented, Notes: o.notes(cfg), HasOwnAddress: len(o.Addresses) == 0}
+	port := cfg.Remote.Secure
 	set := func(name, value, unlessDefault string) {
 		if value != unlessDefault {
 			s.Variables = append(s.Variables, name+"="+value)
