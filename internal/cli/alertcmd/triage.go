@@ -7,6 +7,7 @@ import (
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/alertsource"
+	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
 )
 
@@ -60,7 +61,7 @@ func (f *triageFlags) act(e *command.Env, action inbox.Action, text string) erro
 	}
 	source := alertsource.Open(node)
 	defer source.Close()
-	r := inbox.Request{Action: action, Text: text, Author: command.Account()}
+	r := inbox.Request{Action: action, Text: text, Author: ctl.Account()}
 	for _, id := range f.IDs {
 		if err := source.AddGroup(e.Ctx, &r, id, f.Query); err != nil {
 			return fmt.Errorf("nothing was changed: %w", err)

@@ -88,7 +88,7 @@ func (c *acceptCmd) Run(e *command.Env) error {
 // withAuthor adds the account that runs this command, also through sudo. The HTTP API knows its user.
 func withAuthor(node ctl.Target, args map[string]string) map[string]string {
 	if !node.IsRemote() {
-		args["author"] = command.Account()
+		args["author"] = ctl.Account()
 	}
 	return args
 }

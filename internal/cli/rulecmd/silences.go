@@ -138,7 +138,7 @@ func (c *silencesAddCmd) Run(e *command.Env) error {
 			return err
 		}
 	}
-	args := ctl.Args{"alert": reference, "reason": c.Reason, "expires": c.Until, "author": ctl.Implied{Value: command.Account()}}
+	args := ctl.Args{"alert": reference, "reason": c.Reason, "expires": c.Until, "author": ctl.Implied{Value: ctl.Account()}}
 	if c.Field != nil {
 		args["fields"] = c.Field
 	}

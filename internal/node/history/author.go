@@ -10,8 +10,9 @@ import (
 
 // Author says who made a change.
 type Author struct {
-	Kind string `json:"kind"`
-	User string `json:"user,omitempty"` // with ByAPI, and with ByRollback through the API
+	Kind    string `json:"kind"`
+	User    string `json:"user,omitempty"`    // with ByAPI, and with ByRollback through the API
+	Account string `json:"account,omitempty"` // the system account that a local command has named
 }
 
 // The values of Author.Kind.

@@ -31,9 +31,10 @@ type Request struct {
 	Numbers []int    `json:"numbers,omitempty"`
 	Paths   []string `json:"paths,omitempty"` // only these files and directories, relative to the home
 	Limit   int      `json:"limit,omitempty"`
-	ID      string   `json:"id,omitempty"`     // for OpRollback, the Plan of the confirmed Report
-	User    string   `json:"user,omitempty"`   // for OpRollback, the user of the API who has asked
-	Denied  []string `json:"denied,omitempty"` // files whose content that user may not see
+	ID      string   `json:"id,omitempty"`      // for OpRollback, the Plan of the confirmed Report
+	User    string   `json:"user,omitempty"`    // for OpRollback, the user of the API who has asked
+	Denied  []string `json:"denied,omitempty"`  // files whose content that user may not see
+	Account string   `json:"account,omitempty"` // the system account that runs a local command
 }
 
 // Report is the answer to a Request. It holds no secrets, and no digests of them.
@@ -91,7 +92,7 @@ func (h *History) Handle(ctx context.Context, r Request) (Report, error) {
 	var err error
 	switch r.Op {
 	case OpWriting:
-		h.authors.begin(write{by: Author{Kind: ByCommand}, id: logging.Cut(r.ID)})
+		h.authors.begin(write{by: Author{Kind: ByCommand, Account: logging.Cut(r.Account)}, id: logging.Cut(r.ID)})
 	case OpWrote:
 		if w := h.authors.claim(r.ID); w != nil {
 			h.finishWrite(ctx, w, r.Paths)

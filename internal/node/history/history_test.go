@@ -142,7 +142,7 @@ func (f *fixture) wantList(want ...string) {
 	f.Helper()
 	var got []string
 	for _, e := range slices.Backward(f.must(Request{Op: OpList}).Entries) {
-		line := fmt.Sprint(e.Number, " ", e.By.Kind, e.By.User)
+		line := fmt.Sprint(e.Number, " ", e.By.Kind, e.By.User, e.By.Account)
 		for _, file := range e.Files {
 			line += " " + file.Action + " " + filepath.Base(file.Path)
 		}
@@ -173,12 +173,12 @@ func TestHistory_NamesAuthors(t *testing.T) {
 	early.Wait()
 	f.Writing(":bob")(t.Context(), []string{ruleA}) // changes nothing, so it doesn't explain the next edit
 	f.edit(ruleA, "a2\n")
-	f.must(Request{Op: OpWriting, ID: "x"})
+	f.must(Request{Op: OpWriting, ID: "x", Account: ":root"})
 	f.put(ruleB, "")
 	f.must(Request{Op: OpWrote, ID: "x", Paths: []string{"etc/rules"}})
 	f.put(ruleA, "a3\n")
 	f.start(f.cfg.Home.Name(), nil)
-	f.wantList("1 start", "2 api:alice changed a.xml", "3 edit added b.xml", "4 edit changed a.xml", "5 command deleted b.xml", "6 offline changed a.xml")
+	f.wantList("1 start", "2 api:alice changed a.xml", "3 edit added b.xml", "4 edit changed a.xml", "5 command:root deleted b.xml", "6 offline changed a.xml")
 }
 
 func TestMirror_HoldsAnEmptiedFileOfSettings(t *testing.T) {
@@ -350,5 +350,15 @@ func TestGroupChanges(t *testing.T) {
 	})
 	if !slices.Equal(restored, []string{"old"}) || !slices.Equal(removed, []string{"new"}) {
 		t.Errorf("restored %q, removed %q", restored, removed)
+	}
+}
+
+func TestOfflineWrites_NameTheAccount(t *testing.T) {
+	f := newFixture(t)
+	w := offlineWrites{Files: map[string]int64{"gone": 0}, Accounts: map[string]string{"gone": "root"}}
+	for name, want := range map[string]Author{"gone/a": {Kind: ByCommand, Account: "root"}, "other/a": {Kind: ByOffline}} {
+		if got := w.authorOf(f.cfg.Home, name); got != want {
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
+		}
 	}
 }

@@ -27,15 +27,16 @@ func changeTime(root confine.Dir, name string) int64 {
 
 // offlineWrites holds the files that commands have written while the node was stopped.
 type offlineWrites struct {
-	Version int              `json:"version"`
-	Files   map[string]int64 `json:"files"` // the changeTime of each; a deleted directory has 0 too
+	Version  int               `json:"version"`
+	Files    map[string]int64  `json:"files"`              // the changeTime of each; a deleted directory has 0 too
+	Accounts map[string]string `json:"accounts,omitempty"` // who has written each of Files
 }
 
 var offlineFile = statefile.File[offlineWrites]{Name: layout.OfflineWrites, Mode: 0o640, Version: 1}
 
 // WroteOffline notes that a command has changed files or directories in the home of a stopped node,
 // so that the next start doesn't take them for edits.
-func WroteOffline(dir string, paths []string) error {
+func WroteOffline(dir, account string, paths []string) error {
 	root, err := home.Open(dir)
 	if err != nil {
 		return err
@@ -45,9 +46,13 @@ func WroteOffline(dir string, paths []string) error {
 	if w.Files == nil {
 		w = offlineWrites{Version: offlineFile.Version, Files: map[string]int64{}}
 	}
+	if w.Accounts == nil {
+		w.Accounts = map[string]string{}
+	}
 	for _, top := range paths {
 		err := fs.WalkDir(root.FS(), top, func(name string, _ fs.DirEntry, err error) error {
 			w.Files[name] = changeTime(root, name)
+			w.Accounts[name] = account
 			return err
 		})
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -57,15 +62,17 @@ func WroteOffline(dir string, paths []string) error {
 	return offlineFile.Save(root, w)
 }
 
-// explains reports whether a file is still as a command has left it.
-func (w offlineWrites) explains(root confine.Dir, name string) bool {
-	if now := changeTime(root, name); now != 0 {
-		return w.Files[name] == now
-	}
+// authorOf returns the author of a change that was found at the start: a command, if the file is
+// still as that has left it.
+func (w offlineWrites) authorOf(root confine.Dir, name string) Author {
+	now := changeTime(root, name)
 	for ; name != "." && name != "/"; name = path.Dir(name) {
-		if at, isNoted := w.Files[name]; isNoted && at == 0 {
-			return true
+		if at, isNoted := w.Files[name]; isNoted && at == now {
+			return Author{Kind: ByCommand, Account: w.Accounts[name]}
+		}
+		if now != 0 { // only a deletion can be noted under a parent
+			break
 		}
 	}
-	return false
+	return Author{Kind: ByOffline}
 }

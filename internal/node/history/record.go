@@ -172,10 +172,8 @@ func (h *History) addByAuthor(ctx context.Context, changes []change, writes []*w
 		case writer >= 0:
 			e.By = writes[writer].by
 			e.Note = writes[writer].note
-		case !h.scanned[c.Source] && offline.explains(h.cfg.Home, c.Path):
-			e.By.Kind = ByCommand
 		case !h.scanned[c.Source]:
-			e.By.Kind = ByOffline
+			e.By = offline.authorOf(h.cfg.Home, c.Path)
 		}
 		i := slices.IndexFunc(entries, func(other entry) bool { return other.By == e.By })
 		if i < 0 {

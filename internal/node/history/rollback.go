@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/grace"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/logging"
 )
 
 // savedPrefix plus a time names the directory of the held edits that one rollback replaced.
@@ -110,7 +111,8 @@ func (q query) install(ctx context.Context, r *Report, revisions []revision, edi
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // don't stop halfway if the client leaves
 	defer cancel()
-	before, w := q.store.latest(), q.authors.begin(write{by: Author{Kind: ByRollback, User: q.User}, note: note})
+	before := q.store.latest()
+	w := q.authors.begin(write{by: Author{Kind: ByRollback, User: q.User, Account: logging.Cut(q.Account)}, note: note})
 	defer q.authors.forget(w)
 	var paths []string
 	for _, name := range slices.Sorted(maps.Keys(edits)) {

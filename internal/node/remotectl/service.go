@@ -180,6 +180,7 @@ func (s *Service) run(ctx context.Context, c *dapi.Call, name string, request an
 	switch r := request.(type) {
 	case history.Request:
 		r.User = c.User
+		r.Account = ""
 		if !fleetapi.SeesAllFindings(c.Permissions) {
 			r.Denied = []string{accepted.Path}
 		}

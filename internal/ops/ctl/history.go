@@ -17,6 +17,9 @@ import (
 
 // History sends a request about the master's history of changes.
 func (c *Client) History(ctx context.Context, request history.Request) (history.Report, error) {
+	if !c.IsRemote() {
+		request.Account = Account()
+	}
 	return Send(ctx, c, history.Command, request)
 }
 
@@ -39,7 +42,7 @@ func (c *Client) Writing(ctx context.Context) (done func(paths ...string)) {
 		if err == nil {
 			_ = send(history.OpWrote, paths) // the change is recorded in any case
 		} else if fault.Has(err, fault.NotRunning) && len(paths) > 0 {
-			_ = history.WroteOffline(c.home, paths) // likewise
+			_ = history.WroteOffline(c.home, Account(), paths) // likewise
 		}
 	}
 }
@@ -107,7 +110,7 @@ func authorText(by history.Author) string {
 	if by.Kind == history.ByRollback && by.User != "" {
 		return "rollback by API user " + by.User
 	}
-	return map[string]string{
+	text := map[string]string{
 		history.ByStart:    "-",
 		history.ByEdit:     "file edit",
 		history.ByOffline:  "file edit, found at start",
@@ -117,6 +120,10 @@ func authorText(by history.Author) string {
 		history.ByMount:    "mounted file",
 		history.ByExpiry:   "expiry",
 	}[by.Kind]
+	if by.Account != "" {
+		text += " by " + printable(by.Account)
+	}
+	return text
 }
 
 func notesText(r history.Report) (text string) {
