@@ -10,11 +10,12 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// isIncomplete reports whether an answer suffers from a fault in the cluster, or leaves out an agent
+// isIncomplete reports whether an answer suffers from a fault in the cluster, or leaves out all agents or one
 // that the query names. Most fleets have some agents that can never be scanned, so these don't count.
 func isIncomplete(c *fleetapi.Coverage, query fleetapi.Query) bool {
 	lacksAgent := slices.ContainsFunc(c.Lacks, func(l fleetapi.Lack) bool { return !l.IsPartial })
-	return c.IsPending || c.IsImpaired || lacksAgent && len(query.Agents) > 0
+	isLackDecisive := c.Covered == 0 || len(query.Agents) > 0
+	return c.IsPending || c.IsImpaired || lacksAgent && isLackDecisive
 }
 
 // describeCoverage returns the lines that say what an answer hides and lacks, and how old its feeds are.

@@ -42,6 +42,8 @@ func TestReport_ExitCodes(t *testing.T) {
 			{[]string{pending}, "still reading", 3},
 			{[]string{`{"agents":2,"covered":1,"impaired":true}`}, "1 of 2 agents", 3},
 			{[]string{`{"agents":2,"covered":1,"lacks":[{"reason":"macOS\u001b","count":1}]}`}, "macOS?", 0},
+			{[]string{`{"agents":2,"lacks":[{"reason":"no feed","count":2}]}`}, "0 of 2 agents", 3},
+			{[]string{`{}`}, "0 of 0 agents", 0},
 		} {
 			if out, code := printed(t, false, systems.print, c.answers...); code != c.code || !strings.Contains(out, c.text) {
 				t.Errorf("%s: exit code %d after\n%s", c.answers, code, out)

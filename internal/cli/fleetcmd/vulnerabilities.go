@@ -26,7 +26,7 @@ type Vulnerabilities struct {
 
 // incompleteHelp is the sentence of help about command.ExitIncomplete.
 const incompleteHelp = "The exit code is 3 if a node is absent, a database can't be read, " +
-	"or the answer lacks an agent that --agent names."
+	"or the answer lacks all agents or one that --agent names."
 
 // summaryCmd implements "testudo vulnerabilities summary".
 type summaryCmd struct{ findingFlags }
