@@ -53,6 +53,9 @@ func (c *Report) Run(e *command.Env) error {
 	if err := c.write(e, node, found); err != nil {
 		return err
 	}
+	if found.Updates.IsOff {
+		status.Linef("testudo: What to patch: %s", screen.OneLine(found.Updates.Failure))
+	}
 	lacks := found.Lacks()
 	for _, l := range lacks {
 		status.Linef("testudo: %s: %s", strings.Join(l.Sections, ", "), screen.OneLine(l.Text))

@@ -59,10 +59,20 @@ type digest struct {
 	unfixedExploited []string // the known exploited CVEs of the status Unfixed
 }
 
+// stillStarting is the reason for fault.NoScanner until the node knows whether it scans.
+const stillStarting = "The node is still starting"
+
+// IsScanningOff reports whether a question has failed because the node isn't set up to scan. It goes by
+// the error's text, which is the same through the local socket and the HTTP API.
+func IsScanningOff(err error) bool {
+	text := err.Error()
+	return strings.Contains(text, fault.NoScanner.Text()) && !strings.Contains(text, stillStarting)
+}
+
 func newScan(in *inquiry) (*scan, error) {
 	state := in.cfg.Scanning.State()
 	if state.Matcher == nil {
-		return nil, fault.New(fault.NoScanner, cmp.Or(strings.TrimSuffix(state.WhyOff, "."), "The node is still starting"))
+		return nil, fault.New(fault.NoScanner, cmp.Or(strings.TrimSuffix(state.WhyOff, "."), stillStarting))
 	}
 	list, err := in.cfg.Accepted.List()
 	if err != nil { // the error may quote an acceptance that the user may not see

@@ -33,6 +33,7 @@ type Agent struct {
 type Facts[R fleetapi.Row] struct {
 	Table[R]
 	Coverage fleetapi.Coverage
+	IsOff    bool // Failure says that the cluster doesn't collect these facts, so the report lacks nothing
 }
 
 func (c *collector) listAgents(ctx context.Context) (all []Agent, _ error) {
@@ -81,6 +82,7 @@ func askFleet[R fleetapi.Row](ctx context.Context, c *collector, q fleetapi.Ques
 	a, err := awaitFleet(ctx, c, q)
 	if err != nil {
 		f.Failure = c.explainFleet(err, permission)
+		f.IsOff = fleetapi.IsScanningOff(err)
 		return f
 	}
 	f.Rows = a.Items

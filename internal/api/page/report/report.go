@@ -133,7 +133,9 @@ func (r *Report) Lacks() (lacks []Lack) {
 	add("Alerts", r.Alerts.Limits)
 	add("Compliance tags", r.Compliance.Limits)
 	add("What was closed", r.Closings.Limits)
-	add("What to patch", r.Updates.Limits)
+	if !r.Updates.IsOff {
+		add("What to patch", r.Updates.Limits)
+	}
 	add("Failing checks", r.Checks.Limits)
 	add("Silent sources", r.Silent.Limits)
 	add("Silent sources", r.Silences.Limits)
