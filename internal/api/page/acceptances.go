@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/vulnerability/accepted"
+	"testudo/internal/api/call/query"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/sheet"
@@ -125,8 +126,8 @@ func (h *Handler) accept(r *request) (content, error) {
 }
 
 func (h *Handler) saveAcceptance(r *request) error {
-	expires, err := time.Parse(time.DateOnly, r.PostForm.Get("expires"))
-	if err != nil {
+	expires, ok := query.ParseExpiry(r.PostForm.Get("expires"), time.Now())
+	if !ok {
 		return fault.New(fault.InvalidAcceptance, "give the expiry as a date in the form YYYY-MM-DD")
 	}
 	body := map[string]string{"reason": strings.TrimSpace(r.PostForm.Get("reason")), "expires": expires.Format(time.RFC3339)}

@@ -139,8 +139,9 @@ func testAcceptanceForms(t *testing.T, o *office, admin *siteUser) {
 	expectView(t, saved, 200, "is saved", "Group web ="+hostile+" webmaster", "Revoke")
 	expectView(t, limited.get(updatesView), 200, "1 update,", "1 accepted")
 	expectView(t, limited.get(updatesView+"/findings?q="+cve), 200, "Accepted by webmaster")
-	if file := limited.get(saved.link("CSV")).html; !strings.Contains(file, `,web,webmaster,"'=`) {
-		t.Errorf("the export is %s", file)
+	export := limited.get(saved.link("CSV")).html
+	if !strings.Contains(export, `,web,webmaster,"'=`) || !strings.Contains(export, values.Get("expires")+"T23:59:59Z") {
+		t.Errorf("the export is %s", export)
 	}
 
 	values.Del("group")
