@@ -153,7 +153,7 @@ var clusterStates = []struct {
 		"/page/nodes/mgr-02": {"Problem 19"},
 	}},
 	{"a worker is silent", func(w *world) { w.cluster.Nodes[2].Silent, w.cluster.Nodes[2].Vitals = true, nil }, map[string][]string{
-		"/":                  {"mgr-03 doesn’t answer", "mgr-03 Worker Doesn’t answer 1,200 no data"},
+		"/":                  {"mgr-03 doesn’t answer", "mgr-03 Worker Doesn’t answer 1,200 no data", "!more things"},
 		"/page/nodes/mgr-03": {"mgr-03 is connected, but doesn’t answer."},
 	}},
 	{"a worker is down", func(w *world) { lagBehind(w, hourAgo()); loseWorker(w); w.log = []string{"ERROR: reset"} }, map[string][]string{
