@@ -109,7 +109,8 @@ func (c *configRollbackCmd) Run(e *command.Env) error {
 		}
 		if len(plan.Files) > 0 {
 			question := fmt.Sprintf("Roll back %s?", screen.Plural(len(plan.Files), "file"))
-			if err := c.Confirm(e, ctl.DiffText(plan), question); err != nil {
+			fmt.Fprint(e.VerbatimErr(), ctl.DiffText(plan))
+			if err := c.Confirm(e, "", question); err != nil {
 				return err
 			}
 		}

@@ -37,7 +37,7 @@ type Hints struct {
 
 // verbatimVerbs print log lines, files, notes and agents' data, which must not be rewritten.
 var verbatimVerbs = []string{
-	"logtest", "replay", "api call", "agents data", "agents show",
+	"logtest", "replay", "api call", "agents data", "agents show", "config diff", "report", "sources list", "sources accept",
 	"alerts list", "alerts top", "alerts show", "alerts follow", "alerts inbox", "alerts history",
 	"alerts take", "alerts release", "alerts close", "alerts reopen", "alerts note",
 }
@@ -179,11 +179,16 @@ func (w hintWriter) Write(p []byte) (int, error) {
 }
 
 // Verbatim returns standard output without the completion of hints, for text from agents and users.
-func (e *Env) Verbatim() io.Writer {
-	if w, ok := e.Out.(hintWriter); ok {
+func (e *Env) Verbatim() io.Writer { return withoutHints(e.Out) }
+
+// VerbatimErr is like Verbatim, for standard error.
+func (e *Env) VerbatimErr() io.Writer { return withoutHints(e.Err) }
+
+func withoutHints(stream io.Writer) io.Writer {
+	if w, ok := stream.(hintWriter); ok {
 		return w.to
 	}
-	return e.Out
+	return stream
 }
 
 // Fd returns the underlying file descriptor, so that package screen can detect a

@@ -47,7 +47,7 @@ func (c *sourcesListCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	err = e.Show(c.JSON, list, c.describe(list, e.Width()))
+	err = e.Show(c.JSON, list, c.describe(e, list))
 	for _, gap := range list.Gaps {
 		fmt.Fprintf(e.Err, "testudo: the list is incomplete: %s: %s\n", screen.Printable(gap.Node), screen.Printable(gap.Reason))
 	}
@@ -57,12 +57,12 @@ func (c *sourcesListCmd) Run(e *command.Env) error {
 	return err
 }
 
-func (c *sourcesListCmd) describe(list source.List, width int) string {
+func (c *sourcesListCmd) describe(e *command.Env, list source.List) string {
 	if list.Total == 0 {
 		return "No source was found.\n"
 	}
 	var b strings.Builder
-	b.WriteString(sourceTable(list.Sources, width))
+	b.WriteString(sourceTable(list.Sources, e.Width()))
 	if len(list.Sources) < list.Total {
 		fmt.Fprintf(&b, "%d of %d sources; --limit 0 shows all.\n", len(list.Sources), list.Total)
 	}
@@ -80,7 +80,7 @@ func (c *sourcesListCmd) describe(list source.List, width int) string {
 		}
 	}
 	if c.Search == "" {
-		b.WriteString("\n'testudo sources NAME' shows a source's lines that aren't understood.\n")
+		b.WriteString(e.Hints.Complete("\n'testudo sources NAME' shows a source's lines that aren't understood.\n"))
 	}
 	return b.String()
 }
