@@ -16,13 +16,13 @@ import (
 
 // AddDatabaseBackup copies a backup of the agent database into the home, because the node reads
 // only its own directory. The same backup may be there already. base is the name that it gets.
-func AddDatabaseBackup(dir, base string, f *os.File) error {
+func AddDatabaseBackup(dir, base string, r io.Reader) error {
 	name := filepath.Join(layout.DatabaseBackupDir, base)
-	err := writeForNode(dir, name, CopyOf(f))
+	err := writeForNode(dir, name, CopyOf(r))
 	if !errors.Is(err, os.ErrExist) {
 		return err
 	}
-	if own := filepath.Join(dir, name); !haveSameContent(f.Name(), own) {
+	if own := filepath.Join(dir, name); !hasContent(own, r) {
 		return fmt.Errorf("%s is another backup with the same name; move it away first", own)
 	}
 	return nil
@@ -54,18 +54,15 @@ func writeForNode(dir, name string, write func(io.Writer) error) error {
 	return nil
 }
 
-// haveSameContent reports whether two files can be read and are equal.
-func haveSameContent(a, b string) bool {
-	sum := func(name string) []byte {
-		f, _, err := openfile.Regular(os.OpenFile, name)
-		if err != nil {
-			return nil
-		}
-		defer f.Close()
-		return sumOf(f)
+// hasContent reports whether a file can be read, and equals the rest of r.
+func hasContent(name string, r io.Reader) bool {
+	f, _, err := openfile.Regular(os.OpenFile, name)
+	if err != nil {
+		return false
 	}
-	first := sum(a)
-	return first != nil && bytes.Equal(first, sum(b))
+	defer f.Close()
+	sum := sumOf(f)
+	return sum != nil && bytes.Equal(sum, sumOf(r))
 }
 
 // sumOf returns the SHA-256 of the rest of r, or nil if it can't be read.
