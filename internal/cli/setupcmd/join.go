@@ -1,6 +1,7 @@
 package setupcmd
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -43,7 +44,8 @@ type joinReport struct {
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*Join) Help() string {
 	return "The master's ctl invite prints the token, which decides whether this is a worker, a master-eligible node or a witness. " +
-		"The node gets its own certificate and the cluster's settings. If the command fails, repeat it with the same token and name."
+		"The node gets its own certificate and the cluster's settings. If the command fails, repeat it with the same token and name. " +
+		"The exit code is 3 if the node has joined, but its ports are in use."
 }
 
 // Validate rejects invalid flags.
@@ -132,6 +134,7 @@ func (c *Join) report(e *command.Env, dir string, j *setup.Joined) error {
 	text += fmt.Sprintf("Home of %s %s: %s\n", roleNames[j.Self.Role], screen.Printable(j.Self.Name), dir)
 	report := joinReport{Home: dir, Peer: j.Self, Master: j.Master}
 	next := "# start the witness"
+	lacksPort := false
 	if j.Self.Role != identity.Witness {
 		cfg, problems := config.Load(config.LoadOptions{Home: dir})
 		made := madeHome{Home: &setup.Home{Config: cfg}, votes: j.Self.Role.Votes()}
@@ -144,7 +147,7 @@ func (c *Join) report(e *command.Env, dir string, j *setup.Joined) error {
 		}
 		report.API = apiURL(cfg)
 		next = "# start the node"
-		warnOfProblems(e, cfg, problems)
+		lacksPort = warnOfProblems(e, cfg, problems)
 	}
 	if len(j.Secrets) > 0 {
 		fmt.Fprintf(e.Err, "This plain worker still has a master's secrets, in %s.\n"+
@@ -154,23 +157,32 @@ func (c *Join) report(e *command.Env, dir string, j *setup.Joined) error {
 	}
 
 	flag := homeArgument(dir)
-	switch {
-	case c.JSON:
-		return command.WriteJSON(e.Out, report)
-	case !c.Unattended:
+	if !c.Unattended {
 		text += lines("\nNext:", "  testudo node"+flag+" --daemon    "+next, "  testudo status"+flag+"           # check it")
 	}
-	return e.Print(text)
+	if err := e.Show(c.JSON, report, text); err != nil {
+		return err
+	}
+	if lacksPort && !c.Unattended { // a service goes on to the start, which reports it
+		return command.WithExitCode(errLacksPort, command.ExitUnhealthy)
+	}
+	return nil
 }
 
+var errLacksPort = errors.New("the node has joined, but can't start while its ports are in use; " +
+	"don't join again, but change them in its settings, and check with 'testudo node -t'")
+
 // warnOfProblems prints the errors that would prevent the node's start, and the logs that it can't read.
-func warnOfProblems(e *command.Env, cfg *config.Config, problems []config.Problem) {
+// It reports whether another program has a port that the node needs.
+func warnOfProblems(e *command.Env, cfg *config.Config, problems []config.Problem) (lacksPort bool) {
 	for _, p := range preflight.StartProblems(e.Ctx, cfg, problems, false) {
 		if p.Severity == config.SeverityError {
 			fmt.Fprintln(e.Err, p)
+			lacksPort = lacksPort || strings.Contains(p.Text, preflight.PortInUse)
 		}
 	}
 	for _, p := range preflight.LocalLogs(cfg, false) {
 		fmt.Fprintln(e.Err, p)
 	}
+	return lacksPort
 }

@@ -107,6 +107,9 @@ func KeptPorts(cfg *config.Config) (kept []handover.Port) {
 // listen-address setting. Settings that hold both aren't listed.
 var addressSettings = map[string]string{"cluster.port": "cluster.bind_addr", "auth.port": "enrolment.address", apiSetting: "api.host"}
 
+// PortInUse follows the address in a problem about a port that another program has.
+const PortInUse = " is in use by another program; stop that program or choose another port"
+
 // ports tries to open each port that the node needs. It doesn't report a port that is
 // in use by the node itself.
 func (c *check) ports(ctx context.Context) {
@@ -127,7 +130,7 @@ func (c *check) ports(ctx context.Context) {
 			_, number := p.split()
 			mayBeOwn := c.running && (own() == nil || own()[socketPort{p.protocol, number}])
 			if !mayBeOwn {
-				c.add(severity, p.setting, "", name+" is in use by another program; stop that program or choose another port"+externalHint(p.service))
+				c.add(severity, p.setting, "", name+PortInUse+externalHint(p.service))
 			}
 		case errors.Is(err, syscall.EACCES):
 			mayNodeOpen := c.running && c.pid != os.Getpid() && !lowport.IsDeniedTo(c.pid)
