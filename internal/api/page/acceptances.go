@@ -1,7 +1,6 @@
 package page
 
 import (
-	"bufio"
 	"encoding/json"
 	"io"
 	"net/http"
@@ -14,7 +13,6 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/installation/fault"
-	"testudo/internal/platform/sheet"
 )
 
 const (
@@ -50,7 +48,7 @@ func (h *Handler) acceptances(r *request) (content, error) {
 	all := answer.Data
 	slices.SortStableFunc(all, func(a, b accepted.Acceptance) int { return b.Created.Compare(a.Created) })
 	if r.isExport() {
-		return h.exportCSV(r, "acceptances", func(w io.Writer) error { return writeAcceptances(w, all) })
+		return h.exportCSV(r, "acceptances", func(w io.Writer) error { return fleetapi.WriteAcceptances(w, all) })
 	}
 	p := &acceptancesPage{pager: newPager(r), MayAccept: fleetapi.MayAccept(r.who.Permissions), Done: r.URL.Query().Get("done")}
 	p.Total = len(all)
@@ -77,18 +75,6 @@ func (h *Handler) mayRevoke(r *request, a accepted.Acceptance) bool {
 	}
 	anyMember := agentItem{ID: "any", Groups: []string{a.Group}}
 	return a.Group != "" && anyMember.allows(permissions, fleetapi.AcceptAction)
-}
-
-func writeAcceptances(w io.Writer, all []accepted.Acceptance) error {
-	out := bufio.NewWriter(w)
-	_, _ = out.WriteString("\ufeffid,cve,package,agent,group,author,reason,created,expires\n") // Flush reports any error
-	for _, a := range all {
-		sheet.WriteRow(out, []string{
-			sheet.Text(a.ID), a.CVE, sheet.Text(a.Package), a.Agent, sheet.Text(a.Group), sheet.Text(a.Author), sheet.Text(a.Reason),
-			a.Created.UTC().Format(time.RFC3339), a.Expires.UTC().Format(time.RFC3339),
-		})
-	}
-	return out.Flush()
 }
 
 // acceptPage is the data of accept.html.

@@ -1,16 +1,14 @@
 package fleetcmd
 
 import (
-	"bufio"
 	"cmp"
 	"fmt"
-	"io"
 	"time"
 
 	"testudo/internal/agents/vulnerability/accepted"
+	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/cli/command"
 	"testudo/internal/platform/screen"
-	"testudo/internal/platform/sheet"
 )
 
 // acceptedCmd implements "testudo vulnerabilities accepted".
@@ -40,7 +38,7 @@ func (c *acceptedCmd) Run(e *command.Env) error {
 	case c.JSON:
 		return command.WriteJSON(e.Verbatim(), map[string][]accepted.Acceptance{"items": command.OrEmpty(all)})
 	case c.CSV:
-		return exportAcceptances(e.Verbatim(), all)
+		return fleetapi.WriteAcceptances(e.Verbatim(), all)
 	case len(all) == 0:
 		return e.Print("No acceptances.\n")
 	}
@@ -67,24 +65,4 @@ func acceptanceTable(all []accepted.Acceptance, width int) string {
 		{Title: "author"},
 		{Title: "reason"},
 	}, rows, width)
-}
-
-func exportAcceptances(w io.Writer, all []accepted.Acceptance) error {
-	out := bufio.NewWriter(w)
-	fmt.Fprint(out, "\ufeff") // Excel needs the byte order mark to read UTF-8
-	sheet.WriteRow(out, []string{"id", "cve", "package", "agent", "group", "author", "reason", "created", "expires"})
-	for _, a := range all {
-		sheet.WriteRow(out, []string{
-			sheet.Text(a.ID),
-			sheet.Text(a.CVE),
-			sheet.Text(a.Package),
-			a.Agent,
-			sheet.Text(a.Group),
-			sheet.Text(a.Author),
-			sheet.Text(a.Reason),
-			a.Created.UTC().Format(time.RFC3339),
-			a.Expires.UTC().Format(time.RFC3339),
-		})
-	}
-	return out.Flush()
 }

@@ -140,3 +140,24 @@ func (t *table) writeRemark(sentence string) {
 	cells[0] = sheet.Text("# " + sentence)
 	sheet.WriteRow(t.w, cells)
 }
+
+// WriteAcceptances writes acceptances as CSV.
+func WriteAcceptances(w io.Writer, all []accepted.Acceptance) error {
+	out := bufio.NewWriter(w)
+	fmt.Fprint(out, "\ufeff") // Excel needs the byte order mark to read UTF-8
+	sheet.WriteRow(out, []string{"id", "cve", "package", "agent", "group", "author", "reason", "created", "expires"})
+	for _, a := range all {
+		sheet.WriteRow(out, []string{
+			sheet.Text(a.ID),
+			sheet.Text(a.CVE),
+			sheet.Text(a.Package),
+			a.Agent,
+			sheet.Text(a.Group),
+			sheet.Text(a.Author),
+			sheet.Text(a.Reason),
+			a.Created.UTC().Format(time.RFC3339),
+			a.Expires.UTC().Format(time.RFC3339),
+		})
+	}
+	return out.Flush()
+}
