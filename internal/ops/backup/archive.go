@@ -23,6 +23,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/daymerge"
+	"testudo/internal/platform/lifecycle"
 )
 
 // The members of an archive that aren't files of the home.
@@ -100,7 +101,7 @@ func appendSum(sums []byte, name string, sum []byte) []byte {
 
 // eachMember calls visit for each member of an archive, with a name that stays inside the home.
 func eachMember(ctx context.Context, r io.Reader, visit func(name string, h *tar.Header, data io.Reader) error) error {
-	unzipped, err := gzip.NewReader(bufio.NewReaderSize(contextReader{ctx, r}, 256<<10))
+	unzipped, err := gzip.NewReader(bufio.NewReaderSize(lifecycle.Reader(ctx, r), 256<<10))
 	if errors.Is(err, gzip.ErrHeader) {
 		return errForeign
 	}
@@ -259,17 +260,4 @@ func CopyLedger(ctx context.Context, archive io.Reader, w io.Writer) error {
 		}
 		return err
 	})
-}
-
-// contextReader is a reader that fails once its context has ended.
-type contextReader struct {
-	ctx context.Context
-	r   io.Reader
-}
-
-func (r contextReader) Read(p []byte) (int, error) {
-	if err := r.ctx.Err(); err != nil {
-		return 0, err
-	}
-	return r.r.Read(p)
 }

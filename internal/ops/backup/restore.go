@@ -26,6 +26,7 @@ import (
 	"testudo/internal/ops/daymerge"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/owned"
 )
@@ -274,7 +275,7 @@ func (r *restorer) keepOld(ctx context.Context) error {
 			return err
 		}
 		r.KeptIn = dir
-		err = r.writeCopy(path.Join(dir, name), contextReader{ctx, old})
+		err = r.writeCopy(path.Join(dir, name), lifecycle.Reader(ctx, old))
 		if err = errors.Join(err, old.Close()); err != nil {
 			return fmt.Errorf("keep a copy of %s: %w", name, err)
 		}

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/pace"
 	"testudo/internal/platform/sqlitedb"
@@ -186,7 +187,7 @@ func (w *writer) addFile(ctx context.Context, h *tar.Header, open openfile.Opene
 		return err
 	}
 	defer f.Close()
-	var data io.Reader = contextReader{ctx, f}
+	data := lifecycle.Reader(ctx, f)
 	h.Size = info.Size()
 	if h.Size <= wholeFile {
 		text, err := io.ReadAll(data)

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/owned"
 	"testudo/internal/platform/wakeup"
@@ -242,21 +243,8 @@ func copyFile(ctx context.Context, dst io.Writer, name string) error {
 		return err
 	}
 	defer src.Close()
-	_, err = io.Copy(dst, contextReader{ctx, src})
+	_, err = io.Copy(dst, lifecycle.Reader(ctx, src))
 	return err
-}
-
-// contextReader stops reading when its context ends.
-type contextReader struct {
-	ctx context.Context
-	r   io.Reader
-}
-
-func (c contextReader) Read(p []byte) (int, error) {
-	if err := c.ctx.Err(); err != nil {
-		return 0, err
-	}
-	return c.r.Read(p)
 }
 
 // makeDirectories creates path and its missing parents with mode 0750.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sqlitedb"
@@ -169,26 +170,13 @@ func pack(ctx context.Context, from, to string, b BackupInfo) (err error) {
 		return err
 	}
 	z.Comment = b.comment()
-	if _, err := io.Copy(z, &contextReader{ctx, in}); err != nil {
+	if _, err := io.Copy(z, lifecycle.Reader(ctx, in)); err != nil {
 		return err
 	}
 	if err := z.Close(); err != nil {
 		return err
 	}
 	return out.Sync()
-}
-
-// contextReader is a reader that fails once its context is done.
-type contextReader struct {
-	ctx context.Context
-	r   io.Reader
-}
-
-func (r *contextReader) Read(p []byte) (int, error) {
-	if r.ctx.Err() != nil {
-		return 0, context.Cause(r.ctx)
-	}
-	return r.r.Read(p)
 }
 
 const (

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sqlitedb"
@@ -143,7 +144,7 @@ func unpack(ctx context.Context, from, to string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, out.Close()) }()
-	n, err := io.Copy(out, io.LimitReader(&contextReader{ctx, z}, restoreLimit+1))
+	n, err := io.Copy(out, io.LimitReader(lifecycle.Reader(ctx, z), restoreLimit+1))
 	switch {
 	case err != nil:
 		return err
