@@ -80,7 +80,7 @@ func TestBuilder_KeepsADownloadedMergedFile(t *testing.T) {
 	const named, downloaded = "groups:\n  web:\n    poll: 5\n    files:\n      merged.mg: https://example.com/m\n", "#web\n!1 x\nx"
 	for yml, kept := range map[string]bool{
 		named: true, named + "\t[": true, "": false,
-		strings.Replace(named, "web", "db", 1): false, strings.Replace(named, mergedName, agentConf, 1): false,
+		strings.Replace(named, "web", "db", 1): false, strings.Replace(named, layout.MergedName, agentConf, 1): false,
 	} {
 		w := newFixture(t)
 		w.put(layout.SharedDir+"/files.yml", yml)

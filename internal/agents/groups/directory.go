@@ -17,7 +17,6 @@ import (
 // Names, permissions and limits of group files. The directories are relative to the
 // installation directory.
 const (
-	mergedName  = "merged.mg"
 	arConf      = "ar.conf"
 	agentConf   = "agent.conf"
 	template    = "agent-template.conf" // file in etc/shared that is copied as a new group's agent.conf

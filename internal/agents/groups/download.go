@@ -46,7 +46,7 @@ func parseDownloads(text []byte) (map[string]bool, error) {
 			return nil, err
 		}
 		for name, group := range groups {
-			if _, ok := group.Files[mergedName]; ok {
+			if _, ok := group.Files[layout.MergedName]; ok {
 				downloaded[name] = true
 			}
 		}
@@ -74,7 +74,7 @@ func (s *scan) readDownloads() {
 		return
 	}
 	s.downloadFailures.Fail(s.log, slog.LevelWarn, "Can't read etc/shared/files.yml; groups that it may download keep their merged.mg until it is repaired.", slog.Any("error", err))
-	if !strings.Contains(string(text), mergedName) {
+	if !strings.Contains(string(text), layout.MergedName) {
 		return
 	}
 	for line := range strings.Lines(string(text)) { // to be safe, treat every key in the broken YAML as a group name
@@ -90,7 +90,7 @@ func (s *scan) isDownloaded(group string) bool {
 	if !s.downloaded[group] {
 		return false
 	}
-	name := layout.SharedDir + "/" + group + "/" + mergedName
+	name := layout.SharedDir + "/" + group + "/" + layout.MergedName
 	info, err := s.cfg.Home.Stat(name)
 	own := s.outputs[name]
 	return err != nil || own == nil || !own.known || own.stamp != stampOf(info)

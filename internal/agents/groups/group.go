@@ -42,7 +42,7 @@ func (s *scan) groups(ctx context.Context) error {
 			delete(s.trees, name)
 		}
 		if s.trees[name] == nil {
-			delete(s.outputs, layout.SharedDir+"/"+name+"/"+mergedName)
+			delete(s.outputs, layout.SharedDir+"/"+name+"/"+layout.MergedName)
 		}
 	}
 	s.result.Groups = len(s.trees)
@@ -91,12 +91,12 @@ func (s *scan) readGroup(name string) (*tree, error) {
 // deleted from the group (see mustWait). It also leaves an existing merged.mg alone if
 // that file was downloaded, or if the group has no usable agent.conf (t.frozen).
 func (s *scan) mergeGroup(name string, t *tree) error {
-	_, err := s.shared.Lstat(name + "/" + mergedName)
+	_, err := s.shared.Lstat(name + "/" + layout.MergedName)
 	present := err == nil
 	if s.mustWait(t, s.trees[name], present) || present && (t.frozen || s.isDownloaded(name)) {
 		return nil
 	}
-	err = s.update(layout.SharedDir+"/"+name+"/"+mergedName, s.seed.digest(s.arKey(), t.digest),
+	err = s.update(layout.SharedDir+"/"+name+"/"+layout.MergedName, s.seed.digest(s.arKey(), t.digest),
 		func() *plan { return groupPlan(name, t, s.ar) })
 	t.merged = err == nil
 	return err

@@ -161,7 +161,7 @@ func (s *scan) makeMultiDir() error {
 //     another combination.
 func (s *scan) multigroup(m multigroup) error {
 	dir := layout.MultigroupsDir + "/" + m.hash
-	name := dir + "/" + mergedName
+	name := dir + "/" + layout.MergedName
 	key, whole := s.arKey(), true
 	for _, group := range m.names {
 		t := s.trees[group]
@@ -209,7 +209,7 @@ func (s *scan) removeUnneeded(needed map[string][]string) error {
 		}
 		dir, since := layout.MultigroupsDir+"/"+hash, cmp.Or(s.unneeded[hash], s.now)
 		delete(s.unneeded, hash)
-		delete(s.outputs, dir+"/"+mergedName)
+		delete(s.outputs, dir+"/"+layout.MergedName)
 		if info, err := s.cfg.Home.Lstat(dir); err != nil || !info.IsDir() {
 			continue
 		}

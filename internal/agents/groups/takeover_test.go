@@ -33,7 +33,7 @@ func TestBuilder_TheNextMasterWritesNothing(t *testing.T) {
 			second.put(layout.SharedDir+"/"+name, first.read(layout.SharedDir+"/"+name))
 		}
 	}
-	multigroup := layout.MultigroupsDir + "/" + agent.GroupHash("default,web") + "/" + mergedName
+	multigroup := layout.MultigroupsDir + "/" + agent.GroupHash("default,web") + "/" + layout.MergedName
 	second.put(multigroup, first.read(multigroup))
 	if r := second.scan(); r.Written > 0 || r.Groups != 2 || r.Multigroups != 1 {
 		t.Errorf("got %+v, want two groups, one multigroup and nothing written", r)

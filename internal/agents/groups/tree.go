@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"testudo/internal/files/filetree"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
 )
@@ -133,7 +134,7 @@ func readTree(shared confine.Dir, group string, before *tree, until time.Time) (
 
 // isMergeable reports whether a file or directory of this name belongs in merged.mg.
 func isMergeable(name string) bool {
-	return !strings.HasPrefix(name, ".") && !strings.HasPrefix(name, mergedName)
+	return !strings.HasPrefix(name, ".") && !strings.HasPrefix(name, layout.MergedName)
 }
 
 func (w *walker) directory(dir string) error {

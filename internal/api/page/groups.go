@@ -131,7 +131,7 @@ func (h *Handler) addGroupFiles(r *request, data *groupsData) error {
 		row := c.fileRow(f, name, files.Local)
 		// Hide merged.mg unless it has an error or a node lacks it, because the master
 		// generates it from the other files.
-		if g := byName[group]; g != nil && (name != "merged.mg" || row.Fault != nil || len(row.Lacking) > 0) {
+		if g := byName[group]; g != nil && (name != layout.MergedName || row.Fault != nil || len(row.Lacking) > 0) {
 			g.Files, all = append(g.Files, row), append(all, row)
 		}
 	}

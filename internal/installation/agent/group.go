@@ -63,7 +63,7 @@ func CheckNewGroupName(name string) error {
 	if err := CheckGroupName(name); err != nil {
 		return err
 	}
-	reserved := []string{"all", "accepted-vulnerabilities.json", "agent-template.conf", "ar.conf", "files.yml", "merged.mg"}
+	reserved := []string{"all", "accepted-vulnerabilities.json", "agent-template.conf", "ar.conf", "files.yml", layout.MergedName}
 	if name[0] == '.' || slices.Contains(reserved, name) || manifest.DefaultItems().Excluded(name) {
 		return ErrGroupReserved
 	}

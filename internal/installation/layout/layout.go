@@ -30,6 +30,9 @@ const (
 	MultigroupsDir     = "var/multigroups" // a directory for each combination of groups
 )
 
+// MergedName is the file that the node generates from the other files of a group or multigroup.
+const MergedName = "merged.mg"
+
 // The MITRE ATT&CK database (docs/internals/mitre.md).
 const (
 	MitreDB       = "var/db/mitre.db"     // comes with a Wazuh installation

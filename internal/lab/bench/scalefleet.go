@@ -323,7 +323,7 @@ func (b *scaleBench) manyGroups(ctx context.Context) error {
 			content := fmt.Appendf(nil, "<agent_config>\n<!-- change %d -->\n</agent_config>\n", i)
 			return func(n *fleet.Node) error {
 				return poll.UntilTrue(ctx, arrivalInterval, func() bool {
-					merged, err := os.ReadFile(filepath.Join(n.Home, dir, "merged.mg"))
+					merged, err := os.ReadFile(filepath.Join(n.Home, dir, layout.MergedName))
 					return err == nil && bytes.Contains(merged, content)
 				})
 			}, os.WriteFile(filepath.Join(c.Master().Home, dir, "agent.conf"), content, 0o660)

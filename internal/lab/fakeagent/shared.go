@@ -7,6 +7,8 @@ import (
 	"hash"
 	"strconv"
 	"strings"
+
+	"testudo/internal/installation/layout"
 )
 
 // sharedSums holds the MD5 sums of the shared configuration that keep-alives report.
@@ -78,7 +80,7 @@ func (p *push) startPart(header string) {
 // sums returns the checksums of the received file. It returns nil if p is nil, or if
 // the file isn't merged.mg or is corrupt.
 func (p *push) sums() *sharedSums {
-	if p == nil || p.name != "merged.mg" || hex.EncodeToString(p.whole.Sum(nil)) != p.sum {
+	if p == nil || p.name != layout.MergedName || hex.EncodeToString(p.whole.Sum(nil)) != p.sum {
 		return nil
 	}
 	s := &sharedSums{merged: p.sum}

@@ -167,7 +167,7 @@ func removeGroup(root confine.Dir, group string) (removed bool, err error) {
 	dir := filepath.Join(layout.SharedDir, group)
 	removal.Announce(root, filepath.Join(dir, "agent.conf"))
 	for range removeTries { // retry, because a node may be recreating merged.mg right now
-		for _, name := range []string{"merged.mg", "agent.conf"} {
+		for _, name := range []string{layout.MergedName, "agent.conf"} {
 			if err := root.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return false, fmt.Errorf("remove group %s: %w", group, err)
 			}

@@ -67,7 +67,7 @@ func isAgentConf(file string) bool {
 }
 
 func (c *Checker) isForeignMerged(file string) bool {
-	return c.foreignMerger && path.Base(file) == "merged.mg"
+	return c.foreignMerger && path.Base(file) == layout.MergedName
 }
 
 // CheckSize implements integrity.Checker. Select must be called first.

@@ -17,9 +17,6 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// mergedFile is the file that the node generates from a group's other files.
-const mergedFile = "merged.mg"
-
 // homeGroups implements groupSource with the files of a home.
 type homeGroups struct{ node ctl.Target }
 
@@ -94,7 +91,7 @@ func countFiles(root confine.Dir, group string) (count int, err error) {
 		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
 			return err
-		case d.Type().IsRegular() && d.Name() != mergedFile:
+		case d.Type().IsRegular() && d.Name() != layout.MergedName:
 			count++
 		}
 		return nil

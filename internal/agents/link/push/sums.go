@@ -57,9 +57,9 @@ func mergedPath(text string) (string, error) {
 		}
 	}
 	if strings.Contains(text, ",") {
-		return path.Join(agent.MultigroupDir(text), "merged.mg"), nil
+		return path.Join(agent.MultigroupDir(text), layout.MergedName), nil
 	}
-	return path.Join(layout.SharedDir, text, "merged.mg"), nil
+	return path.Join(layout.SharedDir, text, layout.MergedName), nil
 }
 
 // get returns the MD5 of the merged.mg for text, a comma-separated list of groups. It

@@ -155,7 +155,7 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 		return nil, err
 	}
 	raw := args.Raw || strings.EqualFold(args.Format, "xml")
-	if !raw && args.Name == "merged.mg" && len(args.Type) == 0 && a.cfg.Release.Get().HasRawGroupFiles() {
+	if !raw && args.Name == layout.MergedName && len(args.Type) == 0 && a.cfg.Release.Get().HasRawGroupFiles() {
 		return result.Data(splitMerged(string(text))) // unmasked, because masking would change the parts' sizes; dapi masks them later
 	}
 	text = visibleText(c, args.Groups[0], text)

@@ -23,7 +23,6 @@ import (
 // Names of the groups' files and directories.
 const (
 	confFile   = "agent.conf"
-	mergedFile = "merged.mg"
 	arConfFile = "ar.conf" // in sharedDir; shared by all groups
 )
 
@@ -169,7 +168,7 @@ func (a *API) groupItems(ctx context.Context, wanted func(name string) bool, sum
 	for _, g := range list {
 		item := appendText([]byte(`{"name":`), []byte(g.name))
 		item = fmt.Appendf(item, `,"count":%d`, g.agents)
-		for _, f := range []struct{ member, file string }{{"mergedSum", mergedFile}, {"configSum", confFile}} {
+		for _, f := range []struct{ member, file string }{{"mergedSum", layout.MergedName}, {"configSum", confFile}} {
 			if sum == nil {
 				break
 			}

@@ -105,7 +105,7 @@ func (a *API) mergedHash(ctx context.Context, groups string, sum sumFunc) string
 	} else if agent.CheckGroupName(groups) != nil {
 		return ""
 	}
-	hash, err := a.fileHash(ctx, path.Join(dir, mergedFile), sum)
+	hash, err := a.fileHash(ctx, path.Join(dir, layout.MergedName), sum)
 	if err != nil {
 		return ""
 	}

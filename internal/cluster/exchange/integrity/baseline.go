@@ -41,7 +41,7 @@ func newBaseline(home confine.Dir, log *slog.Logger) *baseline {
 
 // isEditable reports whether a file is edited by people, not written by the node.
 func isEditable(file string) bool {
-	return file != layout.Keys && path.Base(file) != mergedName && path.Ext(file) != ".cdb"
+	return file != layout.Keys && path.Base(file) != layout.MergedName && path.Ext(file) != ".cdb"
 }
 
 // get returns the baseline, or nil if there is none or it is damaged.

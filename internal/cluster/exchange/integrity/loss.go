@@ -15,7 +15,6 @@ const (
 	sharedDir      = layout.SharedDir + "/"
 	defaultGroup   = sharedDir + "default/"
 	multigroupsDir = layout.MultigroupsDir + "/"
-	mergedName     = "merged.mg"
 )
 
 var emptyDigest = manifest.DigestOf(nil)
@@ -69,7 +68,7 @@ func (t tally) isAccident(ratio float64) bool {
 // Generated files don't count, because they come and go. Hidden files don't, because
 // "rm *" leaves them. client.keys is checked separately.
 func IsUserFile(file string) bool {
-	return file != layout.Keys && path.Base(file) != mergedName && path.Ext(file) != ".cdb" && !strings.Contains(file, "/.")
+	return file != layout.Keys && path.Base(file) != layout.MergedName && path.Ext(file) != ".cdb" && !strings.Contains(file, "/.")
 }
 
 // tallies counts the deleted and emptied files of each synchronised directory and of
@@ -154,8 +153,8 @@ func findLosses(before, now *manifest.Manifest, ratio float64, exists func(dir s
 // still exists. The merged.mg may have been generated while "rm -r" was deleting the
 // directory, and no agent has received the group's files yet.
 func isFirstMerge(before, now *manifest.Manifest, group string) bool {
-	_, had := before.Lookup(group + mergedName)
-	_, has := now.Lookup(group + mergedName)
+	_, had := before.Lookup(group + layout.MergedName)
+	_, has := now.Lookup(group + layout.MergedName)
 	return has && !had
 }
 

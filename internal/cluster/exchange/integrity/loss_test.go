@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 )
 
 // filesIn returns a manifest of the names below dir, plus three unrelated files. A
@@ -57,7 +58,7 @@ func TestFindLosses(t *testing.T) {
 func TestLosses_ConcernOnlyMultigroupsOfTheGroup(t *testing.T) {
 	members := map[string][]string{"with": {"db", "web"}, "without": {"db", "mail"}}
 	for hash, want := range map[string]bool{"with": true, "without": false, "unknown": true} {
-		e := manifest.Entry{Path: multigroupsDir + hash + "/" + mergedName, ItemKey: multigroupsDir}
+		e := manifest.Entry{Path: multigroupsDir + hash + "/" + layout.MergedName, ItemKey: multigroupsDir}
 		if why := (losses{sharedDir + "web/": "gone"}).of(e, func(hash string) []string { return members[hash] }); (why != "") != want {
 			t.Errorf("%s: %q", hash, why)
 		}

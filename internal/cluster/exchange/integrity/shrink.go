@@ -141,7 +141,7 @@ func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[stri
 	diff := manifest.Compare(g.accepted, now)
 	for _, old := range slices.Concat(diff.Missing, diff.Shared) {
 		e, there := now.Lookup(old.Path)
-		edited := there && e.Digest != emptyDigest && e.Path != layout.Keys && path.Base(e.Path) != mergedName
+		edited := there && e.Digest != emptyDigest && e.Path != layout.Keys && path.Base(e.Path) != layout.MergedName
 		if why := lost.of(old, g.members); why != "" && !edited {
 			held[old.Path], undone[old.Path] = why, &old
 		}
