@@ -56,10 +56,11 @@ func (s *Service) pause() (resume func()) {
 // have in common.
 func (s *Service) engineOptions() engine.Options {
 	a := s.settings.Load()
-	return engine.Options{
-		Home: s.c.Home, FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize,
-		DropFirewall: a.Options.LogFirewall, Log: s.log, BeforeDiff: s.c.BeforeDiff,
-	}
+	o := engine.OptionsOf(&a.Options)
+	o.Home = s.c.Home
+	o.Log = s.log
+	o.BeforeDiff = s.c.BeforeDiff
+	return o
 }
 
 // alertOptions returns the options for rendering alerts.

@@ -77,12 +77,8 @@ func (r *ReplayRules) Load(ctx context.Context, drafts []string, o *replay.Optio
 		Zone:       o.Zone,
 		Techniques: techniques,
 	})
-	o.Engine = engine.Options{
-		FTSListSize:   a.Options.FTSListSize,
-		FTSMinSizeStr: a.Options.FTSMinSize,
-		DropFirewall:  a.Options.LogFirewall,
-		MemoryBytes:   max(int64(r.cfg.Testudo.Correlation.MemoryBytes), int64(a.MemorySize)<<10),
-	}
+	o.Engine = engine.OptionsOf(&a.Options)
+	o.Engine.MemoryBytes = max(int64(r.cfg.Testudo.Correlation.MemoryBytes), int64(a.MemorySize)<<10)
 	err = r.compile(drafts, o, &remarks)
 	return remarks, err
 }

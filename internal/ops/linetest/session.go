@@ -113,11 +113,7 @@ func (s *Session) useFiles(ctx context.Context, why string) error {
 		Settings:    s.settings,
 		Position:    func() int64 { return 0 },
 		Alert:       alert.Options{Manager: host, MailLevel: a.EmailAlertLevel, Techniques: techniques},
-		Engine: engine.Options{
-			FTSListSize:   a.Options.FTSListSize,
-			FTSMinSizeStr: a.Options.FTSMinSize,
-			DropFirewall:  a.Options.LogFirewall,
-		},
+		Engine:      engine.OptionsOf(&a.Options),
 	}).Client()
 	return confErr
 }

@@ -93,10 +93,10 @@ func (c *Case) run(ctx context.Context, rules *ruleset.Ruleset, o Options) (Resu
 	if c.inverted && slices.ContainsFunc(c.expected, func(x expectation) bool { return x.empty }) {
 		return r, nil
 	}
-	set := &o.Settings.Options
-	fresh, err := engine.New(rules, engine.Options{
-		FTSListSize: set.FTSListSize, FTSMinSizeStr: set.FTSMinSize, DropFirewall: set.LogFirewall && !c.original, TestSession: c.original,
-	})
+	options := engine.OptionsOf(&o.Settings.Options)
+	options.DropFirewall = options.DropFirewall && !c.original
+	options.TestSession = c.original
+	fresh, err := engine.New(rules, options)
 	if err != nil {
 		return r, err
 	}

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/analysis/rules/correlate"
 	"testudo/internal/analysis/rules/decoder"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
 )
 
@@ -66,6 +67,11 @@ type Options struct {
 	TestSession bool
 
 	Log *slog.Logger // nil disables logging
+}
+
+// OptionsOf returns the Options that a node's internal options decide.
+func OptionsOf(o *config.AnalysisOptions) Options {
+	return Options{FTSListSize: o.FTSListSize, FTSMinSizeStr: o.FTSMinSize, DropFirewall: o.LogFirewall}
 }
 
 // Engine is the state that all workers share. It survives a change of ruleset.
