@@ -152,3 +152,11 @@ func isPrintableASCII(s string) bool {
 	}
 	return true
 }
+
+// Shorten returns at most limit bytes of text, and a final "…" if there are more.
+func Shorten[Text string | []byte](text Text, limit int) string {
+	if len(text) <= limit {
+		return string(text)
+	}
+	return strings.ToValidUTF8(string(text[:limit]), "") + "…"
+}

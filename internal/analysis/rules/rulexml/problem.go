@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode"
+
+	"testudo/internal/platform/logging"
 )
 
 // Problem is a warning or an error in a decoder or rule file. After a warning the rest
@@ -25,11 +27,8 @@ const maxMessage = 2048
 
 // tidy cuts off an overlong text or advice, makes the advice one printable line, and returns p.
 func (p *Problem) tidy() *Problem {
-	for _, text := range []*string{&p.Text, &p.Advice} {
-		if len(*text) > maxMessage {
-			*text = strings.ToValidUTF8((*text)[:maxMessage], "") + "…"
-		}
-	}
+	p.Text = logging.Shorten(p.Text, maxMessage)
+	p.Advice = logging.Shorten(p.Advice, maxMessage)
 	p.Advice = strings.Join(strings.FieldsFunc(p.Advice, func(r rune) bool { return !unicode.IsPrint(r) }), " ")
 	return p
 }

@@ -122,7 +122,7 @@ func (l *Log) Record(e Entry) {
 		if !l.refusals.admit(e) {
 			return
 		}
-		e.Object = cut(e.Object, maxRefusedObject)
+		e.Object = logging.Shorten(e.Object, maxRefusedObject)
 	}
 	finished := lineOf(e)
 	l.write(finished)

@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"net/netip"
 	"strconv"
-	"strings"
 	"time"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/logging"
 )
 
 // Login is the Action of a login.
@@ -95,10 +95,10 @@ type line struct {
 
 // lineOf returns the line of e, with bounded texts.
 func lineOf(e Entry) line {
-	e.User = cut(e.User, maxName)
-	e.SudoUser = cut(e.SudoUser, maxName)
-	e.Action = cut(e.Action, maxName)
-	e.Object = cut(e.Object, maxObject)
+	e.User = logging.Shorten(e.User, maxName)
+	e.SudoUser = logging.Shorten(e.SudoUser, maxName)
+	e.Action = logging.Shorten(e.Action, maxName)
+	e.Object = logging.Shorten(e.Object, maxObject)
 	if e.At.IsZero() {
 		e.At = time.Now()
 	}
@@ -158,7 +158,7 @@ func (e Entry) details() string {
 	if e.Object == "" {
 		return ""
 	}
-	return " (" + cut(e.Object, maxSummaryObject) + ")"
+	return " (" + logging.Shorten(e.Object, maxSummaryObject) + ")"
 }
 
 func (e Entry) loginOutcome() (Outcome, string) {
@@ -193,11 +193,4 @@ func (e Entry) origin() (text string) {
 		text += " from " + e.Address.String()
 	}
 	return text
-}
-
-func cut(text string, limit int) string {
-	if len(text) <= limit {
-		return text
-	}
-	return strings.ToValidUTF8(text[:limit], "") + "…"
 }

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/api/access/password"
 	"testudo/internal/platform/lazyregexp"
+	"testudo/internal/platform/logging"
 )
 
 // This file keeps secrets out of entries, and quotes users' texts.
@@ -44,7 +45,7 @@ func (p *Pairs) Add(name string, values ...string) {
 	case strings.Contains(text, "://"):
 		text = anyURL.ReplaceAllStringFunc(text, withoutCredentials)
 	}
-	pair := word(cut(name, maxName)) + "=" + word(cut(text, maxValue))
+	pair := word(logging.Shorten(name, maxName)) + "=" + word(logging.Shorten(text, maxValue))
 	if !slices.Contains(*p, pair) {
 		*p = append(*p, pair)
 	}

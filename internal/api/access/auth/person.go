@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/logging"
 )
 
 // maxPersonRoles keeps a person's token small enough for a cookie.
@@ -123,18 +124,12 @@ func (p person) refuse(text string) *Refusal {
 	for _, name := range slices.Sorted(maps.Keys(p.claims)) {
 		if !slices.Contains(protocolClaims, name) && len(names) < maxShownClaims {
 			names = append(names, name)
-			r.Claims = append(r.Claims, shorten(name+": "+string(p.claims[name])))
+			r.Claims = append(r.Claims, logging.Shorten(name+": "+string(p.claims[name]), maxProviderText))
 		}
 	}
 	r.cause = "the claims give no usable roles; see 'testudo users claims'. The provider has sent " + strings.Join(names, ", ")
 	return r
 }
 
-// shorten cuts a provider's text, and marks the cut.
-func shorten(text string) string {
-	const limit = 1000
-	if len(text) <= limit {
-		return text
-	}
-	return strings.ToValidUTF8(text[:limit], "") + "…"
-}
+// maxProviderText is the length in bytes at which a provider's text is cut off.
+const maxProviderText = 1000

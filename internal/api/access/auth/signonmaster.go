@@ -17,6 +17,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/lazyregexp"
+	"testudo/internal/platform/logging"
 )
 
 // This file holds the master's part of single sign-on (docs/internals/sso.md).
@@ -81,7 +82,8 @@ func (m *master) signOn(ctx context.Context, args signOnArgs) (a signOnAnswer, e
 		return a, err
 	}
 	if refusal.cause != "" {
-		m.log.Warn("A login by single sign-on has failed.", slog.String("user", a.User), slog.String("cause", shorten(refusal.cause)))
+		m.log.Warn("A login by single sign-on has failed.",
+			slog.String("user", a.User), slog.String("cause", logging.Shorten(refusal.cause, maxProviderText)))
 	}
 	a.Refusal = refusal
 	return a, nil

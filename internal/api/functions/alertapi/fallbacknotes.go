@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"testudo/internal/platform/logging"
 )
 
 func minute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
@@ -149,4 +151,4 @@ func (f *fallback) noteLeftOut() {
 	}
 }
 
-func listOf(names []string) string { return shorten([]byte(strings.Join(names, ", ")), maxDescription) }
+func listOf(names []string) string { return logging.Shorten(strings.Join(names, ", "), maxDescription) }

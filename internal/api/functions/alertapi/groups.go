@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/logging"
 )
 
 const (
@@ -42,7 +43,7 @@ func hostOf(id agent.ID, name []byte) string {
 	if id != agent.Manager {
 		return ""
 	}
-	return shorten(name, maxDescription)
+	return logging.Shorten(name, maxDescription)
 }
 
 // groupKeys returns a function that finds the group of a row in the scanner's current block.

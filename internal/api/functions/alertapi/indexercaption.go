@@ -1,6 +1,10 @@
 package alertapi
 
-import "strconv"
+import (
+	"strconv"
+
+	"testudo/internal/platform/logging"
+)
 
 const (
 	descriptionField = "rule.description"
@@ -24,7 +28,7 @@ func (s *indexerSearch) captionAggs() object {
 // commonTerm returns the words that a field's listed values share, and how many documents have these values.
 func commonTerm(bucket tree, field string) (text string, count int) {
 	for _, term := range bucket.buckets(field) {
-		value := shorten([]byte(term.text("key")), maxDescription)
+		value := logging.Shorten(term.text("key"), maxDescription)
 		if count > 0 {
 			value = commonText(text, value)
 		}
@@ -61,5 +65,5 @@ func (s *indexerSearch) labelRule(v *nodeValue, bucket tree) {
 			description = wording
 		}
 	}
-	v.setLabel(description, shorten([]byte(example), maxDescription))
+	v.setLabel(description, logging.Shorten(example, maxDescription))
 }

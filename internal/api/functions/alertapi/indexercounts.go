@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/logging"
 )
 
 // maxLevels is above the number of levels that rules can have.
@@ -109,7 +110,7 @@ func (s *indexerSearch) valueOf(bucket tree) nodeValue {
 	text := appendValue(nil, []byte(bucket.text("key")))
 	v := nodeValue{Value: Value{Value: string(text), Count: bucket.count()}}
 	for _, label := range bucket.buckets("label") {
-		v.Label = shorten([]byte(label.text("key")), maxDescription)
+		v.Label = logging.Shorten(label.text("key"), maxDescription)
 	}
 	s.labelRule(&v, bucket)
 	return v

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/logging"
 )
 
 const (
@@ -81,11 +82,11 @@ func (r *lineReader) row(line []byte, at Position, withJSON bool) (row Row, ok b
 	ok = r.record.Read(&r.walker, line, func(path, value []byte) {
 		switch string(path) {
 		case descriptionField:
-			row.Description = shorten(value, maxDescription)
+			row.Description = logging.Shorten(value, maxDescription)
 		case "location":
 			isRecord = string(value) == event.RecordSource
 		case "rule.sigma.author":
-			row.Author = shorten(value, maxDescription)
+			row.Author = logging.Shorten(value, maxDescription)
 		}
 		if isQuoted(row.Description, path, value) && !slices.Contains(row.quoted, string(value)) {
 			row.quoted = append(row.quoted, string(value))
@@ -93,7 +94,7 @@ func (r *lineReader) row(line []byte, at Position, withJSON bool) (row Row, ok b
 		for i, h := range hints[:best] {
 			if h.field == string(path) && !strings.Contains(row.Description, string(value)) {
 				best = i
-				row.Hint = h.prefix + shorten(value, maxHint)
+				row.Hint = h.prefix + logging.Shorten(value, maxHint)
 			}
 		}
 	})
@@ -107,19 +108,11 @@ func (r *lineReader) row(line []byte, at Position, withJSON bool) (row Row, ok b
 	row.Level = max(rec.Level, 0)
 	row.Rule = max(rec.Rule, 0)
 	row.Agent = rec.Agent
-	row.AgentName = shorten(rec.Name, maxDescription)
+	row.AgentName = logging.Shorten(rec.Name, maxDescription)
 	if withJSON {
 		row.JSON = string(bytes.TrimSpace(line))
 	}
 	return row, ok
-}
-
-// shorten returns at most limit bytes of text, with an ellipsis if there are more.
-func shorten(text []byte, limit int) string {
-	if len(text) <= limit {
-		return string(text)
-	}
-	return strings.ToValidUTF8(string(text[:limit]), "") + "…"
 }
 
 // alert returns all details of the alert in line, or nil if the line isn't one.

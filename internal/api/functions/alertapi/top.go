@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sums"
 )
 
@@ -105,7 +106,7 @@ func appendValue(dst, value []byte) []byte {
 	if len(value) <= MaxText {
 		return append(dst, value...)
 	}
-	return fmt.Appendf(dst, "%s [%016x]", shorten(value, MaxText), sums.Hash(value))
+	return fmt.Appendf(dst, "%s [%016x]", logging.Shorten(value, MaxText), sums.Hash(value))
 }
 
 func (c *topCounter) entry(value []byte) *counted {
@@ -147,7 +148,7 @@ func (c *topCounter) add(s *scanner, read blockValues) {
 				v := c.entry([]byte(s.block.Agent(source).String()))
 				v.count += n
 				if id := s.block.Agent(source); v.label == "" || id == agent.Manager {
-					v.label = mergeLabels(id.String(), v.label, shorten(name, maxDescription))
+					v.label = mergeLabels(id.String(), v.label, logging.Shorten(name, maxDescription))
 				}
 			case len(name) == 0:
 				c.missing += n

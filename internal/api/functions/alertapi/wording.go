@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"testudo/internal/platform/lazyregexp"
+	"testudo/internal/platform/logging"
 )
 
 // omission takes the place of words that not all alerts are known to share.
@@ -58,7 +59,7 @@ func commonText(a, b string) string {
 }
 
 // wordsOf splits a description. It shortens it first, because another node may have sent it.
-func wordsOf(text string) []string { return strings.Fields(shorten([]byte(text), maxDescription)) }
+func wordsOf(text string) []string { return strings.Fields(logging.Shorten(text, maxDescription)) }
 
 // joinWords joins words, and reduces each run of words that contain an omission to one omission.
 func joinWords(words []string) string {
