@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/platform/distinct"
 )
 
 const (
@@ -142,18 +143,8 @@ func (l *timeline) include(part *alertapi.Result) {
 	l.Done = l.Done && part.Done
 	l.Progress = min(l.Progress, part.Progress)
 	l.Counts.Add(part.Counts)
-	l.Gaps = appendNew(l.Gaps, part.Gaps...)
-	l.Notes = appendNew(l.Notes, part.Notes...)
-}
-
-// appendNew appends the values that list doesn't have yet.
-func appendNew[T comparable](list []T, values ...T) []T {
-	for _, v := range values {
-		if !slices.Contains(list, v) {
-			list = append(list, v)
-		}
-	}
-	return list
+	l.Gaps = distinct.Append(l.Gaps, part.Gaps...)
+	l.Notes = distinct.Append(l.Notes, part.Notes...)
 }
 
 // Offset formats one of a step's times relative to the opened alert, as "3 min before".

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/distinct"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -165,7 +166,7 @@ func appendMitre(dst []byte, entries []event.Technique, known Techniques) []byte
 			name, all, ok = known.Technique(entry.ID)
 		}
 		if !ok {
-			unknown = appendNew(unknown, entry.ID)
+			unknown = distinct.Append(unknown, entry.ID)
 			continue
 		}
 		if !slices.Contains(ids, entry.ID) {
@@ -173,7 +174,7 @@ func appendMitre(dst []byte, entries []event.Technique, known Techniques) []byte
 		}
 		for _, tactic := range all {
 			if entry.Tactic == "" || entry.Tactic == tactic.ID {
-				tactics = appendNew(tactics, tactic.Name)
+				tactics = distinct.Append(tactics, tactic.Name)
 			}
 		}
 	}
@@ -185,11 +186,4 @@ func appendMitre(dst []byte, entries []event.Technique, known Techniques) []byte
 		dst = appendArray(appendArray(dst, "tactic", tactics), "technique", names)
 	}
 	return append(dst, '}')
-}
-
-func appendNew(list []string, s string) []string {
-	if slices.Contains(list, s) {
-		return list
-	}
-	return append(list, s)
 }

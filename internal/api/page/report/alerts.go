@@ -9,6 +9,7 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/platform/distinct"
 )
 
 const (
@@ -87,10 +88,10 @@ func (c *collector) search(ctx context.Context, l *Limits, r alertsearch.Request
 		return nil
 	}
 	for _, gap := range a.Gaps {
-		l.Gaps = appendNew(l.Gaps, alertsearch.GapText(gap))
+		l.Gaps = distinct.Append(l.Gaps, alertsearch.GapText(gap))
 	}
 	gaps, _ := c.splitNotes(a.Notes)
-	l.Gaps = appendNew(l.Gaps, gaps...)
+	l.Gaps = distinct.Append(l.Gaps, gaps...)
 	return a
 }
 

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/distinct"
 )
 
 const (
@@ -136,7 +137,7 @@ func (c *collector) surrounding(ctx context.Context, side string, since, until t
 	}
 	for _, gap := range h.Gaps {
 		if gap.Affects(c.Since) { // a lost action may have changed the present state
-			s.Gaps = appendNew(s.Gaps, gap.String())
+			s.Gaps = distinct.Append(s.Gaps, gap.String())
 		}
 	}
 	if h.Total > len(h.Items) {
@@ -205,10 +206,10 @@ func (c *collector) addStates(ctx context.Context, threads []*Thread) {
 		Limit:     alertapi.MaxGroups,
 	})
 	if a == nil {
-		c.Closings.Gaps = appendNew(c.Closings.Gaps, "The groups’ present states are unknown. "+l.Failure)
+		c.Closings.Gaps = distinct.Append(c.Closings.Gaps, "The groups’ present states are unknown. "+l.Failure)
 		return
 	}
-	c.Closings.Gaps = appendNew(c.Closings.Gaps, l.Gaps...)
+	c.Closings.Gaps = distinct.Append(c.Closings.Gaps, l.Gaps...)
 	for _, t := range threads {
 		i := slices.IndexFunc(a.Groups, func(g alertsearch.Group) bool {
 			return newThreadKey(g.Rule, g.AgentID, g.AgentName) == keyOf(t.Closing)

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/api/functions/inbox"
+	"testudo/internal/platform/distinct"
 )
 
 const (
@@ -126,7 +127,7 @@ func (r *Report) Lacks() (lacks []Lack) {
 			if i < 0 {
 				lacks = append(lacks, Lack{[]string{section}, text})
 			} else {
-				lacks[i].Sections = appendNew(lacks[i].Sections, section)
+				lacks[i].Sections = distinct.Append(lacks[i].Sections, section)
 			}
 		}
 	}
@@ -143,15 +144,6 @@ func (r *Report) Lacks() (lacks []Lack) {
 	add("Agents", r.Outages.Limits)
 	add("Agents", r.Absent.Limits)
 	return lacks
-}
-
-func appendNew(list []string, texts ...string) []string {
-	for _, text := range texts {
-		if !slices.Contains(list, text) {
-			list = append(list, text)
-		}
-	}
-	return list
 }
 
 // collector fills in a Report.
