@@ -46,3 +46,6 @@ func cut(text string) (n Number, rest string) {
 	}
 	return n, rest
 }
+
+// IsDigits reports whether text consists of one or more ASCII digits.
+func IsDigits(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }

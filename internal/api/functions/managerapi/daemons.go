@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/dotted"
 )
 
 // daemonNames lists all Wazuh daemons in the order in which get_status reports them.
@@ -172,15 +173,11 @@ func pidOf(file, daemon string) (pid int, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	if text, ok = strings.CutSuffix(text, ".pid"); !ok || !allDigits(text) {
+	if text, ok = strings.CutSuffix(text, ".pid"); !ok || !dotted.IsDigits(text) {
 		return 0, false
 	}
 	pid, err := strconv.Atoi(text)
 	return pid, err == nil
-}
-
-func allDigits(text string) bool {
-	return text != "" && strings.Trim(text, "0123456789") == ""
 }
 
 func (d Daemons) proc() string {

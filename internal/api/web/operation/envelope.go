@@ -8,6 +8,7 @@ import (
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/dotted"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -105,7 +106,7 @@ func sortFailures(list []result.Failure) []result.Failure {
 	slices.SortStableFunc(list, func(a, b result.Failure) int { return cmp.Compare(a.Err.Code, b.Err.Code) })
 	for i, f := range list {
 		compare := compareNumbers
-		if slices.ContainsFunc(f.IDs, func(id result.ID) bool { return !isDigits(id.String()) }) {
+		if slices.ContainsFunc(f.IDs, func(id result.ID) bool { return !dotted.IsDigits(id.String()) }) {
 			compare = strings.Compare
 		}
 		ids := slices.Clone(f.IDs)
@@ -120,8 +121,6 @@ func compareNumbers(a, b string) int {
 	a, b = strings.TrimLeft(a, "0"), strings.TrimLeft(b, "0")
 	return cmp.Or(cmp.Compare(len(a), len(b)), strings.Compare(a, b))
 }
-
-func isDigits(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
 
 // appendFailure appends one entry of "failed_items".
 func (r *Runner) appendFailure(b []byte, f result.Failure) []byte {

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/dotted"
 )
 
 // This file finds the names of the objects that a request identifies by id.
@@ -74,7 +75,7 @@ func idsIn(param json.RawMessage) []string {
 		return nil
 	}
 	ids := strings.Split(plainText(param), ",")
-	return slices.DeleteFunc(ids, func(id string) bool { return id == "" || !isDigits(id) })
+	return slices.DeleteFunc(ids, func(id string) bool { return !dotted.IsDigits(id) })
 }
 
 // MasterHasUser reports whether the master has a user with this name. It doesn't send the name, which may be

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"testudo/internal/api/contract"
+	"testudo/internal/platform/dotted"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -176,7 +177,7 @@ func convertInteger(text string) (json.RawMessage, bool) {
 		text = strings.TrimPrefix(text, "+")
 	}
 	for group := range strings.SplitSeq(text, "_") {
-		if !isDigits(group) {
+		if !dotted.IsDigits(group) {
 			return nil, false
 		}
 	}
