@@ -260,7 +260,6 @@ func (s *roleRunner) workerCluster(r *role, exchanges []member.Exchange) {
 		Retry:     own.ConnectionRetry,
 		Greeted:   s.noteGreeting,
 		Log:       s.log,
-		Metrics:   s.metrics,
 	}, exchanges...)
 	r.group.Add("integrity", w.files.Run)
 	r.group.Add("settings", w.settings.Run)

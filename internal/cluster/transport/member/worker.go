@@ -51,8 +51,7 @@ type WorkerConfig struct {
 	// Dial, if set, replaces the real network connection. Tests use it.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 
-	Log     *slog.Logger
-	Metrics *status.Registry
+	Log *slog.Logger
 }
 
 // Worker maintains a session with the master.
