@@ -127,3 +127,32 @@ func repeatedFlag(run *kong.Context) *kong.Flag {
 	}
 	return nil
 }
+
+// narrowingFlags limit a change. Without them, it applies to more.
+var narrowingFlags = []string{"address", "field", "file", "keep", "level", "node", "prefix", "status"}
+
+// emptySelector returns an optional argument or a narrowing flag of a change that is given but empty,
+// or nil. With an unset variable of the shell, the change would be wider than it looks.
+func emptySelector(run *kong.Context) *kong.Value {
+	if run.Selected() == nil {
+		return nil
+	}
+	path := pathOf(run.Selected())
+	if _, isChange := changes[path]; !isChange && path != "alerts resend" {
+		return nil
+	}
+	for _, step := range run.Path {
+		switch {
+		case step.Positional != nil && !step.Positional.Required && isEmpty(step.Positional):
+			return step.Positional
+		case step.Flag != nil && slices.Contains(narrowingFlags, step.Flag.Name) && isEmpty(step.Flag.Value):
+			return step.Flag.Value
+		}
+	}
+	return nil
+}
+
+func isEmpty(v *kong.Value) bool {
+	texts := textsOf(v.Target)
+	return len(texts) == 0 || slices.Contains(texts, "")
+}

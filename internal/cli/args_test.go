@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"io"
 	"strings"
 	"testing"
 
+	"testudo/internal/cli/command"
 	"testudo/internal/platform/screen"
 )
 
@@ -31,6 +33,27 @@ func TestArguments_Order(t *testing.T) {
 	} {
 		if got := strings.Join(flagsFirst(root, commandFirst(root, strings.Fields(typed))), " "); got != want {
 			t.Errorf("%q gives %q, want %q", typed, got, want)
+		}
+	}
+}
+
+func TestArguments_EmptyOneDoesNotWidenAChange(t *testing.T) {
+	for line, want := range map[string]bool{
+		"vulnerabilities accept $UNSET --package x --reason r --until 1d": true,
+		"db restore $UNSET":               true,
+		"ctl masters add $UNSET":          true,
+		"restart $UNSET":                  true,
+		"alerts resend --since 1d $UNSET": true,
+		"alerts prune --node $UNSET":      true,
+		"config rollback --file $UNSET":   true,
+		"config rollback 0":               false,
+		"db restore":                      false,
+		"sources $UNSET":                  false,
+	} {
+		words := strings.Split(strings.ReplaceAll(line, "$UNSET", ""), " ")
+		e := &command.Env{Out: io.Discard, Err: io.Discard, Args: append([]string{"testudo"}, words...)}
+		if _, err := parse(e, grammarFor(words)); (err != nil) != want || want && !strings.Contains(err.Error(), "is empty") {
+			t.Errorf("%s: got %v", line, err)
 		}
 	}
 }

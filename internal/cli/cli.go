@@ -186,6 +186,9 @@ func parse(e *command.Env, grammar any, options ...kong.Option) (*kong.Context, 
 	if f := repeatedFlag(run); f != nil {
 		return nil, usageOf(run, command.UsageError{Text: "--" + f.Name + " is given twice, but takes only one value"})
 	}
+	if v := emptySelector(run); v != nil {
+		return nil, usageOf(run, command.UsageError{Text: v.ShortSummary() + " is empty; give a value, or leave it out"})
+	}
 	return run, nil
 }
 
