@@ -57,7 +57,9 @@ const (
 func HistoryText(r history.Report, width int) string {
 	rows := make([][]string, len(r.Entries))
 	shortened := false
+	lacksAccount := false
 	for i, e := range r.Entries {
+		lacksAccount = lacksAccount || e.By == history.Author{Kind: history.ByCommand}
 		text, more := filesText(e.Files)
 		shortened = shortened || more > 0 && e.By.Kind != history.ByStart
 		if e.By.Kind == history.ByStart {
@@ -75,6 +77,9 @@ func HistoryText(r history.Report, width int) string {
 	}, rows, width)
 	if shortened {
 		text += "--json names all files of each entry.\n"
+	}
+	if lacksAccount {
+		text += "'testudo alerts list location:testudo-record' shows who ran a local command.\n"
 	}
 	if r.Older > 0 {
 		text += fmt.Sprintf("%d older entries aren't shown; --limit 0 shows all.\n", r.Older)

@@ -27,3 +27,12 @@ func TestHistoryText_ShortensRows(t *testing.T) {
 		}
 	}
 }
+
+func TestHistoryText_LeadsToTheAccount(t *testing.T) {
+	for account, want := range map[string]string{"root": "local command by root", "": "location:testudo-record"} {
+		entry := history.Entry{By: history.Author{Kind: history.ByCommand, Account: account}}
+		if got := HistoryText(history.Report{Entries: []history.Entry{entry}}, 0); !strings.Contains(got, want) {
+			t.Errorf("want %q in\n%s", want, got)
+		}
+	}
+}
