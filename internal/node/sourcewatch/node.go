@@ -87,11 +87,13 @@ type Node struct {
 	Table func() (table *source.Table, isBehind bool)
 }
 
+var errExternal = errors.New("another program analyses its events")
+
 func (n Node) answer(_ context.Context, q question) (answer, error) {
 	table, isBehind := n.Table()
 	switch {
 	case table == nil:
-		return answer{}, errors.New("another program analyses its events")
+		return answer{}, errExternal
 	case len(q.Shapes) > 0:
 		return answer{Shapes: table.Shapes(q.Shapes)}, nil
 	}

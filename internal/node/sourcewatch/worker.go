@@ -2,11 +2,15 @@ package sourcewatch
 
 import (
 	"context"
+	"errors"
 
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/session"
 )
+
+// maxQuestions is how many of the master's questions a worker answers at a time.
+const maxQuestions = 8
 
 // Worker is a worker's end of the exchange.
 type Worker struct {
@@ -17,8 +21,22 @@ type Worker struct {
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(protocol.Feature)
-	rollcall.HandleSlow(mux, nodeCommand.Name, rollcall.MaxRequest, nodeCommand.Handler(w.answer))
+	handle := session.InBackground(maxQuestions, rollcall.MaxRequest, nodeCommand.Handler(w.answer))
+	mux.HandleLate(nodeCommand.Name, quietIfExternal(handle))
 	return w.calls.Track(s)
+}
+
+// quietIfExternal sends errExternal to the master without logging it. An external analysis is
+// no fault, and the master asks in every round.
+func quietIfExternal(handle session.LateHandler) session.LateHandler {
+	return func(ctx context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
+		handle(ctx, s, payload, func(reply session.Reply, err error) {
+			if errors.Is(err, errExternal) {
+				reply, err = session.ErrorReply(err), nil
+			}
+			respond(reply, err)
+		})
+	}
 }
 
 // Handle answers Command. If the master can't or won't answer a Query, it lists this node's sources.
