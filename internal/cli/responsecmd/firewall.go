@@ -8,8 +8,12 @@ import (
 
 	"testudo/internal/analysis/respond/firewall"
 	"testudo/internal/cli/command"
+	"testudo/internal/installation/home"
+	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/serve"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sdnotify"
 )
 
 // Firewall holds the subcommands of "testudo firewall".
@@ -79,8 +83,29 @@ type firewallServeCmd struct {
 // Run serves until a signal ends it.
 func (c *firewallServeCmd) Run(e *command.Env) error {
 	dir, err := c.Locate("")
+	if err != nil && sdnotify.IsManaged() {
+		fmt.Fprintf(e.Err, "Waiting for the node's first start: %v\n", err)
+		if !c.awaitNode(e.Ctx) {
+			return nil
+		}
+		dir, err = c.Locate("")
+	}
 	if err != nil {
 		return err
 	}
 	return serve.Firewall(e.Ctx, dir)
+}
+
+// awaitNode waits until a node runs, whose home is then complete. It returns false if ctx ends
+// first. On a new machine the node's service creates the home, and systemd starts that service
+// only once this one is ready.
+func (c *firewallServeCmd) awaitNode(ctx context.Context) bool {
+	_ = sdnotify.Ready() // if this fails, systemd reports a timeout
+	for lifecycle.Sleep(ctx, 200*time.Millisecond) {
+		dir, _ := home.Locate(c.Home)
+		if _, running, _ := ctl.FindProcess(ctx, dir); running {
+			return true
+		}
+	}
+	return false
 }

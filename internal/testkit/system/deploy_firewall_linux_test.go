@@ -185,6 +185,31 @@ func (l *lan) checkRestarts(node *exec.Cmd) {
 	}
 }
 
+// On a new machine, systemd waits for the firewall's service before the node's creates the home.
+func TestFirewall_StartsBeforeTheHomeExists(t *testing.T) {
+	need.Nftables.Require(t)
+	need.Root.Require(t)
+	need.NetworkNamespace.Require(t)
+	need.IPv6.Require(t)
+	l := newLAN(t)
+	systemd, err := net.ListenPacket("unixgram", filepath.Join(l.dir, "notify"))
+	check.Must(t, err)
+	defer systemd.Close()
+	firewall := l.testudo("m", "firewall serve")
+	firewall.Env = append(os.Environ(), "NOTIFY_SOCKET="+systemd.LocalAddr().String())
+	l.start(firewall)
+
+	check.Must(t, systemd.SetDeadline(time.Now().Add(time.Minute)))
+	state := make([]byte, 64)
+	n, _, err := systemd.ReadFrom(state)
+	if string(state[:n]) != "READY=1" {
+		t.Fatalf("systemd got %q, %v", state[:n], err)
+	}
+	l.run(l.testudo("m", "init --name m --listen 127.0.0.1 --no-local-logs --api-port 0"))
+	l.start(l.testudo("m", "node --quiet"))
+	l.awaitText("output", "Ready to block addresses.", nil)
+}
+
 func TestFirewall_FromLogLineToBlock(t *testing.T) {
 	need.Nftables.Require(t)
 	need.Root.Require(t)
