@@ -1,7 +1,7 @@
 version: "2"
 run:
   timeout: 30m
-  build-tags: [browser, interop]
+  build-tags: [browser, guest, interop]
 linters:
   default: standard
   enable:

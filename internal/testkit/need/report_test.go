@@ -28,6 +28,7 @@ func TestReport(t *testing.T) {
 const taggedTests = `These tests need a build tag:
   - the page in a browser: go test -tags browser -run Browser ./internal/testkit/system
   - interoperability with Wazuh: go test -tags interop ./internal/testkit/interop
+  - systemd, Docker and Podman: go test -tags guest -timeout 3h ./internal/testkit/guest
 `
 
 // report returns a line for each need that is missing or incomplete, and lines about build

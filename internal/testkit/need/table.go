@@ -113,7 +113,13 @@ var (
 		remedy: "install haproxy and curl, and docker-compose from conda-forge",
 		find:   programs("docker-compose", "/usr/sbin/haproxy", "curl"),
 	})
-	Namespaces = row(Need{tests: "processes that stand for containers", remedy: "install iproute2 and util-linux", find: programs("unshare", "nsenter", "ip")})
+	Guest = row(Need{
+		tests:  "systemd, Docker and Podman in a virtual machine",
+		remedy: "install qemu-system-x86, debootstrap, e2fsprogs and git",
+		find:   programs("qemu-system-x86_64", "debootstrap", "mkfs.ext4", "dpkg-deb", "unshare", "git"),
+	})
+	ComposePlugin = row(Need{tests: "Compose in a virtual machine", remedy: "install docker-compose from conda-forge", find: programs("docker-compose")})
+	Namespaces    = row(Need{tests: "processes that stand for containers", remedy: "install iproute2 and util-linux", find: programs("unshare", "nsenter", "ip")})
 
 	OpenSSL = row(Need{tests: "comparisons with OpenSSL", remedy: "install openssl", find: programs("openssl")})
 	HAProxy = row(Need{tests: "a real agent behind HAProxy", remedy: "install haproxy", find: programs("/usr/sbin/haproxy")})
