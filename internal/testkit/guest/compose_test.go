@@ -28,6 +28,9 @@ func TestCompose(t *testing.T) {
 	sh.run("install -D -t /usr/local/lib/docker/cli-plugins docker-compose")
 	sh.provideImages("docker", "Containerfile")
 	sh.provideImages("docker", "packaging/compose/compose.yaml")
+	sh.run("docker build -f Containerfile .") // fills the cache for the three builds of Compose
+	// Frequent health checks would take all of an emulated processor.
+	sh.run("sed -i 's/interval: 5s, timeout: 10s/interval: 2m, timeout: 2m/' packaging/compose/compose.yaml")
 	sh.follow(composeUp)
 	sh.workDir = "/mnt/packaging/compose"
 
@@ -109,7 +112,7 @@ func testMemory(sh shell) {
 	sh.awaitCluster()
 	for _, node := range nodes {
 		sh.run("docker logs "+container(node), memoryLine)
-		sh.run("docker inspect --format 'restarts: {{.RestartCount}}' "+container(node), "restarts: 0")
+		sh.await("docker inspect --format '{{.RestartCount}} restarts, {{.State.Health.Status}}' "+container(node), "0 restarts, healthy")
 		cgroup := sh.run("docker inspect --format '/sys/fs/cgroup/system.slice/docker-{{.Id}}.scope' " + container(node))
 		sh.t.Log(sh.run("cd "+cgroup+"; grep . memory.{max,peak,events}", "memory.max:1073741824", "memory.events:max 0"))
 	}

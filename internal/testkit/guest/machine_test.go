@@ -30,9 +30,9 @@ const (
 	enrolPort = 1515
 )
 
-// kernelOptions suit an emulator. Any clock but the TSC makes Go programs crawl, and random
-// addresses make QEMU translate each program again at each start.
-const kernelOptions = "root=/dev/vda ro console=ttyS0 tsc=reliable norandmaps " +
+// kernelOptions suit an emulator. Go programs crawl with exact timers, or any clock but the TSC.
+// Random addresses make QEMU translate each program again at each start.
+const kernelOptions = "root=/dev/vda ro console=ttyS0 tsc=reliable highres=off nohz=off norandmaps " +
 	"mitigations=off init_on_alloc=0 cryptomgr.notests nosoftlockup no_timer_check"
 
 var holdFlag = flag.Bool("hold", false, "after a failure, keep the guest until it is powered off")
