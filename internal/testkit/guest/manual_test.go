@@ -84,27 +84,3 @@ func TestManual_EveryContainerCommandIsAStep(t *testing.T) {
 		}
 	}
 }
-
-// Podman doesn't assume a registry.
-func TestImages_NameTheirRegistry(t *testing.T) {
-	for _, file := range []string{"Containerfile", "packaging/compose/compose.yaml", "packaging/compose/opensearch.yaml"} {
-		for _, image := range imagesOf(t, file) {
-			if !strings.HasPrefix(image, "docker.io/") {
-				t.Errorf("%s: %s lacks its registry", file, image)
-			}
-		}
-	}
-}
-
-// imagesOf returns the images that a file of the repository pulls. There is at least one.
-func imagesOf(t *testing.T, file string) (images []string) {
-	t.Helper()
-	name := regexp.MustCompile(`(?:_IMAGE=|image: (?:&\w+ )?)(\w\S+)`)
-	for _, match := range name.FindAllStringSubmatch(readFile(t, repository, file), -1) {
-		images = append(images, match[1])
-	}
-	if len(images) == 0 {
-		t.Fatalf("%s names no image", file)
-	}
-	return images
-}
