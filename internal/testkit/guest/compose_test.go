@@ -29,10 +29,13 @@ func TestCompose(t *testing.T) {
 	sh.provideImages("docker", "Containerfile")
 	sh.provideImages("docker", "packaging/compose/compose.yaml")
 	sh.run("docker build -f Containerfile .") // fills the cache for the three builds of Compose
-	// Frequent health checks would take all of an emulated processor.
+	// Frequent health checks and heartbeats would take all of an emulated processor.
 	sh.run("sed -i 's/interval: 5s, timeout: 10s/interval: 2m, timeout: 2m/' packaging/compose/compose.yaml")
+	sh.run("echo 'limits: {election_timeout: 10s}' | tee -a packaging/compose/{settings/testudo,opensearch-settings}.yaml")
 	sh.follow(composeUp)
 	sh.workDir = "/mnt/packaging/compose"
+	sh.awaitCluster()
+	sh.trimRuleset("/var/lib/docker/volumes/testudo_node?/_data")
 
 	sh.subtest("agent and rule", testAgentAndRule)
 	sh.subtest("imports", testImports)
@@ -68,13 +71,13 @@ func on(node, arguments string) string {
 	return "docker exec " + container(node) + " testudo " + arguments
 }
 
-// awaitCluster waits until all nodes are ready and vote. It returns the master's name.
+// awaitCluster waits until all nodes are ready and in the election. It returns the master's name.
 func (sh shell) awaitCluster() string {
 	sh.t.Helper()
 	for _, node := range nodes {
 		sh.run(on(node, "status --wait "+patience.String()))
 	}
-	sh.await(on("node1", "ctl masters"), nodes...)
+	sh.await(on("node1", "ctl masters || true"), "node1:1516", "node2:1516", "node3:1516") // slow nodes count as a problem
 	var identities struct{ Master string }
 	check.Must(sh.t, json.Unmarshal([]byte(sh.await(on("node1", "ctl identities --json"))), &identities))
 	return identities.Master

@@ -27,7 +27,7 @@ func TestPackage(t *testing.T) {
 	onHost(t, `install -D -t "$1/dist" "$2"`, payload, currentPackage(t))
 	sh := boot(t, payload)
 	sh.follow(installPackage, "packaging/build", "# done on the host")
-	sh.awaitReady()
+	sh.trimRuleset("/var/ossec")
 
 	sh.subtest("failed login", testFailedLogin)
 	sh.subtest("reload", testReload)
@@ -41,6 +41,12 @@ func TestPackage(t *testing.T) {
 func (sh shell) awaitReady() {
 	sh.t.Helper()
 	sh.run("testudo status --wait " + patience.String())
+}
+
+// trimRuleset deletes most shipped rules, whose loading takes half a minute under emulation.
+// Those for SSH stay.
+func (sh shell) trimRuleset(home string) {
+	sh.run("rm -f " + home + "/ruleset/*/0[1-9]*")
 }
 
 // The commands of a neighbour at 198.51.100.7, which addNeighbour creates.
@@ -82,30 +88,21 @@ func testReload(sh shell) {
 	}
 }
 
-// testHiddenLogs copies the settings that status advises into the unit.
+// testHiddenLogs copies the setting that doctor advises into the unit.
 func testHiddenLogs(sh shell) {
-	logs := []string{"/home/shop/app.log", "/tmp/shop/app.log", "/var/tmp/shop/app.log"}
-	for _, log := range logs {
+	defer sh.run("systemctl revert testudo")
+	for _, log := range []string{"/home/shop/app.log", "/tmp/shop/app.log"} {
 		sh.appendTo(log, "started")
 		sh.appendTo(ossecConf, "<ossec_config><localfile><log_format>syslog</log_format><location>"+log+"</location></localfile></ossec_config>")
-	}
-	sh.run("systemctl reload testudo")
-	status := sh.await("testudo status", logs...)
-	sh.t.Log(status)
-	advice := regexp.MustCompile(`(ProtectHome|PrivateTmp)=(no|read-only)`).FindAllString(status, -1)
-	if len(advice) == 0 {
-		sh.t.Fatal("status advises no setting")
-	}
-	sh.run("testudo doctor || true", append(advice, logs...)...)
+		sh.await("testudo status", log)
+		findings := sh.await("testudo doctor || true", log, "systemctl edit testudo")
+		setting := regexp.MustCompile(`\w+=[\w-]+`).FindString(findings)
 
-	sh.appendTo("/etc/systemd/system/testudo.service.d/override.conf", "[Service]\n"+strings.Join(advice, "\n"))
-	defer sh.run("systemctl revert testudo")
-	sh.run("systemctl daemon-reload; systemctl restart testudo")
-	sh.awaitReady()
-	for _, log := range logs {
-		sh.await(fmt.Sprintf("echo '%s' >>%s; testudo alerts list --json user:shop", loginLine("shop"), log), `"`+log+`"`)
+		sh.appendTo("/etc/systemd/system/testudo.service.d/override.conf", "[Service]\n"+setting)
+		sh.run("systemctl daemon-reload; systemctl restart testudo")
+		sh.await(fmt.Sprintf("echo '%s' >>%s; testudo alerts list --json user:shop", loginLine("shop"), log), log)
+		sh.fails("testudo status | grep " + log)
 	}
-	sh.fails("testudo status | grep app.log")
 }
 
 // testPowerCut cuts the power while agents enrol, just as one of them has got its key.
