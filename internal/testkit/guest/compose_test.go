@@ -34,8 +34,6 @@ func TestCompose(t *testing.T) {
 	sh.run("echo 'limits: {election_timeout: 10s}' | tee -a packaging/compose/{settings/testudo,opensearch-settings}.yaml")
 	sh.follow(composeUp)
 	sh.workDir = "/mnt/packaging/compose"
-	sh.awaitCluster()
-	sh.trimRuleset("/var/lib/docker/volumes/testudo_node?/_data")
 
 	sh.subtest("agent and rule", testAgentAndRule)
 	sh.subtest("imports", testImports)

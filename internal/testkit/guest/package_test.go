@@ -27,7 +27,7 @@ func TestPackage(t *testing.T) {
 	onHost(t, `install -D -t "$1/dist" "$2"`, payload, currentPackage(t))
 	sh := boot(t, payload)
 	sh.follow(installPackage, "packaging/build", "# done on the host")
-	sh.trimRuleset("/var/ossec")
+	sh.trimRuleset()
 
 	sh.subtest("failed login", testFailedLogin)
 	sh.subtest("reload", testReload)
@@ -45,8 +45,8 @@ func (sh shell) awaitReady() {
 
 // trimRuleset deletes most shipped rules, whose loading takes half a minute under emulation.
 // Those for SSH stay.
-func (sh shell) trimRuleset(home string) {
-	sh.run("rm -f " + home + "/ruleset/*/0[1-9]*")
+func (sh shell) trimRuleset() {
+	sh.run("rm /var/ossec/ruleset/*/0[1-9]*")
 }
 
 // The commands of a neighbour at 198.51.100.7, which addNeighbour creates.

@@ -17,7 +17,7 @@ func TestUpgrade(t *testing.T) {
 
 	sh.subtest("from the release", testUpgradeKeepsEverything)
 	sh.run(install) // in case that subtest is left out
-	sh.trimRuleset("/var/ossec")
+	sh.trimRuleset()
 	sh.subtest("once more", func(sh shell) { sh.keepsAgents(install + " --reinstall") })
 	sh.subtest("restart", func(sh shell) { sh.keepsAgents("systemctl restart testudo") })
 }
