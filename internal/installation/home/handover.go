@@ -34,6 +34,7 @@ func HandOver(cfg *config.Config) error {
 			return fmt.Errorf("create %s: %w", layout.AgentTimestamps, err)
 		}
 	}
+	makeReserve(root)
 	if cfg.Follows() || cfg.Installed == (release.Release{}) { // a node may start to follow while it runs
 		openRuleset(cfg.Home, to.GID)
 	}
@@ -57,6 +58,14 @@ func makeTimestamps(root confine.Dir) error {
 		return err
 	}
 	return file.Close()
+}
+
+// makeReserve creates the empty reserve of disk space, because the node doesn't own its directory.
+// It ignores errors, which the node reports.
+func makeReserve(root confine.Dir) {
+	if file, err := root.OpenFile(layout.Reserve, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640); err == nil {
+		file.Close()
+	}
 }
 
 // openRuleset lets the node's group write to ruleset/ and its directories, so that they can follow

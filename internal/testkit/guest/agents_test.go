@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"testing"
 	"time"
 
 	"testudo/internal/installation/agent"
@@ -47,11 +48,16 @@ func (sh shell) enrol(password string) agent.Key {
 type hostAgent struct {
 	*fakeagent.Agent
 	fakeagent.NopWatcher
+	t                     *testing.T
 	connections, refusals atomic.Int64
 }
 
 func (a *hostAgent) Connected(fakeagent.Server, time.Duration) { a.connections.Add(1) }
-func (a *hostAgent) Refused(fakeagent.Server, error)           { a.refusals.Add(1) }
+
+func (a *hostAgent) Refused(_ fakeagent.Server, err error) {
+	a.t.Logf("%s an agent is refused: %v", time.Now().Format(time.TimeOnly), err)
+	a.refusals.Add(1)
+}
 
 func (a *hostAgent) reportLogin(user string) {
 	a.Offer([]byte("1:/var/log/auth.log:" + loginLine(user)))
@@ -60,7 +66,7 @@ func (a *hostAgent) reportLogin(user string) {
 // connect returns a connected agent, which runs until the test ends.
 func (sh shell) connect(key agent.Key) *hostAgent {
 	sh.t.Helper()
-	a := &hostAgent{}
+	a := &hostAgent{t: sh.t}
 	var err error
 	a.Agent, err = fakeagent.New(fakeagent.Config{
 		Key: key, ReusesKey: true, Servers: []fakeagent.Server{{Address: sh.addresses[agentPort]}},
@@ -104,7 +110,7 @@ func (sh shell) keepsAgents(script string) {
 		sh.t.Error("the node hasn't restarted")
 	}
 	sh.await(fmt.Sprintf("testudo alerts list --json user:%s%d", prefix, sent), "full_log")
-	once := sh.run(fmt.Sprintf("testudo alerts list --all --json | grep -o 'for %s[0-9]*' | sort | uniq -u | wc -l", prefix))
+	once := sh.run(fmt.Sprintf("grep -oh 'for %s[0-9]*' /var/ossec/logs/alerts/alerts.json | sort | uniq -u | wc -l", prefix))
 	if once != fmt.Sprint(sent) {
 		sh.t.Errorf("%s of %d lines have raised exactly one alert", once, sent)
 	}

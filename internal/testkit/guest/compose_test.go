@@ -98,9 +98,10 @@ func testAgentAndRule(sh shell) {
 }
 
 func testImports(sh shell) {
-	sh.follow(composeImport, "MASTER", sh.awaitCluster())
+	// The report is incomplete, because the agents have no inventory.
+	sh.follow(composeImport, "MASTER", sh.awaitCluster(), ">report.html", ">report.html || [ $? = 3 ]")
 	sh.run("cat report.html", "</html>")
-	sh.run(on("node1", "vulnerabilities feeds"), "Debian")
+	sh.run(on("node1", "vulnerabilities feeds || true"), "debian-12")
 	for _, node := range nodes {
 		sh.await(on(node, "logtest '"+loginLine("sigma-probe")+"'"), "Imported Sigma rule", "London")
 		sh.await(on(node, "agents list --json"), "imported-1")

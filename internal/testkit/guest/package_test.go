@@ -30,6 +30,7 @@ func TestPackage(t *testing.T) {
 	sh.trimRuleset()
 
 	sh.subtest("failed login", testFailedLogin)
+	sh.subtest("rights", testRights)
 	sh.subtest("reload", testReload)
 	sh.subtest("hidden logs", testHiddenLogs)
 	sh.subtest("power cut", testPowerCut)
@@ -73,6 +74,12 @@ func testFailedLogin(sh shell) {
 	sh.await("testudo alerts list --json rule.id:5760", "Failed password for root from 198.51.100.7")
 }
 
+// testRights checks that the node, which never was root, can write all its files.
+func testRights(sh shell) {
+	sh.await("test -s /var/ossec/queue/testudo-reserve")
+	sh.fails("grep -E 'permission denied|not permitted|read-only file system' /var/ossec/logs/cluster.log")
+}
+
 func testReload(sh shell) {
 	process := sh.run(mainPID)
 	for file, damage := range map[string]string{"ossec.conf": "<ossec_config><global>", "testudo.yaml": "retention: ["} {
@@ -94,6 +101,7 @@ func testHiddenLogs(sh shell) {
 	for _, log := range []string{"/home/shop/app.log", "/tmp/shop/app.log"} {
 		sh.appendTo(log, "started")
 		sh.appendTo(ossecConf, "<ossec_config><localfile><log_format>syslog</log_format><location>"+log+"</location></localfile></ossec_config>")
+		sh.run("systemctl reload testudo")
 		sh.await("testudo status", log)
 		findings := sh.await("testudo doctor || true", log, "systemctl edit testudo")
 		setting := regexp.MustCompile(`\w+=[\w-]+`).FindString(findings)
