@@ -18,7 +18,9 @@ import (
 const (
 	firstPassed = 3        // the number of the first descriptor that systemd passes
 	storedName  = "stored" // systemd's default, which its releases without names imply
-	askTime     = 2 * time.Second
+
+	// askTime is generous, because a timeout costs all agents their connections.
+	askTime = 10 * time.Second
 )
 
 // IsManaged reports whether a service manager waits for this process's notifications.
