@@ -57,6 +57,9 @@ func testFiles(t *testing.T, p plan) {
 	}, explanation{
 		who: "our worker", line: `The master removes data from this node \(agent keys: 0,`,
 		why: "it saves the thousand files before it deletes them",
+	}, explanation{
+		who: "our worker", line: `Undoing a local change to etc/(decoders/mine\.xml|rules/local_rules\.xml|lists/empty);`,
+		why: "the test has changed these files on the worker",
 	})
 	c.verify()
 }
