@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"testudo/internal/lab/eventmix"
 )
@@ -68,7 +69,8 @@ func inventoryKind(name, table, keyColumn string, key func(row) string, format s
 		if keyColumn == "item_id" {
 			dst = fmt.Appendf(dst, `,"item_id":%q`, key(r))
 		}
-		return fmt.Appendf(dst, `,"checksum":%q,"scan_time":"2026/01/01 %02d:00:00"}`, r.checksum(), r.version%24)
+		scanned := time.Unix(int64(r.time()), 0).UTC()
+		return fmt.Appendf(dst, `,"checksum":%q,"scan_time":%q}`, r.checksum(), scanned.Format("2006/01/02 15:04:05"))
 	}
 	return &kind{"syscollector_" + name, table, keyColumn, key, attributes}
 }

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sort"
+	"time"
 
 	"testudo/internal/lab/eventmix"
 )
@@ -95,6 +96,13 @@ func (t *Table) Add() eventmix.Event {
 func (t *Table) Modify(i int) eventmix.Event {
 	t.rows[i].version++
 	return t.kind.event(modified, t.rows[i])
+}
+
+// SetTime gives all rows the version of the hour before a time, so that they look recent.
+func (t *Table) SetTime(now time.Time) {
+	for i := range t.rows {
+		t.rows[i].version = uint32(max(now.Unix()-epoch, 0) / 3600)
+	}
 }
 
 // Delete deletes row i and returns the event that reports it.

@@ -1,6 +1,7 @@
 // Package demo runs a cluster as local processes and tells one story: an attack becomes an
 // alert, the master dies, and nothing is lost. It checks each claim against the running nodes.
-// On request it then tours further features. The cluster keeps running for the user to try.
+// It then adds made-up data for each view of the page.
+// On request it tours further features. The cluster keeps running for the user to try.
 package demo
 
 import (
@@ -70,6 +71,8 @@ type show struct {
 	victim *liveAgent   // the agent of the attacked server
 	agents []*liveAgent // all agents
 	sent   []string     // the log lines of the attack
+
+	syslogPort int
 }
 
 // Run creates a cluster and performs the demo. Unless o.Once is set, it then keeps the
@@ -89,6 +92,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 	s.detail("node1 invites the others with 'ctl invite', and each makes its home with 'join'.")
 	s.fleet, err = fleet.New(ctx, fleet.Options{
 		Workers: o.Workers, Masters: masters, Join: true, Keep: o.Keep, Program: o.Program, API: true, ClusterJSON: clusterJSON,
+		Cluster: clusterName, Prepare: s.prepare,
 	})
 	if err != nil {
 		return result, fmt.Errorf("make the cluster: %w", err)
@@ -130,6 +134,7 @@ func (s *show) perform(ctx context.Context) error {
 		{"raise an alert", s.attack, false},
 		{"kill the master", s.killMaster, false},
 		{"count the alerts", s.recount, false},
+		{"furnish the page", s.furnish, false},
 		{"change a rule", s.change, true},
 		{"move an agent", s.move, true},
 		{"assign a group", s.assign, true},

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
+	"testudo/internal/lab/agentmodel"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
@@ -137,6 +138,7 @@ func awaitEach(ctx context.Context, nodes []*fleet.Node, began time.Time, has fu
 // liveAgent is a running agent.
 type liveAgent struct {
 	fakeagent.NopWatcher
+	model         *agentmodel.Agent
 	line          *fakeagent.Agent
 	key           agent.Key
 	stop          func()
@@ -153,10 +155,12 @@ func (s *show) startAgent(ctx context.Context, key agent.Key, first *fleet.Node)
 	for _, n := range a.nodes {
 		c.Servers = append(c.Servers, fakeagent.Server{Address: n.AgentAddress()})
 	}
-	if a.line, err = fakeagent.New(c); err != nil {
+	if a.model, err = agentmodel.NewAgent(c, tablesOf(key)); err != nil {
 		return nil, err
 	}
-	a.stop, s.agents = poll.Start(ctx, a.line.Run), append(s.agents, a)
+	a.line = a.model.Line
+	a.stop = poll.Start(ctx, a.model.Run)
+	s.agents = append(s.agents, a)
 	return a, a.await(ctx, 1, 0)
 }
 

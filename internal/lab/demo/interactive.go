@@ -47,13 +47,14 @@ func (s *show) shortCommand() string {
 	return s.o.Command
 }
 
-// keepRunning restarts dead nodes and reports elections, until ctx ends.
+// keepRunning restarts dead nodes, sends logs and reports elections, until ctx ends.
 func (s *show) keepRunning(ctx context.Context) {
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	for _, n := range s.fleet.Nodes() {
 		tasks.Go(func() { s.supervise(ctx, n) })
 	}
+	tasks.Go(func() { poll.Every(ctx, logInterval, s.sendProductLogs) })
 	last := s.fleet.Master()
 	poll.Every(ctx, 250*time.Millisecond, func() {
 		if master, err := s.fleet.WaitMaster(ctx); err == nil && master != last {

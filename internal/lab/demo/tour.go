@@ -28,7 +28,7 @@ const rule = `<!-- A demo rule: change its level on the master. -->
 // change adds a rule on the master, and then damages a worker's copy.
 func (s *show) change(ctx context.Context) error {
 	if s.o.Verbose {
-		s.out.Linef("\n6. The rest")
+		s.out.Linef("\n7. The rest")
 	}
 	hasRule := func(n *fleet.Node) (bool, error) {
 		text, _ := os.ReadFile(filepath.Join(n.Home, ruleFile)) // it is missing at first
@@ -69,6 +69,7 @@ func (s *show) move(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	moved.model.Synchronise()
 	if _, err := awaitEach(ctx, []*fleet.Node{s.fleet.Master()}, began, func(n *fleet.Node) (bool, error) {
 		listed, err := listAgents(ctx, n)
 		return listed[old.key.Text].Node == moved.node.Load().Name, err

@@ -58,7 +58,7 @@ func (n *Node) witnessArguments() []string {
 		join[i] = n.fleet.nodes[i].ElectionAddress()
 	}
 	return []string{
-		"witness", "--dir", n.Home, "--name", n.Name, "--cluster", clusterName, "--metrics", n.Metrics,
+		"witness", "--dir", n.Home, "--name", n.Name, "--cluster", n.fleet.clusterName(), "--metrics", n.Metrics,
 		"--address", n.ElectionAddress(), "--listen", n.ElectionAddress(), "--join", strings.Join(join, ","),
 	}
 }

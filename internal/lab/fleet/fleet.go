@@ -5,6 +5,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,11 +25,10 @@ import (
 // grace is how long a node may take to exit after SIGTERM before it is killed.
 const grace = 10 * time.Second
 
-// clusterName is the name of every fleet's cluster.
-const clusterName = "fleet"
-
 // Options configures New.
 type Options struct {
+	// Cluster is the name of the cluster; the default is "fleet".
+	Cluster string
 	// Workers is the number of workers. There is always one master.
 	Workers int
 	// Masters is the number of nodes that are master-eligible, at most Workers+1. They
@@ -185,7 +185,7 @@ func (f *Fleet) makeHomes(ctx context.Context) error {
 			return f.makeWitness(n, mastersKey)
 		}
 		spec := home.Spec{
-			Role: n.Role, Name: n.Name, Cluster: clusterName, Key: key, Port: n.Port, Bind: "127.0.0.1", Metrics: n.Metrics,
+			Role: n.Role, Name: n.Name, Cluster: f.clusterName(), Key: key, Port: n.Port, Bind: "127.0.0.1", Metrics: n.Metrics,
 			EnrolPort: n.EnrolPort, EnrolBind: "127.0.0.1", AgentPort: n.AgentPort, AgentBind: "127.0.0.1", APIPort: n.APIPort,
 		}
 		if i > 0 {
@@ -236,6 +236,8 @@ func (f *Fleet) prepare(n *Node) error {
 	}
 	return nil
 }
+
+func (f *Fleet) clusterName() string { return cmp.Or(f.options.Cluster, "fleet") }
 
 // Dir returns the directory in which the nodes are installed.
 func (f *Fleet) Dir() string { return f.dir }

@@ -16,7 +16,7 @@ import (
 // benchmark measures the node.
 type APIClient struct {
 	URL   string
-	Token string // sent by Get
+	Token string // sent by Get and Post
 
 	transport *http.Transport
 }
@@ -59,6 +59,16 @@ func (c *APIClient) Get(ctx context.Context, target string, w io.Writer) error {
 	}
 	r.Header.Set("Authorization", "Bearer "+c.Token)
 	return c.send(r, w)
+}
+
+// Post sends a text to target. Any status other than 200 is an error.
+func (c *APIClient) Post(ctx context.Context, target, text string) error {
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.URL+target, strings.NewReader(text))
+	if err != nil {
+		return err
+	}
+	r.Header.Set("Authorization", "Bearer "+c.Token)
+	return c.send(r, io.Discard)
 }
 
 func (c *APIClient) send(r *http.Request, w io.Writer) error {

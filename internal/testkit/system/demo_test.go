@@ -125,7 +125,8 @@ func TestDemo_Once(t *testing.T) {
 		t.Errorf("a time is missing in %+v", r)
 	}
 	shown.wait(t, `(?s)ALERT at node1, level 10, rule 5763.*is the new master.*100 events sent, 100 alerts found.*level 12, rule 40112`)
-	checkStorySize(t, shown, 6) // without --once, there are six more lines of things to try
+	shown.wait(t, `(?s)are made up.*first thing to patch.*falls silent`)
+	checkStorySize(t, shown, 7) // without --once, there are seven more lines of things to try
 }
 
 // checkStorySize checks that the story fits into 40 lines of 100 columns. A whole story ends with the login.
