@@ -66,6 +66,9 @@ func newEngine(t *testing.T, gateway string) *engine {
 		n.Require(t)
 	}
 	if os.Getenv(marker) == "" {
+		if strings.Contains(gateway, ":") {
+			need.IPv6.Require(t) // not in the new namespace, whose loopback is still down
+		}
 		runtime.LockOSThread() // Pdeathsig fires when the starting thread ends
 		defer runtime.UnlockOSThread()
 		inner := exec.CommandContext(t.Context(), "unshare", "--net", "--pid", "--kill-child", "--mount-proc", os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")

@@ -284,7 +284,6 @@ func podRule(text string) string {
 // The pods have only IPv6. The tests of Compose have only IPv4.
 func TestHelm(t *testing.T) {
 	need.Kubernetes.Require(t)
-	need.IPv6.Require(t)
 	need.Curl.Require(t)
 	e := newEngine(t, "fd00:244::1")
 	if e == nil {
