@@ -22,6 +22,9 @@ func (s *soak) checkAgents() {
 	}
 	waitEqual(s.t, s.fleet, soakPatience)
 	packages := 0
+	for _, h := range s.judge.hosts {
+		packages += h.packages.Len()
+	}
 	for _, r := range s.residents {
 		r.Synchronise() // a kill may have lost a change
 		db, err := dialDatabase(s.t.Context(), r.node.Home)
@@ -53,7 +56,7 @@ func (s *soak) checkAgents() {
 func (s *soak) checkCounts() {
 	var figures string
 	var problems []string
-	check.Poll(min(2*soakPatience, 10*s.round), 10*s.pace, func() bool {
+	check.Poll(2*soakPatience, 4*soakPace, func() bool {
 		alerts := alertsInFiles(s.t, s.fleet.Nodes())
 		maps.DeleteFunc(alerts, s.precedes)
 		var events int
@@ -76,10 +79,19 @@ func (s *soak) precedes(a storedAlert, _ int) bool {
 
 // mayBeLost reports whether the protocol excuses the loss of an event (docs/reference/spool.md).
 // That holds for events in the sockets of a killed node, and for UDP until the node is back. It
-// never holds for a line of a file.
-func (s *soak) mayBeLost(src *eventSource, sent time.Time) bool {
+// never holds for a line of a file, or one that the HTTP input has confirmed.
+func (s *soak) mayBeLost(src *eventSource, number int) bool {
+	sent := src.sent[number]
+	if _, isUnconfirmed := s.unconfirmed.Load(src.line(number)); src.kind == "http" && !isUnconfirmed {
+		return false
+	}
+	needsNode := src.kind == "udp" || src.kind == "http" // the sender keeps nothing for later
 	return src.kind != "file" && slices.ContainsFunc(s.kills, func(k killWindow) bool {
-		return k.node == src.node && sent.After(k.from) && (sent.Before(k.dead.Add(socketTime)) || src.kind == "udp" && sent.Before(k.ready))
+		until := k.dead
+		if needsNode {
+			until = k.ready
+		}
+		return k.node == src.node && sent.After(k.from) && sent.Before(until.Add(socketTime))
 	})
 }
 
@@ -123,7 +135,7 @@ func (s *soak) auditSources(alerts map[storedAlert]int) (figures string, events 
 		for number, at := range src.sent {
 			e := event{src.name, number}
 			found += xml[e]
-			if xml[e] != sigma[e] || xml[e] > 1 || xml[e] == 0 && !s.mayBeLost(src, at) {
+			if xml[e] != sigma[e] || xml[e] > 1 || xml[e] == 0 && !s.mayBeLost(src, number) {
 				problems = append(problems, fmt.Sprintf("%v, sent to %s at %s, has %d XML and %d Sigma alerts", e, src.node.Name, at.Format(time.StampMilli), xml[e], sigma[e]))
 			}
 		}
@@ -145,7 +157,7 @@ func (s *soak) auditSources(alerts map[storedAlert]int) (figures string, events 
 func (s *soak) auditCopies(alerts map[storedAlert]int, events int) (figures string, problems []string) {
 	search := func(parameters string) int {
 		var counts client.AlertCountsAnswer
-		answer, err := s.call(s.t.Context(), s.survivor, "GET /alerts/counts?wait_for_complete=true&since="+s.began.UTC().Format(time.RFC3339)+parameters)
+		answer, err := s.call(s.t.Context(), s.survivor, "GET /alerts/counts?wait_for_complete=true&since="+s.judge.since+parameters)
 		if err != nil || json.Unmarshal(answer, &counts) != nil {
 			problems = append(problems, fmt.Sprint("the search failed: ", err))
 		}

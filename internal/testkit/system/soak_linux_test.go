@@ -1,7 +1,6 @@
 package system
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -19,7 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"testudo/api/client"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
@@ -31,19 +28,20 @@ import (
 )
 
 // Three master-eligible nodes and a worker run with everything on, for the duration in
-// TESTUDO_SOAK. Each round changes rules and settings, and kills a node. One node, the survivor,
-// is never killed, and is the master in the middle third. It must not grow, and the counts must
-// add up.
+// TESTUDO_SOAK. Each round changes rules and settings, takes some soakSteps, and kills a node. After
+// each step, the model of truth_* judges the cluster's answers. One node, the survivor, is never
+// killed, and is the master in the middle third. It must not grow, and the counts must add up.
 func TestSoak(t *testing.T) {
-	s := &soak{t: t, random: rand.New(rand.NewPCG(seedOf(t), 0)), pace: 100 * time.Millisecond, round: 2 * time.Second}
-	rounds := 3
+	s := &soak{t: t, random: rand.New(rand.NewPCG(seedOf(t), 0)), round: 4 * time.Second}
+	rounds, steps := 3, 0
 	if text := os.Getenv(soakVariable); text == "" {
 		long.Only(t, "runs a cluster with every service under load, and kills its nodes")
 	} else {
 		duration, err := time.ParseDuration(text)
 		check.Must(t, err)
 		rounds = max(6, int(duration/(3*time.Minute)))
-		s.pace, s.round = 500*time.Millisecond, duration/time.Duration(rounds)
+		steps = 4
+		s.round = duration / time.Duration(rounds)
 	}
 	s.start()
 	defer s.checkLogs()
@@ -53,6 +51,7 @@ func TestSoak(t *testing.T) {
 	defer stopLoad()
 	for i := range rounds {
 		s.change()
+		s.playRandom(steps)
 		pause(t, time.Until(s.began.Add(time.Duration(i)*s.round+s.round/2)))
 		s.kill(s.chooseVictim(i*3/rounds == 1, i%2 == 0))
 	}
@@ -60,10 +59,27 @@ func TestSoak(t *testing.T) {
 	pause(t, time.Until(s.began.Add(time.Duration(rounds)*s.round)))
 	stopSampling()
 	stopLoad()
+	s.judge.finish()
 	s.checkGrowth()
 	s.checkCounts()
 	s.checkAgents()
 }
+
+// soakSteps are the kinds of the judge's steps that neither end a process nor delete alerts.
+var soakSteps = []string{"change-rule", "refuse-alerts", "empty-settings", "misplace-rule", "back-up", "partition", "move", "install", "flip-check", "silence"}
+
+// playRandom takes some of soakSteps, and heals the faults that they leave.
+func (s *soak) playRandom(steps int) {
+	s.disturbed.Add(1)
+	defer s.disturbed.Add(1)
+	for range steps {
+		s.judge.play(s.judge.chooseStep(s.random, soakSteps...))
+	}
+	s.judge.heal()
+}
+
+// soakPace is the time between two events of a source.
+const soakPace = 500 * time.Millisecond
 
 // soakPatience bounds each wait.
 const soakPatience = 2 * time.Minute
@@ -71,12 +87,11 @@ const soakPatience = 2 * time.Minute
 type soak struct {
 	t           *testing.T
 	random      *rand.Rand
-	pace        time.Duration // between two events of a source
 	round       time.Duration
 	began       time.Time
+	judge       *truth
 	fleet       *fleet.Fleet
 	survivor    *fleet.Node
-	clients     map[*fleet.Node]*client.Client // reused, because each login raises an alert
 	syslogPorts map[*fleet.Node]int
 	search      *indexertest.Server // nil if documents reads from a mock
 	documents   func() []indexertest.Document
@@ -86,10 +101,11 @@ type soak struct {
 	samples     []soakSample
 	kills       []killWindow
 	victim      atomic.Pointer[fleet.Node] // its sources send faster
-	disturbed   atomic.Int64               // odd during a kill or a handover
+	disturbed   atomic.Int64               // odd during a step
 	visitors    atomic.Int64
 	calls       atomic.Int64
 	failedCalls atomic.Int64
+	unconfirmed sync.Map // the lines that the HTTP input hasn't answered with 200
 	revisions   sync.Map // by node: the revisions of rule and setting in its latest post
 
 	mu    sync.Mutex
@@ -128,17 +144,9 @@ func (s *soak) start() {
 	}
 	hook := httptest.NewServer(http.HandlerFunc(s.receivePost))
 	t.Cleanup(hook.Close)
-	dir, err := os.MkdirTemp(fleet.TempDir(), "soak")
-	check.Must(t, err)
-	t.Logf("the homes and the survivor's heap profiles are in %s, and stay there after a failure", dir)
-	t.Cleanup(func() {
-		if !t.Failed() {
-			check.Must(t, os.RemoveAll(dir))
-		}
-	})
-	s.fleet, err = fleet.New(t.Context(), fleet.Options{Workers: 3, Masters: 3, Join: true, API: true, Dir: dir, Keep: true})
-	check.Must(t, err)
-	t.Cleanup(func() { check.Must(t, s.fleet.Close()) })
+	vault := t.TempDir()
+	s.judge = planTruth(t, "elected proxied bucket")
+	s.fleet = s.judge.fleet
 	s.survivor, s.syslogPorts, s.posts = s.fleet.Nodes()[1], map[*fleet.Node]int{}, map[storedAlert]int{}
 	for _, n := range s.fleet.Nodes() {
 		port := freeport.New(t)
@@ -154,16 +162,22 @@ func (s *soak) start() {
 		fmt.Sprintf("\nindexer:\n  hosts: [%q]\n  alerts: true\n  inventory: %t\n", indexer, s.search != nil), 1))
 	check.Must(t, enableArchives(master), editConf(master, "</ossec_config>", fmt.Sprintf(soakConf, hook.URL)))
 	put(t, master, "etc/rules/soak.xml", numberedRules)
-	check.Must(t, s.fleet.Start(within(t, soakPatience), nil))
+	put(t, master, layout.Settings, readFile(master, layout.Settings)+fmt.Sprintf("backup: {url: %q}\n", "file://"+vault))
+	s.judge.startMachines()
 	for _, n := range s.fleet.Nodes() {
 		s.await(n.Name+" has its rules, its indexer and the alert about its start", func() bool {
 			return metricOf(t.Context(), n, `testudo_notification_backlog_bytes{destination="indexer"}`) >= 0 &&
 				readFile(n, "etc/rules/soak.yml") == soakSigma && strings.HasPrefix(readFile(n, layout.AlertsJSON), "{")
 		})
 	}
-	s.makeClients()
 	s.began = time.Now().Truncate(time.Second).Add(time.Second)
 	pause(t, time.Until(s.began))
+	s.judge.since = s.began.UTC().Format(time.RFC3339) // for earlier times a node asks the indexer, which a mock can't answer
+	s.judge.startHosts()
+}
+
+func (s *soak) machineOf(n *fleet.Node) *machine {
+	return s.judge.machines[slices.Index(s.fleet.Nodes(), n)]
 }
 
 func (s *soak) receivePost(_ http.ResponseWriter, r *http.Request) {
@@ -219,7 +233,7 @@ func (s *soak) setRole(survivorIsMaster bool) {
 			next = s.fleet.Nodes()[0]
 		}
 		s.disturbed.Add(1)
-		mustRun(s.t, master, "ctl", "masters", "transfer", next.Name)
+		s.judge.playStep("transfer "+next.Name, func() { s.judge.transfer(s.machineOf(next)) })
 		s.awaitCluster()
 		s.disturbed.Add(1)
 	}
@@ -255,84 +269,22 @@ func (s *soak) kill(n *fleet.Node) {
 		return err == nil
 	})
 	s.disturbed.Add(1)
-	check.Must(s.t, n.Kill())
-	k.dead = time.Now()
-	s.victim.Store(nil)
+	s.judge.playStep("kill "+n.Name, func() {
+		s.judge.kill(s.machineOf(n))
+		k.dead = time.Now()
+		s.victim.Store(nil)
+	})
 	pause(s.t, time.Duration(s.random.Int64N(int64(s.round/10))))
-	check.Must(s.t, n.Start(), n.WaitReady(within(s.t, soakPatience)))
-	k.ready = time.Now()
+	s.judge.playStep("start "+n.Name, func() {
+		s.judge.start(s.machineOf(n))
+		check.Must(s.t, n.WaitReady(within(s.t, soakPatience)))
+		k.ready = time.Now()
+	})
 	s.kills = append(s.kills, k)
 	s.awaitCluster()
 	s.disturbed.Add(1)
 	s.t.Logf("%6s: killed %s%s; it was back after %.1f s, and the master is %s",
 		k.dead.Sub(s.began).Round(time.Second), role, n.Name, k.ready.Sub(k.dead).Seconds(), s.fleet.Master().Name)
-}
-
-// gauges lists what must stay flat. A gauge may grow by a tenth of its value plus its slack.
-var gauges = [...]struct {
-	metric      string
-	unit, slack float64
-}{
-	{"go_memstats_heap_alloc_bytes", 1 << 20, 2},
-	{"process_resident_memory_bytes", 1 << 20, 16},
-	{"process_open_fds", 1, 2},
-	{"go_goroutines", 1, 2},
-}
-
-// A soakSample holds the survivor's gauges.
-type soakSample struct {
-	at     time.Duration
-	role   string
-	values [len(gauges)]float64
-}
-
-func (s *soak) sample(ctx context.Context) {
-	profile, err := s.survivor.Get(ctx, "/debug/pprof/heap?gc=1") // only the live heap remains
-	election, _ := s.survivor.Election(ctx)
-	m := soakSample{at: time.Since(s.began), role: election.Role}
-	for i, g := range gauges {
-		m.values[i] = metricOf(ctx, s.survivor, g.metric) / g.unit
-	}
-	if err == nil && m.role != "" && slices.Min(m.values[:]) > 0 {
-		s.samples = append(s.samples, m)
-		_ = os.WriteFile(filepath.Join(s.fleet.Dir(), fmt.Sprintf("heap-%03.0f.pprof", m.at.Minutes())), profile, 0o600) // only for diagnosis
-	}
-}
-
-func medians(samples []soakSample) (values [len(gauges)]float64) {
-	for i := range values {
-		values[i] = slices.SortedFunc(slices.Values(samples), func(a, b soakSample) int { return cmp.Compare(a.values[i], b.values[i]) })[len(samples)/2].values[i]
-	}
-	return values
-}
-
-// warmUp is how long the survivor's caches may take to fill.
-const warmUp = 10 * time.Minute
-
-// checkGrowth compares the first quarter of the survivor's samples with the last, in each role.
-func (s *soak) checkGrowth() {
-	table := "the survivor, in medians:\nminute  role    heap MiB   RSS MiB  descriptors  goroutines\n"
-	for row := range slices.Chunk(s.samples, len(s.samples)/12+1) {
-		middle, m := row[len(row)/2], medians(row)
-		table += fmt.Sprintf("%6.1f  %-6s  %8.1f  %8.1f  %11.0f  %10.0f\n", middle.at.Minutes(), middle.role, m[0], m[1], m[2], m[3])
-	}
-	usage, err := s.survivor.Usage()
-	check.Must(s.t, err)
-	s.t.Logf("%sit used %.1f%% of a core", table, 100*usage.CPU.Seconds()/time.Since(s.began).Seconds())
-	for _, role := range []string{"worker", "master"} {
-		samples := slices.DeleteFunc(slices.Clone(s.samples), func(m soakSample) bool { return m.role != role || m.at < warmUp })
-		quarter := len(samples) / 4
-		if quarter < 3 {
-			s.t.Logf("too few samples as a %s after the warm-up of %v to judge growth", role, warmUp)
-			continue
-		}
-		first, last := medians(samples[:quarter]), medians(samples[len(samples)-quarter:])
-		for i, g := range gauges {
-			if last[i] > 1.1*first[i]+g.slack {
-				s.t.Errorf("as a %s, the survivor's %s grew from %.1f to %.1f", role, g.metric, first[i], last[i])
-			}
-		}
-	}
 }
 
 var (
@@ -343,7 +295,7 @@ var (
 	expectedComplaint = regexp.MustCompile(`Could not connect to master|not connected to master|Cannot comunicate with master|Can't replicate to|` +
 		`can't relay it|crashed during a delivery|has connected again|connection reset|broken pipe|session closed|: EOF|Can't find a master|` +
 		`Error 3032|Still waiting for a task|deadline exceeded|[tT]imeout|no answer within|locked by another process|` +
-		`Invalid ID|Agent ('\d+' )?not found`)
+		`own disk|The master has changed|Invalid ID|Agent ('\d+' )?not found`)
 )
 
 // checkLogs lists the nodes' unexpected warnings and errors, and fails on the errors.

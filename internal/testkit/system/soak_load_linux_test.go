@@ -20,11 +20,14 @@ import (
 	"testudo/api/client"
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/enrolport"
+	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
+	"testudo/internal/node/senders"
+	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/testkit/check"
 )
@@ -41,9 +44,13 @@ func (s *soak) newSource(kind string, n *fleet.Node) *eventSource {
 	return s.sources[len(s.sources)-1]
 }
 
+func (src *eventSource) line(number int) string {
+	return fmt.Sprintf("Dec 18 21:00:00 host %s[1]: numbered-event %[1]s %d.", src.name, number)
+}
+
 // send offers the next event to write. An event that write refuses doesn't count as sent.
 func (src *eventSource) send(write func(line string) bool) {
-	if write(fmt.Sprintf("Dec 18 21:00:00 host %s[1]: numbered-event %[1]s %d.", src.name, len(src.sent))) {
+	if write(src.line(len(src.sent))) {
 		src.sent = append(src.sent, time.Now())
 	}
 }
@@ -56,7 +63,7 @@ func (s *soak) stream(src *eventSource, write func(line string) bool) func(conte
 			if s.victim.Load() == src.node {
 				lifecycle.Sleep(ctx, 10*time.Millisecond)
 			} else {
-				lifecycle.Sleep(ctx, s.pace/2+rand.N(s.pace))
+				lifecycle.Sleep(ctx, soakPace/2+rand.N(soakPace))
 			}
 		}
 	}
@@ -69,6 +76,7 @@ func (s *soak) startLoad() (stop func()) {
 	for _, n := range s.fleet.Nodes() {
 		visits[n] = s.newSource("visitor", n)
 		tasks = append(tasks, s.stream(s.newSource("file", n), s.logFile(n)))
+		tasks = append(tasks, s.stream(s.newSource("http", n), s.shipper(n)))
 		for _, network := range []string{"tcp", "udp"} {
 			tasks = append(tasks, s.stream(s.newSource(network, n), s.device(network, n)))
 		}
@@ -77,12 +85,12 @@ func (s *soak) startLoad() (stop func()) {
 			s.t.Cleanup(poll.Start(s.t.Context(), r.Run))
 			s.residents = append(s.residents, r)
 			tasks = append(tasks, s.stream(s.newSource("agent", n), r.log),
-				func(ctx context.Context) { poll.Every(ctx, 10*s.pace, r.modify) })
+				func(ctx context.Context) { poll.Every(ctx, 10*soakPace, r.modify) })
 		}
 	}
 	return poll.Start(s.t.Context(), append(tasks,
-		func(ctx context.Context) { poll.Every(ctx, 20*s.pace, func() { s.visit(visits[s.anyNode()]) }) },
-		func(ctx context.Context) { poll.Every(ctx, 40*s.pace, s.operate) })...)
+		func(ctx context.Context) { poll.Every(ctx, 20*soakPace, func() { s.visit(visits[s.anyNode()]) }) },
+		func(ctx context.Context) { poll.Every(ctx, 40*soakPace, s.operate) })...)
 }
 
 func (s *soak) anyNode() *fleet.Node { return s.fleet.Nodes()[rand.N(len(s.fleet.Nodes()))] }
@@ -92,7 +100,7 @@ func (s *soak) logFile(n *fleet.Node) func(string) bool {
 	path, lines := filepath.Join(n.Home, "var/soak.log"), 0
 	return func(line string) bool {
 		lines++
-		if lines%100 == 0 { // like logrotate with four generations
+		if lines%200 == 0 { // like logrotate with four generations
 			for _, step := range [][2]string{{".3", ".4"}, {".2", ".3"}, {".1", ".2"}, {"", ".1"}} {
 				_ = os.Rename(path+step[0], path+step[1]) // the first rotations lack the older files
 			}
@@ -103,6 +111,24 @@ func (s *soak) logFile(n *fleet.Node) func(string) bool {
 			err = errors.Join(err, file.Close())
 		}
 		return err == nil
+	}
+}
+
+// shipper returns a function that posts a line to a node's HTTP input. It repeats no line, because
+// a node that is killed before its answer may have the line.
+func (s *soak) shipper(n *fleet.Node) func(string) bool {
+	request := senders.Request{Op: senders.OpAdd, Sender: httpinput.Sender{Name: "shipper-" + n.Name}}
+	report, err := ctl.Send(s.t.Context(), ctl.New(s.master().Home), senders.Command, request)
+	check.Must(s.t, err)
+	api, err := fleet.NewAPIClient(client.Config{URL: n.APIURL(), CAFile: n.APICertificate()})
+	check.Must(s.t, err)
+	s.t.Cleanup(api.Close)
+	api.Token = report.Token
+	return func(line string) bool {
+		if api.Post(s.t.Context(), httpinput.EventsPath, line) != nil {
+			s.unconfirmed.Store(line, true)
+		}
+		return true
 	}
 }
 
@@ -135,10 +161,10 @@ type resident struct {
 }
 
 func (s *soak) newResident(key agent.Key, n *fleet.Node) *resident {
-	r := &resident{id: key.ID, node: n, tables: append([]*agentmodel.Table{agentmodel.Files(uint32(key.ID), 50)}, agentmodel.Inventory(uint32(key.ID), 50)...)}
+	r := &resident{id: key.ID, node: n, tables: append([]*agentmodel.Table{agentmodel.Files(uint32(key.ID), 50)}, agentmodel.Inventory(uint32(key.ID), agentmodel.MinRows)...)}
 	var err error
 	r.Agent, err = agentmodel.NewAgent(fakeagent.Config{
-		Key: key, Servers: []fakeagent.Server{{Address: n.AgentAddress()}}, RetryInterval: s.pace, LeaveTime: soakPatience,
+		Key: key, Servers: []fakeagent.Server{{Address: n.AgentAddress()}}, NotifyTime: silenceTime / 5, RetryInterval: soakPace, LeaveTime: soakPatience,
 	}, r.tables)
 	if err != nil {
 		panic(err) // the configuration is fixed
@@ -174,21 +200,11 @@ func (s *soak) attempt(calls func(context.Context) error) bool {
 	return err == nil
 }
 
-func (s *soak) makeClients() {
-	s.clients = map[*fleet.Node]*client.Client{}
-	for _, n := range s.fleet.Nodes() {
-		c, err := client.New(client.Config{URL: n.APIURL(), CAFile: n.APICertificate(), User: fleet.APIUser, Password: s.fleet.APIPassword()})
-		check.Must(s.t, err)
-		s.t.Cleanup(func() { c.Close() })
-		s.clients[n] = c
-	}
-}
-
 // call sends requests of the form "METHOD TARGET" to a node. It returns the last answer.
 func (s *soak) call(ctx context.Context, n *fleet.Node, requests ...string) (answer []byte, err error) {
 	for _, request := range requests {
 		method, target, _ := strings.Cut(request, " ")
-		if answer, err = s.clients[n].Do(ctx, method, target, "", nil); err != nil || !succeeded.Match(answer) {
+		if answer, err = s.machineOf(n).admin.Do(ctx, method, target, "", nil); err != nil || !succeeded.Match(answer) {
 			return nil, errors.Join(fmt.Errorf("%s at %s: %.600s", request, n.Name, answer), err)
 		}
 	}
@@ -208,12 +224,12 @@ func (s *soak) visit(src *eventSource) {
 	}
 	r := s.newResident(key, src.node)
 	leave := poll.Start(s.t.Context(), r.Run)
-	check.Poll(soakPatience, s.pace, func() bool { return r.Counts().Connections > 0 || s.t.Context().Err() != nil })
+	check.Poll(soakPatience, soakPace, func() bool { return r.Counts().Connections > 0 || s.t.Context().Err() != nil })
 	for range 20 {
 		src.send(r.log)
-		lifecycle.Sleep(s.t.Context(), s.pace/10)
+		lifecycle.Sleep(s.t.Context(), soakPace/10)
 	}
-	check.Poll(soakPatience, s.pace, func() bool { return r.Line.Waiting() == 0 || s.t.Context().Err() != nil })
+	check.Poll(soakPatience, soakPace, func() bool { return r.Line.Waiting() == 0 || s.t.Context().Err() != nil })
 	leave()
 	s.attempt(func(ctx context.Context) error {
 		_, err := s.call(ctx, s.anyNode(), "DELETE /agents?status=all&older_than=0s&agents_list="+key.Text)
@@ -228,7 +244,7 @@ var succeeded = regexp.MustCompile(`"error": ?0\b|"code": ?2090\b`)
 // and looks at the page.
 func (s *soak) operate() {
 	n, id := s.anyNode(), s.residents[rand.N(len(s.residents))].id.String()
-	since := "since=" + s.began.UTC().Format(time.RFC3339) // for earlier times a node asks the indexer, which a mock can't answer
+	since := "since=" + s.judge.since
 	s.attempt(func(ctx context.Context) error {
 		_, err := s.call(ctx, n, "PUT /agents/"+id+"/group/"+[]string{"red", "blue"}[rand.N(2)]+"?force_single_group=true",
 			"GET /agents", "GET /cluster/healthcheck", "GET /syscollector/"+id+"/packages", "GET /syscheck/"+id,
@@ -256,7 +272,7 @@ func (s *soak) operate() {
 				"csrf": {string(csrf[1])}, "name": {fleet.APIUser}, "password": {s.fleet.APIPassword()}, "next": {"/page/nodes"},
 			}))
 		}
-		for _, path := range []string{"alerts", "agents", "agents/" + id, "groups", "rules"} {
+		for _, path := range []string{"alerts", "agents", "agents/" + id, "groups", "rules", "sources", "vulnerabilities", "fleet", "report"} {
 			if page := read(browser.Get(n.APIURL() + "/page/" + path)); err == nil && !bytes.Contains(page, []byte("/page/signout")) {
 				return fmt.Errorf("%s at %s: not logged in", path, n.Name)
 			}

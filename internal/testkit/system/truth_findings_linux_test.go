@@ -37,7 +37,7 @@ func (w *truth) importFeed() {
 // askFleet asks who has which package, and for all findings.
 func (w *truth) askFleet(m *machine) string {
 	return w.judgeUsers(m, func(api *client.Client, maySee func(*truthHost) bool) string {
-		for _, target := range []string{"/fleet/packages/agents?package=lib*", "/vulnerabilities/findings"} {
+		for _, target := range []string{"/fleet/packages/agents?package=lib*&limit=500", "/vulnerabilities/findings?limit=500"} {
 			body, err := api.Do(w.t.Context(), http.MethodGet, target, "", nil)
 			if err != nil {
 				return w.judgeError(m, target, err)

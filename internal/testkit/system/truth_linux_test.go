@@ -74,14 +74,15 @@ func TestTruth_Random(t *testing.T) {
 }
 
 // chooseStep returns the name of a possible step. Each kind of step is as likely as any other.
-func (w *truth) chooseStep(random *rand.Rand) string {
+// If only isn't empty, it lists the kinds to choose from.
+func (w *truth) chooseStep(random *rand.Rand, only ...string) string {
 	var kinds []string
 	names := map[string][]string{}
 	for _, s := range w.steps() {
-		if !s.isPossible {
+		kind, _, _ := strings.Cut(s.name, " ")
+		if !s.isPossible || len(only) > 0 && !slices.Contains(only, kind) {
 			continue
 		}
-		kind, _, _ := strings.Cut(s.name, " ")
 		if names[kind] == nil {
 			kinds = append(kinds, kind)
 		}
@@ -98,10 +99,14 @@ func (w *truth) play(name string) {
 	if i < 0 {
 		w.t.Fatalf("the step %q is unknown, or impossible now", name)
 	}
+	w.playStep(name, steps[i].take)
+}
+
+func (w *truth) playStep(name string, take func()) {
 	w.story = append(w.story, name)
 	began := time.Now()
 	w.isInStep.Store(true)
-	steps[i].take()
+	take()
 	w.isInStep.Store(false)
 	taken := time.Now()
 	w.settle()
@@ -111,11 +116,15 @@ func (w *truth) play(name string) {
 // healingSteps are the kinds of steps that end faults, in the order in which finish takes them.
 var healingSteps = []string{"reconnect", "start", "restore", "join", "undrain", "wake"}
 
-// finish heals all faults, and demands complete answers.
-func (w *truth) finish() {
+func (w *truth) heal() {
 	for name := w.nextHealingStep(); name != ""; name = w.nextHealingStep() {
 		w.play(name)
 	}
+}
+
+// finish heals all faults, and demands complete answers.
+func (w *truth) finish() {
+	w.heal()
 	w.isHealed = true
 	w.confirmRetention()
 	w.acceptGaps()

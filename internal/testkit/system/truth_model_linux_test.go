@@ -38,6 +38,7 @@ type truth struct {
 	machines  []*machine
 	hosts     []*truthHost
 	visitors  []truthVisitor
+	since     string   // the start of every search
 	story     []string // the steps so far
 	rule      int      // the version of the cluster's rule
 	isHealed  bool
@@ -77,7 +78,15 @@ type machineBackup struct {
 // newTruth starts a cluster of joined nodes, with an agent on each. Its shape is "elected" or
 // "fixed", and "proxied" or "direct". Only proxies can part nodes, and only direct nodes can move.
 func newTruth(t *testing.T, shape string) *truth {
-	w := &truth{t: t, shape: shape, isElected: strings.Contains(shape, "elected"), isProxied: strings.Contains(shape, "proxied")}
+	w := planTruth(t, shape)
+	w.startMachines()
+	w.startHosts()
+	return w
+}
+
+// planTruth makes the homes of a cluster.
+func planTruth(t *testing.T, shape string) *truth {
+	w := &truth{t: t, shape: shape, since: "24h", isElected: strings.Contains(shape, "elected"), isProxied: strings.Contains(shape, "proxied")}
 	o := fleet.Options{Workers: 2, Join: true, API: true, ClusterJSON: truthIntervals, Publish: w.addMachine, BeforeJoin: w.prepare}
 	if w.isElected {
 		o.Workers, o.Masters = 3, 3
@@ -87,17 +96,23 @@ func newTruth(t *testing.T, shape string) *truth {
 	for _, m := range w.machines {
 		w.giveKeys(m)
 	}
-	start(t, w.fleet)
+	return w
+}
+
+func (w *truth) startMachines() {
+	start(w.t, w.fleet)
 	for _, m := range w.machines {
 		w.trust(m)
 	}
 	w.addShop()
 	w.importFeed()
+}
+
+func (w *truth) startHosts() {
 	for i := range w.machines {
 		w.hosts = append(w.hosts, newTruthHost(w, i))
 	}
 	w.settle()
-	return w
 }
 
 // addMachine returns the address of the node's proxy, if it gets one.

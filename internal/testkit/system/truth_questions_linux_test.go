@@ -218,7 +218,7 @@ type searchAnswer struct {
 
 func (w *truth) search(api *client.Client, query string) (searchAnswer, error) {
 	answer := searchAnswer{isComplete: true}
-	params := client.ListAlertsParams{Query: query, Limit: 500}
+	params := client.ListAlertsParams{Query: query, Since: w.since, Limit: 500}
 	for {
 		page, err := api.ListAlerts(w.t.Context(), &params)
 		if err != nil {
@@ -419,7 +419,7 @@ func (w *truth) askAsScript(m *machine) string {
 	if !w.isHealed || m != w.machines[0] {
 		return ""
 	}
-	if output, code := m.command("alerts", "list", "rule:504"); code != 0 {
+	if output, code := m.command("alerts", "list", "rule:504", "--since", w.since); code != 0 {
 		return fmt.Sprintf("alerts list has exit code %d: %s", code, output)
 	}
 	return ""
