@@ -27,6 +27,7 @@ import (
 func TestMain(m *testing.M) {
 	long.Parallel(8)
 	long.UseMemory()
+	long.AvoidMidnight()
 	goleak.VerifyTestMain(m)
 }
 
