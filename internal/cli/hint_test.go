@@ -20,6 +20,7 @@ import (
 func TestMessagesNameRealCommands(t *testing.T) {
 	mention := regexp.MustCompile(`('|[^ ] |  |[("])testudo ([a-z](?: ?[^ '"\n])*)`)
 	formatVerb := regexp.MustCompile(`%(\[\d\])?[sdv]`)
+	times := strings.NewReplacer("--since %s", "--since 2d", "--until %s", "--until 1d")
 	verbs, count := model(), 0
 	parsed := map[string]error{} // by command, because each parse builds a parser
 	eachString(t, func(file, text string) {
@@ -28,7 +29,7 @@ func TestMessagesNameRealCommands(t *testing.T) {
 		}
 		for _, m := range mention.FindAllStringSubmatch(text, -1) {
 			count++
-			line := m[2]
+			line := times.Replace(m[2])
 			words := strings.Fields(formatVerb.ReplaceAllString(line, "2000"))
 			verb, _ := command.FindVerb(verbs, words)
 			if _, ok := parsed[line]; !ok {

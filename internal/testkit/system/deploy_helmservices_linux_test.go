@@ -1,6 +1,8 @@
 package system
 
 import (
+	"encoding/pem"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -28,9 +30,20 @@ func (k *kubelet) startBucket() kubeObject {
 	k.t.Cleanup(store.Close)
 	keys := filepath.Join(k.dir, "bucket.keys")
 	check.Must(k.t, os.WriteFile(keys, []byte(store.Grant(mocks3.Policy{}).File()), 0o600))
-	k.output("kubectl", "create", "secret", "generic", "keys", "--from-file", keys)
-	address := k.forward(9000, func() string { return strings.TrimPrefix(store.Endpoint(), "http://") })
-	return kubeObject{"url": "s3://" + mocks3.Bucket + "/pods", "endpoint": "http://" + address, "credentials_file": "/run/secrets/stores/bucket.keys"}
+
+	const host = "example.com" // the name in httptest's certificate
+	secure := httptest.NewTLSServer(store)
+	k.t.Cleanup(secure.Close)
+	k.resolve(host, k.gateway)
+	k.forward(443, secure.Listener.Addr().String)
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw})
+	k.output("kubectl", "create", "secret", "generic", "keys", "--from-file", keys, "--from-literal", "ca.pem="+string(ca))
+	return kubeObject{
+		"url":              "s3://" + mocks3.Bucket + "/pods",
+		"endpoint":         "https://" + host,
+		"ca_file":          "/run/secrets/stores/ca.pem",
+		"credentials_file": "/run/secrets/stores/bucket.keys",
+	}
 }
 
 // checkHTTPInput runs the line that "senders add" prints, with each pod behind the API's service.

@@ -137,7 +137,7 @@ func (f *Forwarder) describeLoss(l *loss) string {
 
 func (f *Forwarder) remedyOf(l *loss) string {
 	end := l.end().UTC().Format(time.RFC3339)
-	const lookUp = "look them up in %s; the log has their places or times, for 'testudo alerts resend' on that node. This warning ends by %s."
+	const lookUp = "look them up in %s; the log has their places or times. See 'testudo alerts resend --help' on that node. This warning ends by %s."
 	switch {
 	case f.d.Mirror != nil:
 		return "If a backup has the file, restore it; the node then uploads it. This warning ends at " + end + "."
