@@ -45,7 +45,7 @@ func TestSoak(t *testing.T) {
 	}
 	s.start()
 	defer s.checkLogs()
-	stopSampling := poll.Start(t.Context(), func(ctx context.Context) { poll.Every(ctx, s.round/12, func() { s.sample(ctx) }) })
+	stopSampling := poll.Start(t.Context(), func(ctx context.Context) { poll.Every(ctx, max(s.round/12, 2*time.Second), func() { s.sample(ctx) }) })
 	defer stopSampling()
 	stopLoad := s.startLoad()
 	defer stopLoad()
@@ -146,6 +146,7 @@ func (s *soak) start() {
 	t.Cleanup(hook.Close)
 	vault := t.TempDir()
 	s.judge = planTruth(t, "elected proxied bucket")
+	s.judge.excused = []string{"alerts-lost:integration soak"} // a kill can cost one post; auditCopies counts them
 	s.fleet = s.judge.fleet
 	s.survivor, s.syslogPorts, s.posts = s.fleet.Nodes()[1], map[*fleet.Node]int{}, map[storedAlert]int{}
 	for _, n := range s.fleet.Nodes() {

@@ -39,6 +39,7 @@ type truth struct {
 	hosts     []*truthHost
 	visitors  []truthVisitor
 	since     string   // the start of every search
+	excused   []string // conditions that may outlast all faults
 	story     []string // the steps so far
 	rule      int      // the version of the cluster's rule
 	isHealed  bool

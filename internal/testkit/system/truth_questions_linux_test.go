@@ -147,7 +147,7 @@ func (w *truth) askStatus(m *machine) string {
 	if err := json.Unmarshal([]byte(output), &status); err != nil {
 		return "status: " + output
 	}
-	problems := slices.DeleteFunc(status.Problems, func(p problem) bool { return isAboutMachine(p.Name) })
+	problems := slices.DeleteFunc(status.Problems, func(p problem) bool { return isAboutMachine(p.Name) || slices.Contains(w.excused, p.Name) })
 	switch {
 	case !w.reachesMaster(m) && (status.Well || len(problems) == 0):
 		return "status finds everything well, without a master"
