@@ -52,7 +52,7 @@ func (s *show) prepare(n *fleet.Node) error {
 		s.syslogPort = n.EnrolPort
 		text = fmt.Appendf(text, syslogOverrides, s.syslogPort)
 	}
-	return os.WriteFile(path, text, 0o640)
+	return os.WriteFile(path, text, 0o640) //nolint:gosec // the demo's own directory
 }
 
 // furnish gives each view of the page something to show, through the ports and commands that

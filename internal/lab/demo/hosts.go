@@ -67,7 +67,7 @@ var policyChecks = []struct{ title, remedy, failsOn string }{
 
 // policyScan returns the messages of a host's scan of that policy.
 func policyScan(host string) (messages []string) {
-	var results []string
+	results := make([]string, 0, len(policyChecks))
 	count := map[string]int{}
 	for i, c := range policyChecks {
 		result := "passed"

@@ -233,7 +233,7 @@ func (r *restorer) checkLinks() error {
 
 // isUsersLink reports whether a file is a symbolic link that doesn't belong to root.
 func isUsersLink(file string) bool {
-	info, err := os.Lstat(file)
+	info, err := os.Lstat(file) //nolint:gosec // it only looks at the file
 	return err == nil && info.Mode().Type() == fs.ModeSymlink && !owned.Of(info).IsRoot()
 }
 

@@ -192,7 +192,7 @@ var broken = []struct {
 	text   string
 	remedy string
 }{
-	{"no configuration", nil, func(b *testHome) { _ = os.Remove(b.path("etc/ossec.conf")) }, "configuration", Error, "Error 3006", "testudo init"},
+	{"no configuration", nil, func(b *testHome) { _ = os.Remove(b.path("etc/ossec.conf")) }, "configuration", Error, "No such file", "testudo init"},
 	{"configuration cut off", nil, func(b *testHome) { b.write("etc/ossec.conf", "<ossec_config><cluster>") }, "configuration", Error, "", "Correct"},
 	{"wrong type of node", nil, func(b *testHome) { b.edit("etc/ossec.conf", "<node_type>master", "<node_type>boss") }, "configuration", Error, "Error 3004", "Correct"},
 	{"cluster disabled", nil, func(b *testHome) { b.edit("etc/ossec.conf", "<disabled>no", "<disabled>yes") }, "configuration", Error, "disabled", "<disabled>"},
