@@ -171,7 +171,7 @@ func (b *book) end(now time.Time, v view, key string, exists bool, submit func(e
 		}
 	case isOrphan && !r.isRemoved && now.Sub(r.Since) > orphanTime:
 		b.forget(key)
-	case exists, !isVisible && !r.isRemoved: // it goes on, or nobody can tell
+	case exists, !isVisible && !r.isRemoved: // the problem still exists, or its state is unknown
 		r.awaySince = time.Time{}
 	case r.awaySince.IsZero():
 		r.awaySince = now

@@ -160,7 +160,7 @@ func (x *exam) load(ctx context.Context) {
 	}
 }
 
-// runChecks runs all checks. It returns the names of those that a broken configuration prevents.
+// runChecks runs all checks. It returns the names of the checks that a broken configuration prevents.
 func (x *exam) runChecks(ctx context.Context) (skipped []string) {
 	for _, c := range checks {
 		if ctx.Err() != nil {
