@@ -22,6 +22,9 @@ var laterReads = []string{
 	"checkVersion", "checkUninstall", "countAgents", "getGroupFile", "listAccounts", "listAccountGroups", "listServices", "listBrowserExtensions",
 }
 
+// ownTags are the tags of the operations that Wazuh lacks.
+var ownTags = []string{"Alerts", "Files", "Fleet", "Silences", "Sources"}
+
 // plainReads returns a request for each GET operation. An operation on an agent or a node
 // gets two requests: one for the Testudo worker and one for the Wazuh worker.
 func plainReads() (requests []string) {
@@ -31,10 +34,8 @@ func plainReads() (requests []string) {
 		"{component}", "com", "{configuration}", "internal", "{requirement}", "gdpr", "{policy_id}", "cis", "{field}", "cve",
 	)
 	for _, op := range contract.All() {
-		if op.Method != http.MethodGet || op.Credentials == contract.Basic || slices.Contains(laterReads, op.ID) || op.Tag == "Alerts" || op.Tag == "Fleet" || op.ID == "getCommandReport" { // Wazuh lacks the last three
-			continue
-		}
-		if op.Tag == "Files" || op.Tag == "Silences" { // nor has it these
+		isOwn := slices.Contains(ownTags, op.Tag) || op.ID == "getCommandReport"
+		if op.Method != http.MethodGet || op.Credentials == contract.Basic || slices.Contains(laterReads, op.ID) || isOwn {
 			continue
 		}
 		request := "GET " + values.Replace(op.Path)

@@ -51,6 +51,9 @@ func withAsyncOf(peer release.Release, r *Request) *Request {
 
 // translate is like link.inPeerDialect for a Wazuh node of the given release.
 func translate(peer release.Release, r *Request) (*Request, *fault.Error) {
+	if strings.HasPrefix(r.Function.Module, ownModules) {
+		return nil, fault.New(fault.NotInRelease, r.Function.Name+" needs a Testudo node")
+	}
 	key := r.Function.Key()
 	if why := peer.WhyNoCall(key); why != "" {
 		return nil, fault.New(fault.NotInRelease, r.Function.Name+" "+why)

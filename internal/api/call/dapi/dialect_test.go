@@ -51,6 +51,20 @@ func TestTranslate(t *testing.T) {
 	}
 }
 
+func TestOwnFunctionsStayAwayFromWazuh(t *testing.T) {
+	forBothPeers(t, func(t *testing.T, isWazuh bool) {
+		w := newWorld(t, nil)
+		worker := w.join("w3", isWazuh, nil)
+		w.register("testudo.sources", "get_sources", func(context.Context, *Call, struct{}) (result.Result, error) {
+			return &result.Affected{}, nil
+		})
+		answer := own(t, worker, "testudo.sources", "get_sources", LocalMaster, "{}")
+		if isRefused := strings.Contains(string(answer), "get_sources needs a Testudo node"); isRefused != isWazuh {
+			t.Errorf("got %s", answer)
+		}
+	})
+}
+
 // register adds a function without arguments to all nodes of a world.
 func (w *world) register(module, name string, run func(context.Context, *Call, struct{}) (result.Result, error)) {
 	f := Typed(Function{Module: module, Name: name}, run)

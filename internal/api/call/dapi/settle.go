@@ -48,7 +48,7 @@ func (e *engine) callWriting(ctx context.Context, j *job, f *Function, c *Call) 
 	done := e.cfg.Writing(c.User)
 	o := e.call(ctx, j, f, c)
 	entry := done(ctx, c.written)
-	isOwn := strings.HasPrefix(f.Module, "testudo.") // the answers of Wazuh's functions keep their form
+	isOwn := strings.HasPrefix(f.Module, ownModules) // the answers of Wazuh's functions keep their form
 	if plain, ok := o.Result.(*result.Plain); ok && isOwn && entry > 0 {
 		body, _ := result.SplitObject(plain.Body) // a Plain holds an object
 		_ = body.Set(HistoryMember, entry)        // encoding a number can't fail
