@@ -83,6 +83,9 @@ func Choose(home, setting string) (Choice, error) {
 		}
 	} else if first, err := firstFile.LoadFrom(home); first.Version.IsSupported() {
 		c.Presented, c.Source = first.Version, FromNewHome
+		if first.Installed != (Release{}) { // Wazuh has created the home
+			c.Source = FromLastRun
+		}
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		c.badFirst = cmp.Or(err, errors.New("it names no supported version"))
 	}
@@ -130,9 +133,9 @@ func exists(home, path string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// FirstPath is the file in a master's home that names the release with which the home was
-// created. It is kept apart from layout.SavedVersion, so that a home that loses its databases still
-// admits its agents.
+// FirstPath is the file that names the release with which a master's home was created, or that of
+// a Wazuh installation that has been removed. It is kept apart from layout.SavedVersion, so that a
+// home that loses its databases still admits its agents.
 const FirstPath = "etc/testudo-version.json"
 
 // First returns the content to write to FirstPath for a new master. It returns nil if the
@@ -176,7 +179,13 @@ var (
 		VersionKey: "format",
 		Newline:    true,
 	}
-	firstFile = statefile.File[saved]{Name: FirstPath, Version: savedFormat, VersionKey: "format", Newline: true}
+	firstFile = statefile.File[saved]{
+		Name:       FirstPath,
+		Mode:       0o640,
+		Version:    savedFormat,
+		VersionKey: "format",
+		Newline:    true,
+	}
 )
 
 // saved is the content of layout.SavedVersion and FirstPath.

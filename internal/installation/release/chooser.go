@@ -10,6 +10,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/statefile"
 )
 
 // ChooserConfig configures a Chooser.
@@ -46,9 +47,21 @@ func NewChooser(cfg ChooserConfig) (*Chooser, error) {
 	c.choice.damage = nil
 	if last, err := savedFile.LoadFrom(cfg.Home); err == nil {
 		c.written, _ = savedFile.Encode(last) // can't fail: last was just parsed from JSON
+		if last.Installed.IsSupported() && choice.Installed == (Release{}) {
+			c.keepRemoved(last.Installed)
+		}
 	}
 	c.saveLocked()
 	return c, nil
+}
+
+// keepRemoved saves the release of a Wazuh installation that is gone in FirstPath.
+func (c *Chooser) keepRemoved(r Release) {
+	data, _ := firstFile.Encode(saved{Format: savedFormat, Version: r, Installed: r}) // all its fields can be encoded
+	if err := c.write(firstFile, data); err != nil {
+		c.cfg.Log.Warn("Can't save the version of the removed Wazuh. If queue/db is ever lost, set version in etc/testudo.yaml.",
+			"version", r, "error", err)
+	}
 }
 
 // Choice returns the current state.
@@ -154,7 +167,7 @@ func (c *Chooser) saveLocked() {
 	}
 	data, err := savedFile.Encode(s)
 	if err == nil && !bytes.Equal(data, c.written) {
-		err = c.write(data)
+		err = c.write(savedFile, data)
 	}
 	if err != nil {
 		c.written = nil
@@ -166,11 +179,11 @@ func (c *Chooser) saveLocked() {
 	c.failures.Recovered(c.cfg.Log, "The node's version is saved again.")
 }
 
-func (c *Chooser) write(data []byte) error {
+func (c *Chooser) write(file statefile.File[saved], data []byte) error {
 	home, err := confine.Open(c.cfg.Home)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = home.Close() }()
-	return savedFile.Write(home, data)
+	return file.Write(home, data)
 }

@@ -19,6 +19,7 @@ type testHome struct {
 
 func newHome(t *testing.T) *testHome {
 	h := &testHome{t: t, dir: t.TempDir()}
+	h.write("etc/ossec.conf", "")
 	h.write("queue/db/other", "")
 	return h
 }
@@ -102,6 +103,10 @@ func TestChooser_OutlivesTheInstallation(t *testing.T) {
 	}
 	h.start(Auto, "4.14.7 4.14.7 saved")
 	h.start(Auto, "4.14.7 4.14.7 saved") // the file no longer names the installation
+	if err := os.Remove(filepath.Join(h.dir, layout.SavedVersion)); err != nil {
+		t.Fatal(err)
+	}
+	h.start(Auto, "4.14.7 4.14.7 saved")
 }
 
 func TestChooser_InTheHomeOfAnEarlierTestudo(t *testing.T) {
