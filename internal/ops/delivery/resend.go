@@ -91,8 +91,9 @@ func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, er
 	if err != nil {
 		return nil, fmt.Errorf("send the %s as user %s: %w. %s", noun, s.user, err, forward.Remedy(err))
 	}
+	keptSince := s.keptSince(o)
 	if got.Delivered > 0 && got.Failed+got.Unreadable == 0 {
-		s.tellNode(ctx, forward.Receipt{Destination: d.Name, Since: o.Since, Until: o.Until})
+		s.tellNode(ctx, forward.Receipt{Destination: d.Name, Since: keptSince, Until: o.Until})
 	}
 	return &ResendReport{
 		OK:          got.Failed+got.Unreadable == 0,
@@ -102,15 +103,23 @@ func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, er
 		Failed:      got.Failed,
 		Unreadable:  got.Unreadable,
 		Fallbacks:   got.Fallbacks,
-		Notes:       s.notesOn(o),
+		Notes:       s.notesOn(o, keptSince),
 	}, nil
 }
 
-// notesOn returns sentences about the records of a period that Resend can't read.
-func (s *Sender) notesOn(o ResendOptions) (notes []string) {
+// keptSince returns o.Since, or a later time if retention has deleted the records before it.
+func (s *Sender) keptSince(o ResendOptions) time.Time {
 	pruned := alertindex.Dir{Home: s.cfg.Home, Archives: o.Archives}.Pruned()
 	if o.Since.Before(pruned.Until) {
-		until := pruned.Until.UTC().Format(time.RFC3339)
+		return pruned.Until
+	}
+	return o.Since
+}
+
+// notesOn returns sentences about the records of a period that Resend can't read.
+func (s *Sender) notesOn(o ResendOptions, keptSince time.Time) (notes []string) {
+	if o.Since.Before(keptSince) {
+		until := keptSince.UTC().Format(time.RFC3339)
 		notes = append(notes, fmt.Sprintf("This node has deleted %s from before %s, so those weren't sent.", o.Noun(), until))
 	}
 	if s.cfg.Bucket.IsUsed() {
