@@ -19,8 +19,8 @@ import (
 const (
 	// masters is the number of master-eligible nodes.
 	masters = 3
-	// stepTimeout bounds one step of the demo.
-	stepTimeout = time.Minute
+	// stepTimeout bounds one step of the demo. Under an emulator, the nodes need minutes to start.
+	stepTimeout = 5 * time.Minute
 	// pollInterval is the interval between checks for a file, key or alert.
 	pollInterval = 5 * time.Millisecond
 	// clusterJSON makes a master send groups after one second instead of 30.
