@@ -119,6 +119,7 @@ func TestRemote_Usage(t *testing.T) {
 	t.Setenv(command.PasswordVariable, "x")
 	const url = " --url https://127.0.0.1:0"
 	for line, want := range map[string]string{
+		"users password wazuh --password-file new":        "give a new password on standard input",
 		"groups --user ada":                               "need --url",
 		"ctl nodes --home /x" + url:                       "--home and --url can't be used together",
 		"agents --keys" + url:                             "don't work with --url",

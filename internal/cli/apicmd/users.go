@@ -40,6 +40,9 @@ type usersFlags struct {
 
 // with calls work with the users and roles of the node that the flags select.
 func (f *usersFlags) with(e *command.Env, work func(*useradmin.Directory) error) error {
+	if f.PasswordFile != "" && f.URL == "" {
+		return command.UsageError{Text: "--password-file is for logging in with --url; give a new password on standard input"}
+	}
 	if err := f.RefuseIf(f.wazuhHash, "--wazuh-hash and --url can't be used together"); err != nil {
 		return err
 	}

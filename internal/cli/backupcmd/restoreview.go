@@ -117,7 +117,7 @@ func restoredText(r *recovery.Restored) string {
 	for _, name := range r.ReadOnly {
 		lines = append(lines, name+" is mounted or on a read-only mount, and wasn't restored; change it at its source.")
 	}
-	last := "The node isn't running; " + localnode.HowToStart + "."
+	last := "The node isn't running; " + localnode.HowToStart() + "."
 	if r.Running {
 		last = "The node is running, but isn't ready yet; see 'testudo doctor'."
 	}

@@ -48,7 +48,7 @@ func (c *Restart) Run(e *command.Env) error {
 		return err
 	}
 	if p == nil {
-		return fmt.Errorf("no node is running in %s; %s", dir, localnode.HowToStart)
+		return fmt.Errorf("no node is running in %s; %s", dir, localnode.HowToStart())
 	}
 	name := localnode.Describe(dir).Node
 	if err := p.Restart(e.Ctx, c.Timeout, c.Progress(e)); err != nil {

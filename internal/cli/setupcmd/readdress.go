@@ -50,7 +50,7 @@ func (c *Readdress) Run(e *command.Env) error {
 	if err := addresses.Save(dir); err != nil {
 		return asUsage(err)
 	}
-	outcome := "The node isn't running; " + localnode.HowToStart
+	outcome := "The node isn't running; " + localnode.HowToStart()
 	if p != nil {
 		if err := p.RestartOnly(e.Ctx, restartTimeout, c.Progress(e)); err != nil {
 			return fmt.Errorf("the addresses are saved, but: %w", err)

@@ -17,11 +17,13 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
+	"testudo/internal/node/checkup"
 	"testudo/internal/ops/apiclient"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/status"
 )
 
 // Status reports whether the node is running and ready, and whether its cluster is well.
@@ -65,6 +67,12 @@ type statusReport struct {
 }
 
 func (r *statusReport) ready() bool { return r.Ready != nil && *r.Ready }
+
+// hasSettled is like ready, but also waits for the node to withdraw its warning about a slow start.
+func (r *statusReport) hasSettled() bool {
+	isWarning := func(c status.Condition) bool { return c.Name == checkup.NotReady.Name }
+	return r.ready() && !slices.ContainsFunc(r.Conditions, isWarning)
+}
 
 // Validate checks the flags of --watch.
 func (c *Status) Validate() error { return command.CheckRefresh(c.Every) }
@@ -151,7 +159,7 @@ func (c *Status) await(ctx context.Context, read func() (statusReport, error)) (
 	for deadline := time.Now().Add(c.Wait); ; {
 		r, err := read()
 		hasFailed := err != nil && !c.mayBeStarting(err)
-		if hasFailed || r.ready() || !time.Now().Before(deadline) {
+		if hasFailed || r.hasSettled() || !time.Now().Before(deadline) {
 			return r, err
 		}
 		if !lifecycle.Sleep(ctx, pause) {

@@ -29,9 +29,9 @@ const (
 	startTime = 30 * time.Second
 )
 
-// notReady means that the node hasn't been ready for agents for 30 s, and no critical condition
+// NotReady means that the node hasn't been ready for agents for 30 s, and no critical condition
 // says why (docs/monitoring.md#send-agents-only-to-ready-nodes).
-var notReady = status.Declaration{
+var NotReady = status.Declaration{
 	Name: "not-ready", Severity: status.Warning, Title: "The node isn't ready for agents",
 	CoveredBy: []string{"no-master", "files-behind", "files-not-applied", "keys-not-applied"},
 }
@@ -172,5 +172,5 @@ func (c *Checker) readiness(now time.Time) status.Conditions {
 	if now.Sub(c.wasReady) < startTime || c.cfg.Health.Worst() == status.Critical {
 		return nil
 	}
-	return status.Conditions{notReady.With("The node isn't ready for agents, because "+reason+".", "See logs/cluster.log.")}
+	return status.Conditions{NotReady.With("The node isn't ready for agents, because "+reason+".", "See logs/cluster.log.")}
 }

@@ -133,7 +133,11 @@ func authorText(by history.Author) string {
 
 func notesText(r history.Report) (text string) {
 	for _, path := range slices.Sorted(maps.Keys(r.Held)) {
-		text += printable("Held back, and not in the history: "+path+", "+r.Held[path]) + "\n"
+		reason := r.Held[path]
+		if !strings.HasPrefix(reason, path+":") {
+			reason = path + ", " + reason
+		}
+		text += printable("Held back, and not in the history: "+reason) + "\n"
 	}
 	for _, note := range r.Notes {
 		text += printable(note) + "\n"

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/child"
 )
 
 // HasConf reports whether dir has an etc/ossec.conf.
@@ -110,7 +111,12 @@ func LoadWithAnalysis(dir string) (*config.Config, error) {
 const DefaultClusterPort = 1516
 
 // HowToStart tells the operator how to start a stopped node.
-const HowToStart = "start it with 'testudo node --daemon', or with systemctl if it is a service"
+func HowToStart() string {
+	if child.IsInContainer() {
+		return "start its container"
+	}
+	return "start it with 'testudo node --daemon', or with systemctl if it is a service"
+}
 
 // MayBeWorker reports whether the node in dir is a worker or can become one. It reads only
 // the configuration, so the node's own process may call it.

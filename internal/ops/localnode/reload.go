@@ -24,7 +24,7 @@ func Reload(ctx context.Context, dir string) error {
 	case err != nil:
 		return ctl.WithRemedy(err, dir)
 	case !running:
-		return fmt.Errorf("no node is running in %s; %s", dir, HowToStart)
+		return fmt.Errorf("no node is running in %s; %s", dir, HowToStart())
 	case pid == 0:
 		return errors.New("the node's process isn't visible here; run this command in its container")
 	}
