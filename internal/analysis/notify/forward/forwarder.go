@@ -60,6 +60,7 @@ type Forwarder struct {
 
 	urgentSearch urgentSearch
 	unflushed    span      // of the records in d.Bulk
+	lostEarlier  span      // of the loss from before a restart or reload
 	batchSize    int       // the most alerts in the next batch
 	unacked      int       // see Acks.Pending
 	polledAt     time.Time // of the latest call of PollAcks
@@ -278,11 +279,15 @@ func (f *Forwarder) newLookahead() *Forwarder {
 
 // skipIfOld counts a as skipped and reports true if it is older than Options.MaxAge.
 func (f *Forwarder) skipIfOld(a *Alert) bool {
-	isOld := time.Since(a.Time) > f.o.MaxAge
-	if isOld {
+	switch {
+	case time.Since(a.Time) <= f.o.MaxAge:
+		return false
+	case f.lostEarlier.covers(spanOf(a.Time, a.Time)): // the saved position can precede skipped alerts
+		f.countLoss(&f.status.Skipped, 1, skippedMessage, skippedCause)
+	default:
 		f.loseAlerts(&f.status.Skipped, []*Alert{a}, skippedMessage, skippedCause)
 	}
-	return isOld
+	return true
 }
 
 // gather waits until the alert "first" may be sent. It returns that alert and any later

@@ -35,6 +35,8 @@ func (s *span) extend(other span) {
 	}
 }
 
+func (s *span) covers(other span) bool { return s.Since <= other.Since && other.Until <= s.Until }
+
 func formatMilli(t int64) string { return time.UnixMilli(t).UTC().Format(time.RFC3339Nano) }
 
 // loss sums up what a destination has missed, except echoes.
@@ -60,6 +62,21 @@ func (l *loss) end() time.Time {
 
 func (l *loss) count() int { return l.Alerts + l.Undated + l.Unreadable }
 
+func (l *loss) add(more loss) {
+	l.extend(more.span)
+	l.Alerts += more.Alerts
+	l.Undated += more.Undated
+	l.Unreadable += more.Unreadable
+	l.SkippedAt = max(l.SkippedAt, more.SkippedAt)
+}
+
+// inherit adds the loss in another disk's backup, unless it is old or l has it already.
+func (l *loss) inherit(archived loss) {
+	if time.Now().Before(archived.end()) && !l.covers(archived.span) {
+		l.add(archived)
+	}
+}
+
 // countLoss adds n to a counter of f.status, and logs the message with its cause.
 func (f *Forwarder) countLoss(counter *uint64, n int, message, cause string) {
 	f.mu.Lock()
@@ -74,10 +91,7 @@ func (f *Forwarder) lose(counter *uint64, more loss, message, cause string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	l := &f.lost
-	l.extend(more.span)
-	l.Alerts += more.Alerts
-	l.Undated += more.Undated
-	l.Unreadable += more.Unreadable
+	l.add(more)
 	l.latest = time.Now()
 	l.cause = cause
 	if counter == &f.status.Skipped {

@@ -61,3 +61,38 @@ func TestLoss_OutlastsARestartAndAWeekend(t *testing.T) {
 		}
 	})
 }
+
+func TestLoss_RestartsDuringAnOutageAddNothing(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		s.fail(func(string) error { return Unavailable(errTest, time.Hour) })
+		s.start(Destination{})
+		s.stop()
+		s.alert("old", "old")
+		s.pass(4 * time.Hour)
+		s.alert("waiting")
+		for range 3 {
+			s.start(Destination{})
+			s.pass(time.Minute)
+			if got := s.condition("alerts-lost:test"); !strings.HasPrefix(got, "2 alerts didn't reach") {
+				s.t.Errorf("the condition is %q", got)
+			}
+		}
+	})
+}
+
+func TestLoss_ComesBackWithTheBackupOfALostDisk(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		lost := loss{span: span{1, 2}, Alerts: 3, SkippedAt: time.Now().Unix()}
+		arrivals := []Arrival{{Kind: Added, File: "1999/Dec/ossec-alerts-31.json"}}
+		for isSameDisk, want := range map[bool]loss{false: lost, true: {}} {
+			r := Restore{Home: s.home, IsSameDisk: isSameDisk, Arrivals: arrivals}
+			own := new(state)
+			for range 2 {
+				own = r.join(JSON, own, &state{Lost: lost})
+				if own.Lost != want {
+					s.t.Errorf("on the same disk: %t; got %+v, want %+v", isSameDisk, own.Lost, want)
+				}
+			}
+		}
+	})
+}

@@ -187,6 +187,9 @@ func (r Restore) join(source Source, own, archived *state) *state {
 	if !isChanged {
 		return nil
 	}
+	if own != nil && archived != nil && !r.IsSameDisk {
+		own.Lost.inherit(archived.Lost)
+	}
 	return withOffsets(*base, offsets)
 }
 

@@ -79,6 +79,7 @@ func (f *Forwarder) restore() {
 	if err == nil {
 		f.saved = f.state
 		f.lost = cmp.Or(f.lost, f.state.Lost)
+		f.lostEarlier = f.currentLoss().span
 		f.state.Destination = f.d.Name
 		f.skipUnderWay()
 		f.save() // writes only after a crash, or if the position is inherited
