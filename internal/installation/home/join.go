@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ossecxml"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lazyregexp"
@@ -82,6 +83,10 @@ func JoinedConf(dir, master string) ([]byte, error) {
 	text, err := os.ReadFile(filepath.Clean(path))
 	if err != nil {
 		return nil, err
+	}
+	// Check the syntax before the edit, which shifts the lines.
+	if _, _, err := ossecxml.ParseConf(bytes.NewReader(text), ossecxml.Limits{}); err != nil {
+		return nil, fmt.Errorf("%s: %w; correct that first", path, err)
 	}
 	text = clusterSection.ReplaceAllFunc(text, func(section []byte) []byte {
 		section = typeElement.ReplaceAll(keyElement.ReplaceAll(section, nil), []byte("<node_type>worker<"))
