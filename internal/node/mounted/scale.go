@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
@@ -19,6 +20,10 @@ import (
 
 // scaleFile is the file of Dirs.Settings with the name and the size of the workers' StatefulSet.
 const scaleFile = "worker-pods"
+
+// restartTime is how long a worker beyond the set's size may take to restart. Such a worker runs
+// after "kubectl scale", and while the mounted file lags behind a scale-up.
+const restartTime = 25 * time.Second
 
 // podSet stands for the pods NAME-0 to NAME-(size-1).
 type podSet struct {
@@ -38,7 +43,8 @@ func parsePodSet(text string) (set podSet, _ error) {
 func (s podSet) hasRemoved(worker member.Departure) bool {
 	suffix, isMember := strings.CutPrefix(worker.Name, s.name+"-")
 	ordinal, err := strconv.Atoi(suffix)
-	return isMember && err == nil && ordinal >= s.size && worker.Parting == member.Announced
+	isSurplus := isMember && err == nil && ordinal >= s.size
+	return isSurplus && worker.Parting == member.Announced && time.Since(worker.Ended) >= restartTime
 }
 
 // Scale makes the master forget the workers that a scale-down has removed (docs/containers.md#scale).

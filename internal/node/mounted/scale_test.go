@@ -2,6 +2,8 @@ package mounted
 
 import (
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/testkit/check"
@@ -29,4 +31,18 @@ func TestPodSet_RemovesOnlyCleanlyStoppedPodsBeyondItsSize(t *testing.T) {
 			t.Errorf("%q is accepted", text)
 		}
 	}
+}
+
+func TestPodSet_LetsAWorkerRestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		set := podSet{name: "t-worker"}
+		worker := member.Departure{Name: "t-worker-0", Parting: member.Announced, Ended: time.Now()}
+		if set.hasRemoved(worker) {
+			t.Error("a worker that has just left is removed")
+		}
+		time.Sleep(restartTime)
+		if !set.hasRemoved(worker) {
+			t.Error("a worker that has stayed away isn't removed")
+		}
+	})
 }
