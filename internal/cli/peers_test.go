@@ -51,6 +51,20 @@ func newPeer(t *testing.T) *setup.Peer {
 	return p
 }
 
+func TestPeers_ACredentialIsNotTheAPIsCertificate(t *testing.T) {
+	p := newPeer(t)
+	check.Must(t, p.Found(t.Context()))
+	for name, text := range map[string]string{
+		"testudo.yaml":          "indexer: {certificate: etc/tls.crt, key: etc/tls.key}",
+		mounted.CertificateFile: "unfit for the API",
+		mounted.KeyFile:         "unfit for the API",
+	} {
+		check.Must(t, os.WriteFile(filepath.Join(p.Mounted.Secrets, name), []byte(text), 0o600))
+	}
+	_, err := p.Prepare(t.Context()) // an attempt to install the pair would cause a notice
+	check.Must(t, err)
+}
+
 func TestPeers_HomesTakeIPv6AndTheMountedCertificate(t *testing.T) {
 	founded, earlier := newPeer(t), newPeer(t)
 	check.Must(t, founded.Found(t.Context()))

@@ -3,6 +3,7 @@
 package mounted
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -80,10 +81,21 @@ func (d Dirs) Read() (Files, error) {
 			}
 		}
 	}
-	for _, name := range []string{joinSecrets[identity.Eligible], joinSecrets[identity.Worker], CertificateFile, KeyFile, scaleFile} {
+	for _, name := range []string{joinSecrets[identity.Eligible], joinSecrets[identity.Worker], scaleFile} {
 		delete(r.files, homePath(name))
 	}
+	for _, name := range []string{CertificateFile, KeyFile} {
+		if !r.files.IsCredential(name) {
+			delete(r.files, homePath(name))
+		}
+	}
 	return r.files, nil
+}
+
+// IsCredential reports whether the mounted settings name the home's copy of a mounted file.
+func (f Files) IsCredential(name string) bool {
+	namesIt := func(file string) bool { return bytes.Contains(f[file], []byte(homePath(name))) }
+	return slices.ContainsFunc(splice.Files(), namesIt)
 }
 
 type reader struct {

@@ -39,6 +39,17 @@ func TestRead(t *testing.T) {
 	}
 }
 
+func TestRead_TakesOnlyTheTLSFilesThatASettingNames(t *testing.T) {
+	got, err := Dirs{
+		Settings: directory(t, "testudo.yaml", "sso: {ca_file: etc/tls.crt}"),
+		Secrets:  directory(t, CertificateFile, "c", KeyFile, "k"),
+	}.Read()
+	check.Must(t, err)
+	if string(got["etc/tls.crt"]) != "c" || got["etc/tls.key"] != nil {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestRead_Refusals(t *testing.T) {
 	for want, dir := range map[string]string{
 		"no such file":        filepath.Join(t.TempDir(), "unmounted"),

@@ -61,6 +61,13 @@ func (p *Peer) installCertificate(cfg *config.Config) error {
 	if err != nil {
 		return err
 	}
+	files, err := p.Mounted.Read()
+	if err != nil {
+		return err
+	}
+	if files.IsCredential(mounted.KeyFile) {
+		return nil // it has another purpose, and plain workers get it
+	}
 	key, err := os.ReadFile(filepath.Join(p.Mounted.Secrets, mounted.KeyFile))
 	if err != nil {
 		return err
