@@ -90,8 +90,10 @@ func (n *Node) heldSettings() error {
 	return nil
 }
 
-// ReloadUnlessHeld is like Reload, but applies nothing of a change that the master holds back.
+// ReloadUnlessHeld handles SIGHUP. It is like Reload, but applies nothing of a change that the master
+// holds back.
 func (n *Node) ReloadUnlessHeld(ctx context.Context) error {
+	defer n.restarts.HangupHandled()
 	if r := n.roles.latest(); r != nil && r.master != nil {
 		r.master.settings.Rescan(ctx)
 	}

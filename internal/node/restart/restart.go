@@ -80,6 +80,7 @@ type Restarter struct {
 	mu         sync.Mutex
 	read       lastgood.Files // as the node last read them; nil if it runs with older ones
 	good       lastgood.Files // the files that are wholly in force; nil if that isn't known
+	hangups    int
 	started    bool
 	restarting bool
 	failure    string
@@ -106,6 +107,7 @@ func (r *Restarter) State() rollout.State {
 	running := r.cfg.Config()
 	now := lastgood.Read(running)
 	r.mu.Lock()
+	s.Readings = 1 + r.hangups
 	s.Restarting = r.restarting
 	s.Failure = r.failure
 	s.Unread = now.Changed(r.read)
@@ -152,6 +154,13 @@ func (r *Restarter) Reloaded(files lastgood.Files, applied bool) {
 	if r.started {
 		r.saveLocked()
 	}
+}
+
+// HangupHandled records that the node has dealt with a SIGHUP, with any outcome.
+func (r *Restarter) HangupHandled() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.hangups++
 }
 
 func (r *Restarter) saveLocked() {

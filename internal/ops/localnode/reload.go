@@ -32,7 +32,8 @@ func Reload(ctx context.Context, dir string) error {
 	if config.HasErrors(problems) {
 		return fmt.Errorf("the running settings stay in force: %w", config.Error(problems))
 	}
-	if _, err := ownState(ctx, dir, ""); err != nil { // a node that is still starting may not handle the signal yet
+	before, err := ownState(ctx, dir, "")
+	if err != nil { // a node that is still starting may not handle the signal yet
 		return ctl.WithRemedy(err, dir)
 	}
 	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil {
@@ -42,7 +43,8 @@ func Reload(ctx context.Context, dir string) error {
 	var state rollout.State
 	hasRead := func() bool {
 		state, err = ownState(ctx, dir, "")
-		return err == nil && len(state.Unread) == 0
+		isHandled := state.Readings > before.Readings || state.Run != before.Run || state.Readings == 0
+		return err == nil && isHandled && len(state.Unread) == 0
 	}
 	if !await(ctx, reloadTimeout, hasRead) {
 		return errors.Join(ctx.Err(), errors.New("the node hasn't read its settings; see 'testudo doctor'"))

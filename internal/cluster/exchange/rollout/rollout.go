@@ -43,7 +43,8 @@ type State struct {
 	Unsupported string `json:"unsupported,omitempty"` // why the cluster can't restart the node
 	Unknown     string `json:"unknown,omitempty"`     // why the node gave no state
 
-	Run          string   `json:"run,omitempty"` // changes with each start
+	Run          string   `json:"run,omitempty"`      // changes with each start
+	Readings     int      `json:"readings,omitempty"` // 1 at the start, and 1 more after each SIGHUP; 0 from an earlier version
 	Ready        bool     `json:"ready,omitempty"`
 	Restarting   bool     `json:"restarting,omitempty"`
 	NeedsRestart []string `json:"needs_restart,omitempty"` // names of settings
