@@ -138,11 +138,11 @@ func matchesAny(patterns []string, request string) bool {
 // error numbers, but different bodies.
 var otherBodies = []string{
 	`^GET /$`, // the licence and the time differ
-	`^GET /(manager|cluster/local)/|endpoint=nothing`, // the answer describes or names the node that was asked
-	`/daemons/stats|/logs|/info$|/healthcheck$`,       // times and counters change
-	`^GET /(rules|decoders)[a-z/]*\?limit`,            // each node has its own ruleset
-	`^GET /security/(actions|resources)`,              // the descriptions are our own
-	`^GET /agents/stats/distinct\?limit`,              // Wazuh shows the agents' keys
+	`^GET /(manager|cluster/local)/|endpoint=nothing`,            // the answer describes or names the node that was asked
+	`/daemons/stats|/stats/analysisd|/logs|/info$|/healthcheck$`, // times and counters change
+	`^GET /(rules|decoders)[a-z/]*\?limit`,                       // each node has its own ruleset
+	`^GET /security/(actions|resources)`,                         // the descriptions are our own
+	`^GET /agents/stats/distinct\?limit`,                         // Wazuh shows the agents' keys
 }
 
 // otherOutcomes matches the requests for which a Testudo node returns a different status or

@@ -33,6 +33,7 @@ const moduleSettings = `<ossec_config>
     <frequency>5</frequency>
     <directories realtime="yes" report_changes="yes" tags="live,test">HOST/realtime</directories>
     <directories>HOST/scheduled</directories>
+    <skip_dev>no</skip_dev> <!-- the agent takes a tmpfs for /dev -->
     <process_priority>0</process_priority>
     <database>disk</database>
     <synchronization>

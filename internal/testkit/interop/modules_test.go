@@ -186,6 +186,8 @@ func stablePart(alert string) string {
 	// Mask the decoder's name. In Wazuh, file events share one name, which the next event
 	// may overwrite.
 	alert = regexp.MustCompile(`"name":"syscheck_\w+"`).ReplaceAllString(alert, "_")
+	// Only Testudo adds the time of a late line.
+	alert = regexp.MustCompile(`,"event_timestamp":"[^"]*"`).ReplaceAllString(alert, "")
 	return variable.ReplaceAllString(alert, "_")
 }
 

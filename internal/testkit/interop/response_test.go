@@ -16,7 +16,7 @@ import (
 
 // responseSettings makes a manager answer a failed login with the program "note" on the
 // agent, and undo that after three seconds.
-const responseSettings = `
+const responseSettings = `</cluster>
   <command>
     <name>note</name>
     <executable>note</executable>
@@ -28,8 +28,7 @@ const responseSettings = `
     <location>local</location>
     <rules_id>5710</rules_id>
     <timeout>3</timeout>
-  </active-response>
-  <cluster>`
+  </active-response>`
 
 // noteScript is an active response that appends its request to a file. For an "add" request
 // it first sends "check_keys", with which wazuh-execd detects repeated responses, and reads
@@ -54,7 +53,7 @@ func TestActiveResponse(t *testing.T) {
 	requests := map[impl][]string{}
 	for _, c := range []*cluster{wazuh, testudo} {
 		m := c.master
-		m.replace("etc/ossec.conf", "\n  <cluster>", responseSettings)
+		m.replace("etc/ossec.conf", "</cluster>", responseSettings)
 		c.startManager()
 		a := testudo.startModules(string(m.impl), h, m.agentPort)
 		a.write("active-response/bin/note", noteScript, 0o750)

@@ -73,6 +73,7 @@ func TestOldDigest(t *testing.T) {
 		const file = lists + "old"
 		c := newCluster(t, p)
 		c.explain(explanation{"our worker", `The master has outdated digests`, "the master announces another digest than the file has"})
+		c.explain(explanation{"our worker", `Undoing a local change to etc/lists/old;`, "the test edits the worker's copy"})
 		c.master.write(file, "first\n")
 		c.start()
 		c.waitInStep()
