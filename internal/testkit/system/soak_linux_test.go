@@ -291,12 +291,14 @@ func (s *soak) kill(n *fleet.Node) {
 var (
 	complaint  = regexp.MustCompile(`(?m)^\S+ \S+ (WARNING|ERROR): (?:\[[^]]*\] )*(.*)`)
 	logDetails = regexp.MustCompile(` \w+=.*|\d+`)
-	// expected matches what nodes rightly say about a kill, a handover, a busy machine or a visitor
+	// expectedComplaint matches what nodes rightly say about a kill, a handover, a busy machine or a visitor
 	// that came or went while they were down.
 	expectedComplaint = regexp.MustCompile(`Could not connect to master|not connected to master|Cannot comunicate with master|Can't replicate to|` +
 		`can't relay it|crashed during a delivery|has connected again|connection reset|broken pipe|session closed|: EOF|Can't find a master|` +
 		`Error 3032|Still waiting for a task|deadline exceeded|[tT]imeout|no answer within|locked by another process|` +
 		`own disk|The master has changed|Invalid ID|Agent ('\d+' )?not found`)
+	// stepComplaint matches what nodes rightly say about soakSteps.
+	stepComplaint = regexp.MustCompile(`integration splunk|testudo.yaml was emptied|Undoing a local change to etc/rules/misplaced|No master is elected`)
 )
 
 // checkLogs lists the nodes' unexpected warnings and errors, and fails on the errors.
@@ -305,7 +307,7 @@ func (s *soak) checkLogs() {
 	for _, n := range s.fleet.Nodes() {
 		for _, line := range complaint.FindAllStringSubmatch(logText(n), -1) {
 			kind := line[1] + logDetails.ReplaceAllString(line[2], "")
-			if !expectedComplaint.MatchString(line[2]) {
+			if !expectedComplaint.MatchString(line[2]) && !stepComplaint.MatchString(line[2]) {
 				counts[kind]++
 				examples[kind] = n.Name + ": " + line[0]
 			}

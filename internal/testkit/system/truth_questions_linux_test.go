@@ -50,7 +50,9 @@ func (w *truth) settle() {
 			wrong = w.askAll(m)
 			return len(wrong) == 0 || w.hasLied
 		}
-		check.PollSparingly(time.Until(deadline), 500*time.Millisecond, isDecided)
+		if !check.PollSparingly(time.Until(deadline), 500*time.Millisecond, isDecided) {
+			wrong = w.askAll(m) // on a busy machine, the last round's first answers are long outdated
+		}
 		if len(wrong) > 0 {
 			w.t.Fatalf("%s, asked at %s (lie: %t):\n%s", time.Now().Format(time.TimeOnly), m.Name, w.hasLied, strings.Join(wrong, "\n"))
 		}
