@@ -31,7 +31,9 @@ type soakSample struct {
 }
 
 func (s *soak) sample(ctx context.Context) {
-	profile, err := s.survivor.Get(ctx, "/debug/pprof/heap?gc=1") // only the live heap remains
+	const collect = "/debug/pprof/heap?gc=1"
+	_, _ = s.survivor.Get(ctx, collect) // the buffers in a sync.Pool outlast one collection
+	profile, err := s.survivor.Get(ctx, collect)
 	election, _ := s.survivor.Election(ctx)
 	m := soakSample{at: time.Since(s.began), role: election.Role}
 	for i, g := range gauges {

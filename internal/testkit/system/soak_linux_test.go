@@ -161,6 +161,8 @@ func (s *soak) start() {
 	put(t, master, "etc/shared/blue/agent.conf", "<agent_config></agent_config>\n")
 	put(t, master, layout.Settings, strings.Replace(readFile(master, layout.Settings), "\nindexer:\n",
 		fmt.Sprintf("\nindexer:\n  hosts: [%q]\n  alerts: true\n  inventory: %t\n", indexer, s.search != nil), 1))
+	// With the judge's upload in each second, an hour would leave as many objects as two real days.
+	put(t, master, layout.Settings, strings.Replace(readFile(master, layout.Settings), "interval: 1s}", "interval: 15s}", 1))
 	check.Must(t, enableArchives(master), editConf(master, "</ossec_config>", fmt.Sprintf(soakConf, hook.URL)))
 	put(t, master, "etc/rules/soak.xml", numberedRules)
 	put(t, master, layout.Settings, readFile(master, layout.Settings)+fmt.Sprintf("backup: {url: %q}\n", "file://"+vault))
