@@ -82,6 +82,7 @@ type link struct {
 	conn         *conn // nil for UDP
 	remote       netip.AddrPort
 	registration *registration // the agent's client.keys entry when the link was created
+	handshake    handshake
 }
 
 // agentState is the listener's in-memory state of one agent. It survives a change of

@@ -192,7 +192,7 @@ func (c *conn) ackIfStalled() {
 	}
 	c.lastStallAck = time.Now()
 	c.sender.agent.heard.Store(c.lastStallAck)
-	_ = c.l.sendOn(c.sender.agent, c, []byte("#!-agent ack "))
+	_ = c.l.sendOn(c.sender.agent, c, ackMark)
 }
 
 // submit passes an event to the analysis engine. It gives up and returns false after at

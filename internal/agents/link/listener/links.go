@@ -29,7 +29,7 @@ func (l *Listener) claim(a *agentState, c *conn, from netip.AddrPort, now time.T
 		if free {
 			if isControl {
 				a.noteLink(now)
-				a.link.Store(&link{c, from, a.registration.Load()})
+				a.link.Store(&link{conn: c, remote: from, registration: a.registration.Load()})
 			}
 			if c != nil {
 				c.previous = former

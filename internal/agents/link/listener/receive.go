@@ -172,6 +172,7 @@ func (l *Listener) admit(s *sender, c *conn, from netip.AddrPort, now time.Time,
 // control passes a control message to the Handler, unless a newer connection of the
 // agent has replaced c.
 func (l *Listener) control(s *sender, c *conn, from netip.AddrPort, text []byte) {
+	defer l.endHandshake(s.agent, c, from)
 	if c != nil && c.replaced.Load() {
 		l.count.orphaned.Add(1)
 		l.dropped.Note(slog.LevelInfo, "outdated control message", "agent "+s.agent.id, "Ignored a control message from an agent's previous connection.")
@@ -185,7 +186,7 @@ func (l *Listener) control(s *sender, c *conn, from netip.AddrPort, text []byte)
 	if bytes.HasPrefix(text, startupMark) {
 		l.arrive(s)
 	}
-	p := (&link{c, from, s.registration}).peer(s.registration)
+	p := (&link{conn: c, remote: from}).peer(s.registration)
 	s.agent.controlMu.Lock()
 	defer s.agent.controlMu.Unlock()
 	l.handler.Control(p, text)

@@ -47,7 +47,7 @@ func (l *Listener) Reply(to Peer, message []byte) error {
 	return l.sendTo(a, k, message)
 }
 
-func (l *Listener) sendTo(a *agentState, k *link, message []byte) error {
+func (l *Listener) sendNow(a *agentState, k *link, message []byte) error {
 	if k.conn != nil {
 		return l.sendOn(a, k.conn, message)
 	}
