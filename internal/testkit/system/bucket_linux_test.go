@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/mocks3"
 	"testudo/internal/testkit/check"
@@ -102,4 +103,9 @@ func TestBucket_IsOneMoreDestination(t *testing.T) {
 	server.Set(mocks3.Faults{ClockSkew: time.Hour})
 	addOldDay(t, master, 1, "counted 6")
 	wantStop(master, true)
+
+	server.Set(mocks3.Faults{})
+	check.Must(t, save(master.Home, layout.BucketDisk, []byte(`{"version":99}`)))
+	check.Must(t, master.Start())
+	check.Eventually(t, "the warning", func() bool { return strings.Contains(logText(master), "Can't keep the ID of this disk") })
 }

@@ -87,7 +87,11 @@ func (u *Uploader) Open(report forward.Reporter) {
 	u.report = report
 	u.life.Started = time.Now().UnixMilli()
 	_ = atomicfile.MakeDirs(u.o.Home, u.states, 0o750) // the first turn reports all failures
-	u.life.Disk, _ = diskID(u.o.Home)
+	disk, err := diskID(u.o.Home)
+	if err != nil {
+		report.Warn(fmt.Sprintf("Can't keep the ID of this disk: %v. Until that is mended, searches in the bucket may report a crash as a lost disk.", err))
+	}
+	u.life.Disk = disk
 	listing, _ := u.dir.List()
 	for i, id := range listing.Files {
 		if id.Day != dayfile.DayOf(time.Now()) && i < len(listing.Files)-1 {
