@@ -178,7 +178,7 @@ func (h *Handler) Queue() traffic.ControlQueue {
 	return traffic.ControlQueue{Processed: h.processed.Load(), Inserted: h.inserted.Load(), Replaced: h.replaced.Load()}
 }
 
-var ackMessage = []byte("#!-agent ack ")
+var ackMessage = []byte(listener.Ack)
 
 const (
 	answerMark   = "req "

@@ -7,9 +7,12 @@ import (
 	"sync"
 )
 
+// Ack is the answer to an agent's start-up message or keep-alive.
+const Ack = "#!-agent ack "
+
 // The starts of the answers to a start-up message.
 var (
-	ackMark   = []byte("#!-agent ack ")
+	ackMark   = []byte(Ack)
 	errorMark = []byte("#!-err ")
 )
 
