@@ -36,3 +36,12 @@ func TestHistoryText_LeadsToTheAccount(t *testing.T) {
 		}
 	}
 }
+
+func TestHistoryText_NamesAHeldFileOnce(t *testing.T) {
+	for _, reason := range []string{"line 3: unknown key", "etc/testudo.yaml:3: unknown key"} {
+		got := HistoryText(history.Report{Held: map[string]string{"etc/testudo.yaml": reason}}, 0)
+		if !strings.Contains(got, reason) || strings.Count(got, "etc/testudo.yaml") != 1 {
+			t.Errorf("want the file once, and %q, in\n%s", reason, got)
+		}
+	}
+}

@@ -2,7 +2,10 @@
 
 package guest
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // memoryLine is in the log of a node that has found the manual's memory limit.
 const memoryLine = "the cgroup's limit of 1024 MiB"
@@ -50,7 +53,10 @@ func testContainer(sh shell, engine string) {
 	sh.subtest("restore", func(sh shell) {
 		// The agent is removed between the backup and the restore.
 		removeAgent := testudo + "agents remove " + key.Name + "\n"
-		sh.follow(containerRestore, "podman stop", removeAgent+engine+" stop", "podman", engine)
+		out := sh.follow(containerRestore, "podman stop", removeAgent+engine+" stop", "podman", engine)
+		if !strings.Contains(out, "start its container") {
+			sh.t.Error("restore doesn't say how to start the node")
+		}
 		sh.run(testudo + "status --wait " + patience.String())
 		sh.connect(key).reportLogin("restored")
 		sh.await(testudo+"alerts list --json user:restored || true", "full_log")
