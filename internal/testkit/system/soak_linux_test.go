@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
@@ -210,12 +211,29 @@ func (s *soak) master() *fleet.Node {
 
 // change edits a rule and a setting on the master, and waits until every node uses both.
 func (s *soak) change() {
-	master, old, next := s.master(), strconv.Itoa(s.revision), strconv.Itoa(s.revision+1)
 	s.revision++
-	put(s.t, master, "etc/rules/soak.xml", strings.Replace(numberedRules, ">Ten<", ">"+next+"<", 1))
-	check.Must(s.t, editConf(master, "Revision: "+old, "Revision: "+next))
+	revision := strconv.Itoa(s.revision)
 	for _, n := range s.fleet.Nodes() {
-		s.await(n.Name+" uses revision "+next, func() bool { got, _ := s.revisions.Load(n.Name); return got == next+" "+next })
+		s.await(n.Name+" uses revision "+revision, func() bool {
+			s.edit(revision) // an unplanned failover can undo an edit
+			got, _ := s.revisions.Load(n.Name)
+			return got == revision+" "+revision
+		})
+	}
+}
+
+var revisionHeader = regexp.MustCompile(`Revision: \d+`)
+
+// edit writes a revision into the master's rule and setting, unless they have it.
+func (s *soak) edit(revision string) {
+	master := s.judge.master().Node
+	rules := strings.Replace(numberedRules, ">Ten<", ">"+revision+"<", 1)
+	if readFile(master, "etc/rules/soak.xml") != rules {
+		put(s.t, master, "etc/rules/soak.xml", rules)
+	}
+	header := "Revision: " + revision
+	if old := revisionHeader.FindString(readFile(master, config.ConfPath)); old != header {
+		check.Must(s.t, editConf(master, old, header))
 	}
 }
 

@@ -42,6 +42,7 @@ type truth struct {
 	excused   []string // conditions that may outlast all faults
 	story     []string // the steps so far
 	rule      int      // the version of the cluster's rule
+	ruleEdits int      // the highest version so far; a restore can lower rule
 	isHealed  bool
 	hasLied   bool // see lie
 	hasLost   bool // a disk was lost

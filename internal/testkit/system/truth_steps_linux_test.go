@@ -289,9 +289,24 @@ func (w *truth) changeAddress(m *machine) {
 }
 
 // changeRule saves a new version of the rule, and waits until the nodes that are present use it.
+// A busy machine can cause a failover meanwhile. The former master then undoes the edit, so its
+// alerts prove nothing, and the step begins again.
 func (w *truth) changeRule() {
-	w.rule = len(w.story)
-	for _, m := range w.selectMachines((*machine).isPresent) {
+	present := w.selectMachines((*machine).isPresent)
+	var edited *machine
+	for master := w.master(); master != edited; master = w.master() {
+		edited = master
+		w.spreadNewRule(present)
+	}
+	for _, m := range present {
+		w.record(func() { m.rule = w.rule })
+	}
+}
+
+func (w *truth) spreadNewRule(machines []*machine) {
+	w.ruleEdits++
+	w.rule = w.ruleEdits
+	for _, m := range machines {
 		check.Within(w.t, settleTime, func() string {
 			if master := w.master(); readFile(master.Node, saleRulePath) != saleRule(w.rule) {
 				put(w.t, master.Node, saleRulePath, saleRule(w.rule))
@@ -302,7 +317,6 @@ func (w *truth) changeRule() {
 			}
 			return ""
 		})
-		w.record(func() { m.rule = w.rule })
 	}
 }
 
