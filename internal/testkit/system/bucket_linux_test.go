@@ -103,6 +103,7 @@ func TestBucket_IsOneMoreDestination(t *testing.T) {
 	server.Set(mocks3.Faults{ClockSkew: time.Hour})
 	addOldDay(t, master, 1, "counted 6")
 	wantStop(master, true)
+	<-master.Ended()
 
 	server.Set(mocks3.Faults{})
 	check.Must(t, save(master.Home, layout.BucketDisk, []byte(`{"version":99}`)))
