@@ -136,6 +136,9 @@ func (k *Keeper) download(ctx context.Context, o offer, parts agenttable.Parts) 
 		if err != nil {
 			return page{}, err
 		}
+		if string(reply) == changedReply {
+			return page{}, errChanged
+		}
 		size += max(len(reply), pageBytes)
 		if size > maxCopyBytes {
 			return page{}, errLargeCopy

@@ -59,6 +59,9 @@ type page struct {
 
 var errChanged = errors.New("the agent's data has changed since the offer")
 
+// changedReply stands for errChanged. It is no refusal, which each node on the way would log as an error.
+const changedReply = `"changed"`
+
 // Answer replies to another node's request.
 func (k *Keeper) Answer(ctx context.Context, payload []byte) ([]byte, error) {
 	var r request
@@ -67,6 +70,9 @@ func (k *Keeper) Answer(ctx context.Context, payload []byte) ([]byte, error) {
 	}
 	if r.Page != nil {
 		p, err := k.page(ctx, r.Page)
+		if errors.Is(err, errChanged) {
+			return []byte(changedReply), nil
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -365,8 +365,12 @@ func TestAnswer_Refusals(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.moveTo(w.a)
 		w.install("bash")
-		if _, err := w.a.page(t.Context(), &pageRequest{Agent: 1, Last: w.number, Parts: agenttable.AllParts}); !errors.Is(err, errChanged) {
+		outdated := offer{Agent: 1, Record: record{Last: w.number}, node: w.a.name}
+		if _, err := w.b.download(t.Context(), outdated, agenttable.AllParts); !errors.Is(err, errChanged) {
 			t.Errorf("the data of a connected agent: %v", err)
+		}
+		if reply, err := w.a.Answer(t.Context(), []byte(`{"page":{"agent":1}}`)); string(reply) != changedReply {
+			t.Errorf("the reply to an outdated request is %q, %v", reply, err)
 		}
 		many, _ := json.Marshal(request{Arrivals: make([]arrival, maxArrivals+1)})
 		if _, err := w.a.Answer(t.Context(), many); err == nil {
