@@ -1,7 +1,6 @@
 package system
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -19,7 +18,7 @@ var gauges = [...]struct {
 }{
 	{"go_memstats_heap_alloc_bytes", 1 << 20, 2},
 	{"process_resident_memory_bytes", 1 << 20, 16},
-	{"process_open_fds", 1, 2},
+	{"process_open_fds", 1, 12}, // three of the judge's agents can move in, each with a socket and a database
 	{"go_goroutines", 1, 2},
 }
 
@@ -45,11 +44,16 @@ func (s *soak) sample(ctx context.Context) {
 	}
 }
 
-func medians(samples []soakSample) (values [len(gauges)]float64) {
-	for i := range values {
-		values[i] = slices.SortedFunc(slices.Values(samples), func(a, b soakSample) int { return cmp.Compare(a.values[i], b.values[i]) })[len(samples)/2].values[i]
+// floors returns the lowest value of each gauge. A leak raises it; searches under way and their idle
+// connections don't.
+func floors(samples []soakSample) [len(gauges)]float64 {
+	lowest := samples[0].values
+	for _, m := range samples {
+		for i, value := range m.values {
+			lowest[i] = min(lowest[i], value)
+		}
 	}
-	return values
+	return lowest
 }
 
 // warmUp is how long the survivor's caches may take to fill.
@@ -57,9 +61,9 @@ const warmUp = 10 * time.Minute
 
 // checkGrowth compares the first quarter of the survivor's samples with the last, in each role.
 func (s *soak) checkGrowth() {
-	table := "the survivor, in medians:\nminute  role    heap MiB   RSS MiB  descriptors  goroutines\n"
+	table := "the survivor's lowest values:\nminute  role    heap MiB   RSS MiB  descriptors  goroutines\n"
 	for row := range slices.Chunk(s.samples, len(s.samples)/12+1) {
-		middle, m := row[len(row)/2], medians(row)
+		middle, m := row[len(row)/2], floors(row)
 		table += fmt.Sprintf("%6.1f  %-6s  %8.1f  %8.1f  %11.0f  %10.0f\n", middle.at.Minutes(), middle.role, m[0], m[1], m[2], m[3])
 	}
 	usage, err := s.survivor.Usage()
@@ -72,7 +76,7 @@ func (s *soak) checkGrowth() {
 			s.t.Logf("too few samples as a %s after the warm-up of %v to judge growth", role, warmUp)
 			continue
 		}
-		first, last := medians(samples[:quarter]), medians(samples[len(samples)-quarter:])
+		first, last := floors(samples[:quarter]), floors(samples[len(samples)-quarter:])
 		for i, g := range gauges {
 			if last[i] > 1.1*first[i]+g.slack {
 				s.t.Errorf("as a %s, the survivor's %s grew from %.1f to %.1f", role, g.metric, first[i], last[i])

@@ -240,11 +240,15 @@ func (s *soak) visit(src *eventSource) {
 // succeeded also accepts the notice of error 2090: a node checks its agents' data after a kill.
 var succeeded = regexp.MustCompile(`"error": ?0\b|"code": ?2090\b`)
 
+// searchPeriod bounds the operator's searches, so that their cost doesn't grow with the run.
+const searchPeriod = 5 * time.Minute
+
 // operate does an operator's work at any node: it moves an agent to another group, searches,
 // and looks at the page.
 func (s *soak) operate() {
 	n, id := s.anyNode(), s.residents[rand.N(len(s.residents))].id.String()
-	since := "since=" + s.judge.since
+	period := min(searchPeriod, time.Since(s.began))
+	since := "since=" + time.Now().Add(-period).UTC().Format(time.RFC3339)
 	s.attempt(func(ctx context.Context) error {
 		_, err := s.call(ctx, n, "PUT /agents/"+id+"/group/"+[]string{"red", "blue"}[rand.N(2)]+"?force_single_group=true",
 			"GET /agents", "GET /cluster/healthcheck", "GET /syscollector/"+id+"/packages", "GET /syscheck/"+id,
