@@ -5,6 +5,8 @@ package guest
 import (
 	"strings"
 	"testing"
+
+	"testudo/internal/testkit/need"
 )
 
 // memoryLine is in the log of a node that has found the manual's memory limit.
@@ -65,6 +67,8 @@ func testContainer(sh shell, engine string) {
 	sh.run(engine+" inspect --format 'code {{.State.ExitCode}}' node01", "code 0")
 
 	sh.subtest("demo", func(sh shell) {
+		need.KVM.Require(sh.t) // on an emulated core, its three nodes need more than five minutes to form a cluster
+
 		// script provides the terminal, and --once takes the place of Ctrl-C.
 		sh.follow(containerDemo, "podman", "script --return --quiet --command '"+engine, "demo", "demo --once'")
 	})

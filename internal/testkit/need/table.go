@@ -118,6 +118,7 @@ var (
 		remedy: "install qemu-system-x86, debootstrap, e2fsprogs and git",
 		find:   programs("qemu-system-x86_64", "debootstrap", "mkfs.ext4", "dpkg-deb", "unshare", "git"),
 	})
+	KVM           = row(Need{tests: "the demo in a virtual machine", remedy: "use a machine with KVM", find: opens("/dev/kvm")})
 	ComposePlugin = row(Need{tests: "Compose in a virtual machine", remedy: "install docker-compose from conda-forge", find: programs("docker-compose")})
 	Namespaces    = row(Need{tests: "processes that stand for containers", remedy: "install iproute2 and util-linux", find: programs("unshare", "nsenter", "ip")})
 
