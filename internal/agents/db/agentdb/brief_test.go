@@ -102,17 +102,20 @@ func TestBrief_CarriesVolatileColumns(t *testing.T) {
 }
 
 func TestBrief_RefusedOnFingerprintMismatch(t *testing.T) {
-	for name, change := range map[string]func(worker, master *Store) *Store{
-		"another node": func(_, master *Store) *Store { reportData(t, master, 2, "w2", "Debian"); return master },
-		"renamed": func(_, master *Store) *Store {
+	for name, change := range map[string]func(t *testing.T, master *Store) *Store{
+		"another node": func(t *testing.T, master *Store) *Store {
+			reportData(t, master, 2, "w2", "Debian")
+			return master
+		},
+		"renamed": func(t *testing.T, master *Store) *Store {
 			check.Must(t, master.RenameAgent(t.Context(), 2, "other"))
 			return master
 		},
-		"restarted": func(_, master *Store) *Store {
+		"restarted": func(t *testing.T, master *Store) *Store {
 			check.Must(t, master.Close())
 			return startAt(t, master.o)
 		},
-		"enrolled anew": func(_, master *Store) *Store {
+		"enrolled anew": func(t *testing.T, master *Store) *Store {
 			check.Must(t, master.DeleteAgent(t.Context(), 2))
 			check.Must(t, master.InsertAgent(t.Context(), NewAgent{ID: 2, Name: "agent-000002"}))
 			return master
@@ -120,7 +123,7 @@ func TestBrief_RefusedOnFingerprintMismatch(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			worker, master := workerAndMaster(t)
-			master = change(worker, master)
+			master = change(t, master)
 			check.Must(t, worker.write(t.Context(), false, func(t *tx) error { return t.setKeepalive(2, 2000000000, true) }))
 			sent, refused := sendBrief(t, worker, master)
 			if sent != "[002]" || fmt.Sprint(refused) != "[002]" {
