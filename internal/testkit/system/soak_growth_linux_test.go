@@ -30,6 +30,9 @@ type soakSample struct {
 }
 
 func (s *soak) sample(ctx context.Context) {
+	// A search leaves dozens of idle connections to the bucket. This closes them; a leaked one keeps its descriptor.
+	s.judge.bucket.proxy.SetKeepAlivesEnabled(false)
+	defer s.judge.bucket.proxy.SetKeepAlivesEnabled(true)
 	const collect = "/debug/pprof/heap?gc=1"
 	_, _ = s.survivor.Get(ctx, collect) // the buffers in a sync.Pool outlast one collection
 	profile, err := s.survivor.Get(ctx, collect)
@@ -44,8 +47,7 @@ func (s *soak) sample(ctx context.Context) {
 	}
 }
 
-// floors returns the lowest value of each gauge. A leak raises it; searches under way and their idle
-// connections don't.
+// floors returns the lowest value of each gauge. A leak raises it; searches under way don't.
 func floors(samples []soakSample) [len(gauges)]float64 {
 	lowest := samples[0].values
 	for _, m := range samples {

@@ -48,6 +48,7 @@ func TestTruth_MillionAlertsInSeaweedFS(t *testing.T) {
 // truthBucket is the cluster's bucket. The nodes reach it through a proxy that can drop its answers.
 type truthBucket struct {
 	storetest.Server
+	proxy             *http.Server
 	kill, start       func()
 	floodSize         int
 	isDropping, isCut atomic.Bool
@@ -123,6 +124,7 @@ func (b *truthBucket) startProxy(t *testing.T, endpoint string) string {
 		proxy.ServeHTTP(w, r)
 	}))
 	t.Cleanup(server.Close)
+	b.proxy = server.Config
 	return server.URL
 }
 
