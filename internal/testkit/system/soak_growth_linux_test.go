@@ -16,7 +16,7 @@ var gauges = [...]struct {
 	metric      string
 	unit, slack float64
 }{
-	{"go_memstats_heap_alloc_bytes", 1 << 20, 2},
+	{"go_gc_heap_live_bytes", 1 << 20, 2},
 	{"process_resident_memory_bytes", 1 << 20, 16},
 	{"process_open_fds", 1, 12}, // three of the judge's agents can move in, each with a socket and a database
 	{"go_goroutines", 1, 2},
@@ -33,16 +33,16 @@ func (s *soak) sample(ctx context.Context) {
 	// A search leaves dozens of idle connections to the bucket. This closes them; a leaked one keeps its descriptor.
 	s.judge.bucket.proxy.SetKeepAlivesEnabled(false)
 	defer s.judge.bucket.proxy.SetKeepAlivesEnabled(true)
-	const collect = "/debug/pprof/heap?gc=1"
-	_, _ = s.survivor.Get(ctx, collect) // the buffers in a sync.Pool outlast one collection
-	profile, err := s.survivor.Get(ctx, collect)
 	election, _ := s.survivor.Election(ctx)
 	m := soakSample{at: time.Since(s.began), role: election.Role}
 	for i, g := range gauges {
 		m.values[i] = metricOf(ctx, s.survivor, g.metric) / g.unit
 	}
-	if err == nil && m.role != "" && slices.Min(m.values[:]) > 0 {
+	if m.role != "" && slices.Min(m.values[:]) > 0 {
 		s.samples = append(s.samples, m)
+	}
+	// The profile comes last, because writing it takes more memory the longer the node has run.
+	if profile, err := s.survivor.Get(ctx, "/debug/pprof/heap?gc=1"); err == nil {
 		_ = os.WriteFile(filepath.Join(s.t.ArtifactDir(), fmt.Sprintf("heap-%03.0f.pprof", m.at.Minutes())), profile, 0o600) // only for diagnosis
 	}
 }

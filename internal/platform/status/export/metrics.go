@@ -4,6 +4,7 @@ package export
 
 import (
 	"net/http"
+	"regexp"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -15,9 +16,11 @@ import (
 // Metrics returns a handler that serves the metrics of r, of the Go runtime and of the
 // process, in the formats of Prometheus.
 func Metrics(r *status.Registry) http.Handler {
+	// The default gauges of the heap include garbage, which hides a leak or feigns one.
+	liveHeap := collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile(`^/gc/heap/live:bytes$`)}
 	gatherer := prometheus.NewRegistry()
 	gatherer.MustRegister(
-		collectors.NewGoCollector(),
+		collectors.NewGoCollector(collectors.WithGoCollectorRuntimeMetrics(liveHeap)),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		collector{r},
 	)

@@ -97,8 +97,10 @@ func TestServer_ZeroValue(t *testing.T) {
 func TestServer_MetricsAndStatus(t *testing.T) {
 	page := any(3)
 	s := serverOf(func() any { return page })
-	if w := get(s, "/metrics"); w.Code != 200 || !strings.Contains(w.Body.String(), "go_goroutines") {
-		t.Errorf("metrics: %d", w.Code)
+	for _, name := range []string{"go_goroutines", "go_memstats_heap_alloc_bytes", "go_gc_heap_live_bytes"} {
+		if w := get(s, "/metrics"); w.Code != 200 || !strings.Contains(w.Body.String(), "\n"+name+" ") {
+			t.Errorf("metrics: status %d, want 200 and %s", w.Code, name)
+		}
 	}
 	w := get(s, "/status")
 	if want := "{\n  \"workers\": 3\n}\n"; w.Code != 200 || w.Body.String() != want {
