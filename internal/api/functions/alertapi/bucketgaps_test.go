@@ -161,7 +161,7 @@ func TestBucket_SharesAPeriodWithTheIndexer(t *testing.T) {
 	wantGaps(t, w.ask(admin, q), "after its last upload", "The bucket lacks")
 	url, _ := fakeIndexer(t, answerWithOneAlert(healthy))
 	w.useIndexer(url)
-	wantGaps(t, w.ask(admin, q))
+	wantGaps(t, w.ask(admin, q), undeliveredGap)
 
 	n.raise(daysAgo(0), testAlert{name: "unsettled", age: -time.Minute})
 	w.upload(n, 0)

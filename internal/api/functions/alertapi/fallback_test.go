@@ -93,8 +93,26 @@ func TestIndexerIsAskedOnlyIfNeeded(t *testing.T) {
 	settings.Alerts = true
 	r := w.ask(admin, Query{Since: "24h", Rows: 10})
 	wantNames(t, r, "own indexed")
-	wantGaps(t, r)
 	wantNote(t, r, "The alerts of dead come from the indexer. It isn’t connected")
+}
+
+const undeliveredGap = "the indexer may lack its alerts from"
+
+func TestIndexer_UndeliveredAlertsAreAGap(t *testing.T) {
+	url, _ := fakeIndexer(t, answerWithOneAlert(healthy))
+	w := worldWithDeadNode(t)
+	w.useIndexer(url)
+	newest := hoursAgo(2)
+	for _, until := range []string{"", "1h", newest.Add(-time.Second).Format(time.RFC3339)} {
+		wantGaps(t, w.ask(admin, Query{Since: "24h", Until: until, Rows: 10}), undeliveredGap)
+	}
+	wantGaps(t, w.ask(admin, Query{Since: "24h", Until: "3h", Rows: 10}))
+	wantGaps(t, w.ask(admin, Query{Since: "24h", Text: "node:master", Rows: 10}))
+
+	w.cfg.Alone = true // so that the other nodes are unknown
+	r := w.ask(admin, Query{Since: "24h", Rows: 10})
+	wantNames(t, r, "own indexed")
+	wantGaps(t, r, "dead: The indexer lacks any that these or further nodes")
 }
 
 func TestIndexerFailuresAreGaps(t *testing.T) {

@@ -72,7 +72,7 @@ func (f *fallback) accountForLosses(trouble string) {
 			unsettled.Until = time.UnixMilli(p.Last)
 			rest = append(rest, unsettled)
 		}
-		if held.last.Before(l.Newest) {
+		if held.last.Before(l.Until) { // not l.Newest: the node may have raised alerts that the master never saw
 			l.From = held.last.Add(time.Millisecond)
 			rest = append(rest, l)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/platform/logging"
 )
 
@@ -94,14 +95,13 @@ func (f *fallback) accountFor(p *part) {
 		p.fails(fmt.Sprintf("Its files before %s were deleted, and the indexer doesn’t have those alerts.", minute(p.Oldest)))
 	case !isSupplied:
 	case p.err != nil:
-		const format = "The alerts of %s come from the indexer. %v The newest one there is of %s; " +
-			"later ones that it hasn’t delivered are missing."
-		f.notes = append(f.notes, fmt.Sprintf(format, name, p.err, minute(held.last)))
+		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s come from the indexer. %v", name, p.err))
 		*p = part{node: p.node, reply: reply{Done: true, Progress: 1}}
 		f.keepUnsettled(p)
 		if beginsLate {
 			p.fails(fmt.Sprintf("The indexer has none of its alerts before %s.", minute(held.first)))
 		}
+		f.keepUndelivered(p)
 	case limit.IsZero():
 		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s come from the indexer, because it has no files.", name))
 	default:
@@ -109,6 +109,22 @@ func (f *fallback) accountFor(p *part) {
 		if wasPruned && beginsLate {
 			p.fails(fmt.Sprintf("Its older files were deleted, and the indexer has none of its alerts before %s.", minute(held.first)))
 		}
+	}
+}
+
+// deliverySkew is how much older than a node's newest document an alert may be that is still on its
+// way. Requests overtake each other, and each shard refreshes by itself.
+const deliverySkew = time.Minute
+
+// keepUndelivered keeps the gap of an absent node for the time after its last delivery.
+func (f *fallback) keepUndelivered(p *part) {
+	if c := f.fromBucket.coverages()[p.node.Name]; c != nil && c.Replaces && c.Tail == "" {
+		return // the bucket has the end of the period
+	}
+	settled := f.census.nodes[p.node.Name].last.Add(-deliverySkew)
+	query, _ := alertquery.Parse(f.Text) // Search has validated it
+	if isBefore(settled, f.until) && mayMatchOn(query, p.node.Name) {
+		p.fails(fmt.Sprintf("It can’t be asked, and the indexer may lack its alerts from %s on.", minute(settled)))
 	}
 }
 
@@ -124,7 +140,8 @@ func (f *fallback) accountForOthers(trouble string) {
 	case len(others) == 0:
 		return
 	case f.unknown != nil:
-		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s come from the indexer. Alerts that these or further nodes haven’t delivered are missing. %v", names, f.unknown))
+		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s come from the indexer. %v", names, f.unknown))
+		trouble = strings.TrimSpace("The indexer lacks any that these or further nodes haven’t delivered. " + trouble)
 		f.unknown = nil
 	default:
 		f.notes = append(f.notes, fmt.Sprintf("The alerts of former nodes (%s) come from the indexer.", names))

@@ -56,21 +56,30 @@ func TestFollow_ReportsEachLossOnce(t *testing.T) {
 }
 
 func TestSearch_IndexerFillsALoss(t *testing.T) {
-	for undelivered, want := range map[time.Duration][]string{0: nil, time.Hour: {"dead: It has left"}} {
+	for _, c := range []struct {
+		undelivered time.Duration // before the last alert that the master has seen
+		unseen      time.Duration // after it
+		want        []string
+	}{
+		{},
+		{undelivered: time.Hour, want: []string{"dead: It has left"}},
+		{unseen: time.Hour, want: []string{"dead: It has left"}},
+	} {
 		w := worldWithLoss(t)
-		l := w.losses[0]
+		l := &w.losses[0]
+		l.Until = l.Newest.Add(c.unseen)
 		url, _ := fakeIndexer(t, func(out http.ResponseWriter, r *http.Request, body string) {
 			if !strings.Contains(body, "lost0") {
 				answerWithOneAlert(healthy)(out, r, body)
 				return
 			}
 			fmt.Fprintf(out, `{%s,"aggregations":{"lost0":{"doc_count":2,"first":{"value":%d},"last":{"value":%d}}}}`,
-				healthy, l.From.UnixMilli(), l.Newest.Add(-undelivered).UnixMilli())
+				healthy, l.From.UnixMilli(), l.Newest.Add(-c.undelivered).UnixMilli())
 		})
 		w.useIndexer(url)
 		found := w.ask(admin, Query{Since: "24h", Rows: 5})
 		wantNames(t, found, "own indexed")
-		wantGaps(t, found, want...)
+		wantGaps(t, found, c.want...)
 		wantGaps(t, w.ask(admin, Query{Since: "24h", Until: "4h", Rows: 5}))
 	}
 }
@@ -94,7 +103,7 @@ func TestOpenSearch_FillsLosses(t *testing.T) {
 	w.send("prod", "a", line("restored", 9)+line("lost", 8)+line("new", 1))
 	w.send("prod", "former", line("delivered", 5))
 	w.losses = []Loss{
-		{Node: "a", From: ago(9).Add(time.Millisecond), Newest: ago(8), Until: ago(7), Cause: Vanished},
+		{Node: "a", From: ago(9).Add(time.Millisecond), Newest: ago(8), Until: ago(8), Cause: Vanished},
 		{Node: "former", From: ago(5), Newest: ago(4), Until: ago(3), Cause: Left},
 	}
 	found := w.ask(admin, Query{Since: "24h", Rows: 10})

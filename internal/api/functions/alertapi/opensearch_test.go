@@ -192,6 +192,8 @@ func TestOpenSearch_DeadNodeGivesTheSameAnswer(t *testing.T) {
 		want := w.ask(who, q)
 		w.nodes[1].Connected = false
 		got := w.ask(who, q)
+		wantOnlyUndelivered(t, got)
+		got.Gaps = nil
 		if describe(got) != describe(want) || len(want.Rows) == 0 {
 			t.Errorf("%q gives\n%s\nwant\n%s", text, describe(got), describe(want))
 		}
@@ -288,7 +290,7 @@ func TestOpenSearch_PagesShowEveryAlertOnce(t *testing.T) {
 	if first.Counts.Total() != len(want) || second.Counts.Total() != len(want)-7 {
 		t.Errorf("the pages count %d and %d of %d", first.Counts.Total(), second.Counts.Total(), len(want))
 	}
-	wantGaps(t, first)
+	wantOnlyUndelivered(t, first)
 	wantNote(t, first, "The alerts of b before "+minute(midnight))
 	wantNote(t, first, "former nodes (former) come from the indexer")
 	wantNote(t, first, "on are left out")
@@ -300,7 +302,7 @@ func TestOpenSearch_PagesShowEveryAlertOnce(t *testing.T) {
 	w.nodes[0].failure = fault.New(fault.NotConnected, nil) // the master, so that the others are unknown
 	r := w.ask(admin, Query{Count: true})
 	wantNote(t, r, "The alerts of a, c, former come from the indexer")
-	if r.Counts.Total() != len(want)+1 || !r.Complete() {
+	if r.Counts.Total() != len(want)+1 || r.Complete() {
 		t.Errorf("without the master, got %d alerts and the gaps %v", r.Counts.Total(), r.Gaps)
 	}
 }
@@ -340,4 +342,13 @@ func TestOpenSearch_OpensAlerts(t *testing.T) {
 	}
 	_, err := w.Alert(t.Context(), admin, "single", r.Rows[0].Position)
 	check.Must(t, err)
+}
+
+// wantOnlyUndelivered checks that a result lacks nothing but the last alerts of an absent node.
+func wantOnlyUndelivered(t *testing.T, r *Result) {
+	t.Helper()
+	wantGaps(t, r, undeliveredGap)
+	if sentences := strings.Count(r.Gaps[0].Reason, "."); sentences != 1 {
+		t.Errorf("the gap has further reasons: %s", r.Gaps[0].Reason)
+	}
 }
