@@ -28,7 +28,8 @@ func TestAlerts_OpenSearchHasThoseOfADeadNode(t *testing.T) {
 	for _, n := range c.Nodes { // the nodes don't send history by themselves
 		d := indexer.Destinations(indexer.Options{Settings: &settings, Node: n.Name, Log: check.NewLog().Logger()})[0]
 		defer d.Close()
-		for line := range strings.Lines(history[n.Name]) {
+		later := strings.ReplaceAll(history[n.Name], alertsDay, "2020-03-07") // shows that alertsDay was delivered whole
+		for line := range strings.Lines(history[n.Name] + later) {
 			line = strings.Replace(strings.TrimSpace(line), `"rule":`, fmt.Sprintf(`"cluster":{"name":%q,"node":%q},"rule":`, apitest.ClusterName, n.Name), 1)
 			_, _, err := d.Bulk.Add(forward.Record{Text: []byte(line)})
 			check.Must(t, err)
@@ -53,4 +54,10 @@ func TestAlerts_OpenSearchHasThoseOfADeadNode(t *testing.T) {
 	}
 	_, err := restricted.GetAlert(t.Context(), all[3].Reference, nil)
 	wantRefusal(t, err, http.StatusNotFound, "agent:read")
+
+	untilNow, err := admin.ListAlerts(t.Context(), &client.ListAlertsParams{Since: period.Since})
+	check.Must(t, err)
+	if gaps := fmt.Sprint(untilNow.Data.Gaps); untilNow.Data.Complete || !strings.Contains(gaps, "the indexer may lack") {
+		t.Errorf("a search beyond the dead node's last delivery has the gaps %s", gaps)
+	}
 }

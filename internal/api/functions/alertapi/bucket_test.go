@@ -178,7 +178,7 @@ func TestOpenSearch_AddsWhatTheBucketLacks(t *testing.T) {
 	indexed.sendFiles()
 	w.prune(master, 5)
 	dead.Connected = false
-	r := w.want("a b c d")
+	r := w.want("a b c d", undeliveredGap)
 	if r.Rows[0].Position.Document == "" || r.Rows[3].Position.Run == 0 {
 		t.Errorf("got %+v", r.Rows)
 	}
