@@ -104,7 +104,7 @@ func TestJoined_RotationUnderLoad(t *testing.T) {
 	agents, stopAgents := connectAgents(t, f, count)
 	awaitServed(t, agents, count, "at first")
 	for _, what := range []string{"key", "authority", "authority"} {
-		mustRun(t, electedMaster(t, f), "ctl", "rotate", what)
+		runAtMaster(t, f, "ctl", "rotate", what)
 		awaitServed(t, agents, count, "after the rotation of the "+what)
 	}
 	stopAgents()
@@ -116,6 +116,26 @@ func TestJoined_RotationUnderLoad(t *testing.T) {
 	check.Must(t, old.Start(), f.WaitMembers(within(t, time.Minute)))
 	put(t, master, "etc/lists/after", "key:value\n")
 	waitEqual(t, f, time.Minute)
+}
+
+// runAtMaster runs a command at the elected master. If that stalls on a busy machine and loses its
+// role, the command rightly fails, and is repeated at the next master.
+func runAtMaster(t *testing.T, f *fleet.Fleet, args ...string) {
+	t.Helper()
+	master := electedMaster(t, f)
+	before, err := master.Election(t.Context())
+	check.Must(t, err)
+	out, failure := master.Run(within(t, 2*time.Minute), "", args...)
+	if failure == nil {
+		return
+	}
+	next := electedMaster(t, f)
+	after, err := next.Election(t.Context())
+	check.Must(t, err)
+	if next == master && after.Replica.Term == before.Replica.Term {
+		t.Fatalf("%v\n%s\nthe log ends:\n%s", failure, out, tail(master, 12))
+	}
+	mustRun(t, next, args...)
 }
 
 // startWithRules is like startCluster, but always keeps the whole ruleset. Agents' logins need
