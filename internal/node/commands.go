@@ -98,6 +98,7 @@ func (n *Node) handlers() operator.Handlers {
 		return drain.Upload(ctx, n.notify.pool.Hurry), nil // Late: n.notify is built later
 	}
 	accept := func(_ context.Context, r forward.Receipt) (struct{}, error) {
+		r.MayStillFail = r.MayStillFail || n.restarts.State().IsDue()
 		n.notify.pool.Accept(r) // Late: n.notify is built later
 		return struct{}{}, nil
 	}

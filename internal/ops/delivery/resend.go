@@ -76,7 +76,12 @@ func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, er
 	}
 
 	got, err := forward.Resend(ctx, forward.Options{Home: s.home, Log: o.Log}, *d, o.Since, o.Until)
+	keptSince := s.keptSince(o)
+	isFlawless := got.Delivered > 0 && got.Failed+got.Unreadable == 0
 	if stop, ok := errors.AsType[*forward.StoppedError](err); ok {
+		if isFlawless {
+			s.tellNode(ctx, forward.Receipt{Destination: d.Name, Since: keptSince, Until: stop.Oldest, MayStillFail: true})
+		}
 		givenUp := ""
 		if n := got.Failed + got.Unreadable; n > 0 {
 			givenUp = fmt.Sprintf(", and %d refused or unreadable", n)
@@ -91,8 +96,7 @@ func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, er
 	if err != nil {
 		return nil, fmt.Errorf("send the %s as user %s: %w. %s", noun, s.user, err, forward.Remedy(err))
 	}
-	keptSince := s.keptSince(o)
-	if got.Delivered > 0 && got.Failed+got.Unreadable == 0 {
+	if isFlawless {
 		s.tellNode(ctx, forward.Receipt{Destination: d.Name, Since: keptSince, Until: o.Until})
 	}
 	return &ResendReport{

@@ -57,12 +57,12 @@ func (s *Sender) Close() error { return s.home.Close() }
 // receiptTime is how long a command waits for the node to take a receipt.
 const receiptTime = 5 * time.Second
 
-// tellNode lets the running node end the warnings that r disproves.
+// tellNode lets the running node end the warnings that r disproves, even after ctx has ended.
 func (s *Sender) tellNode(ctx context.Context, r forward.Receipt) {
 	if _, isRunning := home.LockHolder(s.cfg.Home); !isRunning {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, receiptTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), receiptTime)
 	defer cancel()
 	_, _ = ctl.Send(ctx, ctl.New(s.cfg.Home), report.ReceiptCommand, r) // without it, the warnings only end later
 }

@@ -37,6 +37,8 @@ func (s *span) extend(other span) {
 
 func (s *span) covers(other span) bool { return s.Since <= other.Since && other.Until <= s.Until }
 
+func (s *span) includes(t int64) bool { return s.Since <= t && t < s.Until }
+
 func formatMilli(t int64) string { return time.UnixMilli(t).UTC().Format(time.RFC3339Nano) }
 
 // loss sums up what a destination has missed, except echoes.
@@ -46,6 +48,8 @@ type loss struct {
 	Undated    int   `json:"undated,omitempty"`    // further alerts, whose times are unknown
 	Unreadable int   `json:"unreadable,omitempty"` // records and files
 	SkippedAt  int64 `json:"skipped_at"`           // when an alert was last skipped, in Unix seconds; 0 if none was
+
+	IsPartlyResent bool `json:"partly_resent,omitempty"` // Alerts is only an upper bound
 
 	latest time.Time // of the latest loss; zero after a restart
 	cause  string    // of that loss
@@ -68,6 +72,24 @@ func (l *loss) add(more loss) {
 	l.Undated += more.Undated
 	l.Unreadable += more.Unreadable
 	l.SkippedAt = max(l.SkippedAt, more.SkippedAt)
+	l.IsPartlyResent = l.IsPartlyResent || more.IsPartlyResent
+}
+
+// subtract removes a period that was sent again, unless lost alerts remain on both sides of it.
+func (l *loss) subtract(resent span) {
+	switch {
+	case resent.covers(l.span):
+		l.span = span{}
+		l.Alerts = 0
+		l.SkippedAt = 0
+		l.IsPartlyResent = false
+	case resent.includes(l.Since):
+		l.Since = resent.Until
+		l.IsPartlyResent = true
+	case resent.includes(l.Until - 1):
+		l.Until = resent.Since
+		l.IsPartlyResent = true
+	}
 }
 
 // inherit adds the loss in another disk's backup, unless it is old or l has it already.
@@ -143,6 +165,9 @@ func (f *Forwarder) describeLoss(l *loss) string {
 		parts = append(parts, screen.Plural(l.Unreadable, "unreadable part")+" of "+f.d.Source.dir())
 	}
 	text := strings.Join(parts, " and ") + " didn't reach " + f.d.Name
+	if l.IsPartlyResent {
+		text = "Up to " + text
+	}
 	if l.cause != "" {
 		text += "; the latest: " + l.cause
 	}
@@ -190,39 +215,4 @@ func (f *Forwarder) logRemedy(logged span) span {
 	}
 	f.log.Warn("A destination has missed alerts of this node. After mending the cause, run "+f.resendCommand(l.span)+".", "alerts", l.Alerts)
 	return l.span
-}
-
-// Receipt says that a command has delivered alerts to a destination in the node's place.
-type Receipt struct {
-	Destination string `json:"destination"`
-	// The destination has got all alerts of this period. It is zero for a sample.
-	Since time.Time `json:"since,omitzero"`
-	Until time.Time `json:"until,omitzero"`
-}
-
-// Accept ends the conditions that a receipt disproves.
-func (p *Pool) Accept(r Receipt) {
-	all, _ := p.current()
-	for _, f := range all {
-		if f.d.Name == r.Destination {
-			f.accept(r)
-			f.warnIfFailing()
-			f.warnOfLosses()
-		}
-	}
-}
-
-func (f *Forwarder) accept(r Receipt) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.d.expires() && f.oldest.IsZero() { // otherwise the node's next attempt decides
-		f.failure = nil
-		f.status.Error = ""
-	}
-	l := &f.lost
-	if r.Since.UnixMilli() <= l.Since && r.Until.UnixMilli() >= l.Until {
-		l.span = span{}
-		l.Alerts = 0
-		l.SkippedAt = 0
-	}
 }

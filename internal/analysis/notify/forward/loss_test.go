@@ -1,6 +1,8 @@
 package forward
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -28,18 +30,76 @@ func TestLoss_EndsWithTheRightReceipt(t *testing.T) {
 			s.t.Errorf("the condition is %q", got)
 		}
 		s.pool.Accept(Receipt{Destination: "test"})
-		s.pool.Accept(Receipt{"test", at.Add(time.Second), time.Now()})
-		s.pool.Accept(Receipt{"other", at, time.Now()})
+		s.pool.Accept(Receipt{Destination: "test", Since: at.Add(time.Second), Until: time.Now()})
+		s.pool.Accept(Receipt{Destination: "other", Since: at, Until: time.Now()})
 		const command = "'testudo alerts resend test --since 2000-01-01T00:00:00Z --until 2000-01-01T00:00:00.001Z'"
 		if got := s.health.All(); len(got) != 1 || !strings.Contains(got[0].Remedy, command) {
 			s.t.Errorf("the conditions are %+v", got)
 		}
-		s.pool.Accept(Receipt{"test", at, at.Add(time.Millisecond)})
+		s.pool.Accept(Receipt{Destination: "test", Since: at, Until: at.Add(time.Millisecond)})
 		s.start(Destination{})
 		s.expectStatus(Status{})
 		s.stop()
 		if strings.Count(s.log.String(), command) != 1 {
 			s.t.Errorf("the log is %s", &s.log)
+		}
+	})
+}
+
+func TestLoss_ShrinksWithEachPartThatIsResent(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		start := time.Now()
+		s.start(Destination{})
+		s.stop()
+		for range 4 {
+			s.alert("old")
+			s.pass(time.Hour)
+		}
+		s.pass(4 * time.Hour)
+		s.start(Destination{})
+		s.pass(time.Minute)
+		for _, step := range []struct {
+			since, until time.Duration
+			text, period string
+		}{
+			{time.Hour, 2 * time.Hour, "4 alerts", "--since 2000-01-01T00:00:00Z --until 2000-01-01T03:00:00.001Z"},
+			{0, time.Hour, "Up to 4 alerts", "--since 2000-01-01T01:00:00Z --until 2000-01-01T03:00:00.001Z"},
+			{3 * time.Hour, 9 * time.Hour, "Up to 4 alerts", "--since 2000-01-01T01:00:00Z --until 2000-01-01T03:00:00Z"},
+		} {
+			s.pool.Accept(Receipt{Destination: "test", Since: start.Add(step.since), Until: start.Add(step.until)})
+			s.stop()
+			s.all[0].o.Health.ClearOwn()
+			s.start(Destination{})
+			s.pass(time.Minute)
+			text := s.condition("alerts-lost:test")
+			if all := s.health.All(); !strings.HasPrefix(text, step.text) || !strings.Contains(all[0].Remedy, step.period) {
+				s.t.Errorf("after resending from %v to %v, the conditions are %+v", step.since, step.until, all)
+			}
+		}
+		s.pool.Accept(Receipt{Destination: "test", Since: start.Add(time.Hour), Until: start.Add(3 * time.Hour)})
+		if got := s.condition("alerts-lost:test"); got != "" {
+			s.t.Errorf("after the last part, the condition is %q", got)
+		}
+	})
+}
+
+func TestReceipt_OtherSettingsProveNothing(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		ca := filepath.Join(s.t.TempDir(), "ca.pem")
+		s.fail(func(string) error { return Unavailable(errTest, time.Hour) })
+		s.start(Destination{Files: []string{ca}})
+		s.alert("a")
+		s.pass(5 * time.Hour)
+		s.pool.Accept(Receipt{Destination: "test", MayStillFail: true})
+		if s.condition("alerts-undelivered:test") == "" {
+			s.t.Error("a doubtful receipt has ended the warning")
+		}
+		if err := os.WriteFile(ca, []byte("new"), 0o600); err != nil {
+			s.t.Fatal(err)
+		}
+		s.pool.Accept(Receipt{Destination: "test"})
+		if s.condition("alerts-undelivered:test") == "" {
+			s.t.Error("a sample has ended the warning, although the node hasn't read the new file")
 		}
 	})
 }
