@@ -37,7 +37,7 @@ const (
 // checkEvery is the pause between two checks of the files and the agents' systems.
 const checkEvery = 2 * time.Second
 
-const offByWazuh = "Wazuh's own scanner runs on this node, so Testudo's stays off. To switch, turn Wazuh's off in ossec.conf, and set " +
+const offByWazuh = finding.WazuhScans + ", so Testudo's stays off. To switch, turn Wazuh's off in ossec.conf, and set " +
 	config.ScanSetting + " to true."
 
 // record is the state beside the files. Without it, the files still work.

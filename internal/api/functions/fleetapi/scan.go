@@ -62,11 +62,12 @@ type digest struct {
 // stillStarting is the reason for fault.NoScanner until the node knows whether it scans.
 const stillStarting = "The node is still starting"
 
-// IsScanningOff reports whether a question has failed because the node isn't set up to scan. It goes by
-// the error's text, which is the same through the local socket and the HTTP API.
+// IsScanningOff reports whether a question has failed because neither Testudo nor Wazuh is set up to scan.
+// It goes by the error's text, which is the same through the local socket and the HTTP API.
 func IsScanningOff(err error) bool {
 	text := err.Error()
-	return strings.Contains(text, fault.NoScanner.Text()) && !strings.Contains(text, stillStarting)
+	mayHaveFindings := strings.Contains(text, stillStarting) || strings.Contains(text, finding.WazuhScans)
+	return strings.Contains(text, fault.NoScanner.Text()) && !mayHaveFindings
 }
 
 func newScan(in *inquiry) (*scan, error) {

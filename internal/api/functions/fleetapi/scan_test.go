@@ -1,0 +1,20 @@
+package fleetapi
+
+import (
+	"testing"
+
+	"testudo/internal/agents/vulnerability/finding"
+	"testudo/internal/installation/fault"
+)
+
+func TestIsScanningOff_OnlyIfNobodyHasFindings(t *testing.T) {
+	for why, want := range map[string]bool{
+		"No feed has been imported": true,
+		stillStarting:               false,
+		finding.WazuhScans + ", so Testudo's stays off": false,
+	} {
+		if got := IsScanningOff(fault.New(fault.NoScanner, why)); got != want {
+			t.Errorf("%q: got %t, want %t", why, got, want)
+		}
+	}
+}
