@@ -166,3 +166,18 @@ func TestMemory_CountsItsBytes(t *testing.T) {
 		}
 	}
 }
+
+// BenchmarkKey reports how much of the memory's limit a key with one log line takes.
+func BenchmarkKey(b *testing.B) {
+	const keys = 10_000
+	r := newRule(1, 7, 60)
+	line := strings.Repeat("x", 120)
+	var m *Memory
+	for b.Loop() {
+		m = New(128<<20, 0)
+		for key := range keys {
+			add(m, 0, line, at(r, key))
+		}
+	}
+	b.ReportMetric(float64(m.Usage().Bytes)/keys, "B/key")
+}
