@@ -82,7 +82,7 @@ func (h *Handler) tryLogs(r *request) (content, error) {
 	}
 	for _, t := range p.Results {
 		if t.RuleID != 0 && slices.Contains(hidden, t.RuleID) {
-			t.Output.Rule.Description = "A silence"
+			t.Output.Rule.Description = ruleset.HiddenSilence
 		}
 	}
 	return content{template: "trial", title: "Try a log", data: p, still: true}, err

@@ -56,6 +56,7 @@ func testSilenceList(t *testing.T, o *office, admin, owner *siteUser) {
 	expectView(t, limited, 200, "2 silences that you may see", "!db-01", "!stocktaking", "!Undo")
 	expectView(t, owner.openFile(other), 403, "!db-01")
 	testRuleViewsHideSilence(t, admin, owner)
+	testAPIHidesSilence(t, o)
 	expectView(t, owner.post(limited, silencesView, url.Values{"id": {"900001"}, "undo": {"1"}}), 403)
 
 	change := func(form url.Values) view { return admin.post(list, silencesView, form) }
@@ -101,6 +102,28 @@ func testRuleViewsHideSilence(t *testing.T, admin, owner *siteUser) {
 	trial := url.Values{"logs": {`{"till":"till-1"}`}, "location": {"(db-01) any->/log"}, "rule": {"900050"}}
 	expectView(t, admin.post(admin.get(try), try, trial), 200, "stocktaking")
 	expectView(t, owner.post(owner.get(try), try, trial), 200, "!stocktaking")
+}
+
+// testAPIHidesSilence expects that silence 900050 is of an agent that the owner may not read.
+func testAPIHidesSilence(t *testing.T, o *office) {
+	owner := o.Nodes[1].Client()
+	owner.Login("owner", sitePassword)
+	const trial = `{"event":"{\"till\":\"till-1\"}","log_format":"syslog","location":"(db-01) any->/log"}`
+	for _, c := range []struct{ method, target, body, secret, forOwner string }{
+		{http.MethodGet, "/rules?search=100200", "", "stocktaking", "A till was opened"},
+		{http.MethodGet, "/rules/files?relative_dirname=etc/rules", "", "900050", "office.xml"},
+		{http.MethodGet, "/rules/files/zz_silenced_900050.xml", "", "stocktaking", "Permission denied"},
+		{http.MethodGet, "/rules/files/zz_silenced_900050.xml?raw=true", "", "stocktaking", "Permission denied"},
+		{http.MethodPut, "/logtest", trial, "stocktaking", ruleset.HiddenSilence},
+	} {
+		if got := string(o.api.Do(c.method, c.target, c.body).Body); !strings.Contains(got, c.secret) {
+			t.Errorf("%s answers the administrator without %q: %s", c.target, c.secret, got)
+		}
+		got := string(owner.Do(c.method, c.target, c.body).Body)
+		if strings.Contains(got, c.secret) || !strings.Contains(got, c.forOwner) {
+			t.Errorf("%s answers the owner with %q, or without %q: %s", c.target, c.secret, c.forOwner, got)
+		}
+	}
 }
 
 // testWithoutMaster stops the master during an edit, and lets a silence expire meanwhile.

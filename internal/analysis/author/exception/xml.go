@@ -28,7 +28,7 @@ const (
 
 // ruleForm has level 1 with no_log rather than level 0. Level 0 is tried before all other
 // children, so it would also hide the more serious alerts below the silenced rule.
-const ruleForm = `<group name="silenced,">
+const ruleForm = `<group name="` + ruleset.SilenceGroup + `,">
   <rule id="%d" level="1">
     <if_sid>%d</if_sid>
 %s    <options>no_log</options>

@@ -16,6 +16,12 @@ import (
 // by name and a parent must come first.
 const SilencePrefix = "zz_silenced_"
 
+// SilenceGroup is the group of each XML silence.
+const SilenceGroup = "silenced"
+
+// HiddenSilence replaces the description of a silence for a user who may not read it.
+const HiddenSilence = "A silence"
+
 // IsSilence reports whether a file has the name of a silence.
 func IsSilence(file string) bool {
 	isRuleFile := IsSigma(file) || strings.EqualFold(path.Ext(file), ".xml")

@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"log/slog"
 	"path"
+	"slices"
 	"time"
 
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
@@ -57,7 +59,18 @@ func (a *API) runLogtest(ctx context.Context, c *dapi.Call, args logtestArgs) (r
 	if args.Token != nil {
 		parameters["token"] = args.Token
 	}
-	return a.askLogtest(ctx, "log_processing", parameters)
+	answer, err := a.askLogtest(ctx, "log_processing", parameters)
+	if err != nil {
+		return nil, err
+	}
+	answer, err = editMember(answer, timeInUTC, "data", "output", "timestamp")
+	if err == nil && !c.Permissions.AllowsAll("agent:read", agentID) {
+		answer, err = editMember(answer, hideSilence, "data", "output", "rule")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &result.Plain{Body: answer}, nil
 }
 
 type sessionArgs struct {
@@ -72,7 +85,11 @@ func (a *API) endLogtest(ctx context.Context, c *dapi.Call, args sessionArgs) (r
 	case args.Token == nil:
 		return nil, fault.New(fault.LogtestToken, nil)
 	}
-	return a.askLogtest(ctx, "remove_session", map[string]any{"token": args.Token})
+	answer, err := a.askLogtest(ctx, "remove_session", map[string]any{"token": args.Token})
+	if err != nil {
+		return nil, err
+	}
+	return &result.Plain{Body: answer}, nil
 }
 
 // maxLogtestBytes is the size of the largest request that the logtest socket answers, if only
@@ -80,7 +97,7 @@ func (a *API) endLogtest(ctx context.Context, c *dapi.Call, args sessionArgs) (r
 const maxLogtestBytes = 1 << 20
 
 // askLogtest sends a command to the logtest socket and returns the whole reply.
-func (a *API) askLogtest(ctx context.Context, command string, parameters map[string]any) (result.Result, error) {
+func (a *API) askLogtest(ctx context.Context, command string, parameters map[string]any) (json.RawMessage, error) {
 	request, err := newMessage(command, parameters)
 	if err != nil {
 		return nil, err
@@ -105,28 +122,43 @@ func (a *API) askLogtest(ctx context.Context, command string, parameters map[str
 	case result.HasTypeMarker(answer):
 		return nil, fault.New(fault.LogtestRefused, "the event has a field name that the cluster protocol reserves")
 	}
-	if answer, err = timeInUTC(answer, "data", "output", "timestamp"); err != nil {
-		return nil, err
-	}
-	return &result.Plain{Body: answer}, nil
+	return answer, nil
 }
 
-// timeInUTC converts an alert's timestamp to UTC in the API's format. names is the path to
-// the timestamp within the JSON value. If there is no such member, it returns value
-// unchanged.
-func timeInUTC(value json.RawMessage, names ...string) (json.RawMessage, error) {
+// timeInUTC converts an alert's timestamp to UTC in the API's format.
+func timeInUTC(timestamp json.RawMessage) (json.RawMessage, error) {
+	at, err := time.Parse(`"2006-01-02T15:04:05-0700"`, string(timestamp))
+	if err != nil {
+		return nil, errBadReply
+	}
+	return at.UTC().AppendFormat(nil, `"2006-01-02T15:04:05.000000Z"`), nil
+}
+
+// hideSilence replaces the description of an alert's rule if that is a silence. The description has
+// the silence's reason and author, and the event can claim to be from any agent.
+func hideSilence(rule json.RawMessage) (json.RawMessage, error) {
+	var parsed struct{ Groups []string }
+	if err := json.Unmarshal(rule, &parsed); err != nil {
+		return nil, errBadReply
+	}
+	if !slices.Contains(parsed.Groups, ruleset.SilenceGroup) {
+		return rule, nil
+	}
+	replace := func(json.RawMessage) (json.RawMessage, error) { return json.Marshal(ruleset.HiddenSilence) }
+	return editMember(rule, replace, "description")
+}
+
+// editMember replaces the member of a JSON value that has the path in names. If there is no such
+// member, it returns value unchanged.
+func editMember(value json.RawMessage, edit func(json.RawMessage) (json.RawMessage, error), names ...string) (json.RawMessage, error) {
 	if len(names) == 0 {
-		at, err := time.Parse(`"2006-01-02T15:04:05-0700"`, string(value))
-		if err != nil {
-			return nil, errBadReply
-		}
-		return at.UTC().AppendFormat(nil, `"2006-01-02T15:04:05.000000Z"`), nil
+		return edit(value)
 	}
 	object, err := result.ReadObject(value, result.Limits{})
 	if err != nil || !object.Has(names[0]) {
 		return value, err
 	}
-	member, err := timeInUTC(object.Get(names[0]), names[1:]...)
+	member, err := editMember(object.Get(names[0]), edit, names[1:]...)
 	if err == nil {
 		err = object.Set(names[0], member)
 	}

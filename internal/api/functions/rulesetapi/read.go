@@ -99,7 +99,7 @@ func readable(c *dapi.Call, k *kind, r *result.Affected, files []file, named str
 	}
 	allowed := make(map[string]bool, len(verdict.Allowed))
 	for _, name := range verdict.Allowed {
-		allowed[name] = true
+		allowed[name] = !k.isHiddenSilence(c, name)
 	}
 	var kept []file
 	for _, f := range files {
@@ -156,7 +156,17 @@ func checkRead(c *dapi.Call, k *kind, name string) error {
 	if !c.Permissions.Allows(k.action+":read", k.resource+":"+name) {
 		return rbac.Denied(k.resource, name)
 	}
+	if k.isHiddenSilence(c, name) {
+		return rbac.Denied(agentResource)
+	}
 	return nil
+}
+
+const agentResource = "agent:id"
+
+// isHiddenSilence reports whether a file is a silence, and could name an agent that the user may not read.
+func (k *kind) isHiddenSilence(c *dapi.Call, name string) bool {
+	return k == ruleKind && ruleset.IsSilence(name) && !c.Permissions.AllowsAll("agent:read", agentResource)
 }
 
 // setPage applies the request's search, filter, sort and paging to items and stores the
