@@ -30,7 +30,7 @@ func TestLoss_EndsWithTheRightReceipt(t *testing.T) {
 			s.t.Errorf("the condition is %q", got)
 		}
 		s.pool.Accept(Receipt{Destination: "test"})
-		s.pool.Accept(Receipt{Destination: "test", Since: at.Add(time.Second), Until: time.Now()})
+		s.pool.Accept(Receipt{Destination: "test", Since: at.Add(time.Microsecond), Until: time.Now()})
 		s.pool.Accept(Receipt{Destination: "other", Since: at, Until: time.Now()})
 		const command = "'testudo alerts resend test --since 2000-01-01T00:00:00Z --until 2000-01-01T00:00:00.001Z'"
 		if got := s.health.All(); len(got) != 1 || !strings.Contains(got[0].Remedy, command) {

@@ -38,5 +38,6 @@ func (f *Forwarder) accept(r Receipt) {
 		f.failure = nil
 		f.status.Error = ""
 	}
-	f.lost.subtract(span{r.Since.UnixMilli(), r.Until.UnixMilli()})
+	since := r.Since.Add(time.Millisecond - time.Nanosecond) // rounds up, so that no unsent alert is included
+	f.lost.subtract(span{since.UnixMilli(), r.Until.UnixMilli()})
 }
