@@ -16,7 +16,7 @@ import (
 )
 
 // storeHotfix gives an agent a database with one committed and one queued command.
-func (s site) storeHotfix(n *Node, id agent.ID) {
+func (s site) storeHotfix(n *instance, id agent.ID) {
 	s.Helper()
 	check.Eventually(s.T, "the node knows the agent", func() bool { return n.db.store.Has(id) })
 	request := "agent " + id.String() + ` dbsync hotfixes INSERTED {"checksum":"c","hotfix":"KB1"}`
@@ -25,7 +25,7 @@ func (s site) storeHotfix(n *Node, id agent.ID) {
 	s.must(n.db.queries.Post(s.Context(), request))
 }
 
-func (s site) awaitDatabases(n *Node, want string) {
+func (s site) awaitDatabases(n *instance, want string) {
 	s.Helper()
 	check.Eventually(s.T, n.cfg.Cluster.NodeName+" has the databases "+want, func() bool {
 		paths, err := filepath.Glob(filepath.Join(n.cfg.Home, layout.DatabaseDir, "[0-9]*"))

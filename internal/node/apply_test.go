@@ -34,7 +34,7 @@ import (
 
 // liveNode is a running master whose settings come from files.
 type liveNode struct {
-	*Node
+	*instance
 	t               *testing.T
 	dir             string
 	cluster, agents int // ports
@@ -52,8 +52,8 @@ func newLiveNode(t *testing.T, sections string) *liveNode {
 	l.configure(sections)
 	cfg, problems := config.Load(config.LoadOptions{Home: l.dir})
 	check.Must(t, config.Error(problems))
-	l.Node = run(t, cfg)
-	awaitReady(t, l.Node)
+	l.instance = run(t, cfg)
+	awaitReady(t, l.instance)
 	return l
 }
 
@@ -176,7 +176,7 @@ func TestReload_NeedsRestart(t *testing.T) {
 	l.write(layout.Settings, liveSettings+"services: {analysis: external}\nlimits: {uploads: 3}\nretention: {alert_days: 9}\n")
 	check.Must(t, l.Reload(t.Context()))
 	l.wantPending("global.agents_disconnection_time", "limits.uploads", "remote.secure.port", "services.analysis")
-	if c := l.Config(); c.Analysis.LogAlertLevel != 9 || c.Testudo.Retention.AlertDays != 9 || metricValues(l.Node)["settings_unapplied"] != "4" {
+	if c := l.Config(); c.Analysis.LogAlertLevel != 9 || c.Testudo.Retention.AlertDays != 9 || metricValues(l.instance)["settings_unapplied"] != "4" {
 		t.Errorf("level %d, retention %v", c.Analysis.LogAlertLevel, c.Testudo.Retention)
 	}
 	l.agents--
@@ -386,7 +386,7 @@ func TestReload_UnderLoad(t *testing.T) {
 		return text
 	}
 	l := newLiveNode(t, sections(0))
-	a, connected := connect(t, l.Node, strings.Repeat("a", 64))
+	a, connected := connect(t, l.instance, strings.Repeat("a", 64))
 	<-connected
 	device, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", port))
 	check.Must(t, err)
@@ -431,7 +431,7 @@ func TestReload_UnderLoad(t *testing.T) {
 			t.Errorf("%s has duplicates among %d alerts", name, sent)
 		}
 	}
-	if agents := metricValues(l.Node)[`agent_messages_received_total{kind="startup"}`]; agents != "1" || connections.Load() != 1 {
+	if agents := metricValues(l.instance)[`agent_messages_received_total{kind="startup"}`]; agents != "1" || connections.Load() != 1 {
 		t.Errorf("the agent has connected %s times, and the node %d times to the syslog server", agents, connections.Load())
 	}
 }

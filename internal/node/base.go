@@ -28,7 +28,7 @@ import (
 )
 
 // base holds the dependencies that all of the node's services are built with. Its fields
-// don't change after Node.buildFoundation; current returns the settings that can.
+// don't change after instance.buildFoundation; current returns the settings that can.
 type base struct {
 	options  Options
 	plan     services.Plan

@@ -50,20 +50,20 @@ var operatorCommands = []operator.Spec{
 // handlers returns the master's handlers of operators' commands.
 func (m *masterRole) handlers() operator.Handlers {
 	return operator.Handlers{
-		authority.Command.Name: authority.Command.Handler(m.authority.Handle),
-		balance.Command.Name:   balance.Command.Handler(m.balance.Handle),
-		drops.Command.Name:     drops.Command.Handler(m.drops.Handle),
-		feedsync.Command.Name:  feedsync.Command.Handler(m.feeds.Handle),
-		history.Command.Name:   history.Command.Handler(m.history.Handle),
-		holdings.Command.Name:  holdings.Command.Handler(m.holdings.Handle),
-		pruning.Command.Name:   pruning.Command.Handler(m.pruning.Handle),
-		rollout.Command.Name:   rollout.Command.Handler(m.restarts.Handle),
-		senders.Command.Name:   senders.Command.Handler(m.senders.Handle),
-		sharedkey.Command.Name: sharedkey.Command.Handler(m.sharedKey.Handle),
+		authority.Command.Name: operator.Handle(authority.Command, m.authority.Handle),
+		balance.Command.Name:   operator.Handle(balance.Command, m.balance.Handle),
+		drops.Command.Name:     operator.Handle(drops.Command, m.drops.Handle),
+		feedsync.Command.Name:  operator.Handle(feedsync.Command, m.feeds.Handle),
+		history.Command.Name:   operator.Handle(history.Command, m.history.Handle),
+		holdings.Command.Name:  operator.Handle(holdings.Command, m.holdings.Handle),
+		pruning.Command.Name:   operator.Handle(pruning.Command, m.pruning.Handle),
+		rollout.Command.Name:   operator.Handle(rollout.Command, m.restarts.Handle),
+		senders.Command.Name:   operator.Handle(senders.Command, m.senders.Handle),
+		sharedkey.Command.Name: operator.Handle(sharedkey.Command, m.sharedKey.Handle),
 		why.Command.Name:       m.reasons.Ask,
 		why.ForgetCommand.Name: m.reasons.Forget,
 
-		sourcewatch.Command.Name: sourcewatch.Command.Handler(m.sources.Handle),
+		sourcewatch.Command.Name: operator.Handle(sourcewatch.Command, m.sources.Handle),
 	}
 }
 
@@ -73,12 +73,12 @@ func (w *workerRole) handlers(refuse operator.Handler) operator.Handlers {
 	h := operator.Handlers{
 		authority.Command.Name: w.identities.Handle,
 		balance.Command.Name:   w.balance.Handle,
-		drops.Command.Name:     drops.Command.Handler(w.drops.Handle),
-		feedsync.Command.Name:  feedsync.Command.Handler(w.feeds.Handle),
+		drops.Command.Name:     operator.Handle(drops.Command, w.drops.Handle),
+		feedsync.Command.Name:  operator.Handle(feedsync.Command, w.feeds.Handle),
 		why.Command.Name:       w.reasons.Ask,
 		why.ForgetCommand.Name: w.reasons.Forget,
 
-		sourcewatch.Command.Name: sourcewatch.Command.Handler(w.sources.Handle),
+		sourcewatch.Command.Name: operator.Handle(sourcewatch.Command, w.sources.Handle),
 	}
 	for _, c := range operatorCommands {
 		switch {
@@ -93,7 +93,7 @@ func (w *workerRole) handlers(refuse operator.Handler) operator.Handlers {
 
 // handlers returns the node's handlers of operators' commands. Most pass a request to the role that
 // is current at that moment. The others answer in any role, and outlast a change of role.
-func (n *Node) handlers() operator.Handlers {
+func (n *instance) handlers() operator.Handlers {
 	upload := func(ctx context.Context, _ struct{}) (drain.Uploaded, error) {
 		return drain.Upload(ctx, n.notify.pool.Hurry), nil // Late: n.notify is built later
 	}
@@ -106,10 +106,10 @@ func (n *Node) handlers() operator.Handlers {
 		alertsearch.Command.Name: func(ctx context.Context, request []byte) ([]byte, error) {
 			return n.http.alerts.Handle(ctx, request) // Late: n.http is built later
 		},
-		drain.UploadCommand.Name:   drain.UploadCommand.Handler(upload),
-		failover.Command.Name:      failover.Command.Handler(n.election.controller.Handle),
+		drain.UploadCommand.Name:   operator.Handle(drain.UploadCommand, upload),
+		failover.Command.Name:      operator.Handle(failover.Command, n.election.controller.Handle),
 		pruning.Command.Name:       n.pruner().Handler(n.roles.handler(pruning.Command.Name)),
-		report.ReceiptCommand.Name: report.ReceiptCommand.Handler(accept),
+		report.ReceiptCommand.Name: operator.Handle(report.ReceiptCommand, accept),
 		rollout.Command.Name:       rollout.ServeLocal(n.cfg.Cluster.NodeName, n.restarts, n.roles.handler(rollout.Command.Name)),
 	}
 	h := operator.Handlers{}
@@ -123,7 +123,7 @@ func (n *Node) handlers() operator.Handlers {
 }
 
 // remoteHandlers returns handlers, and the queries of the local socket that also work with --url.
-func (n *Node) remoteHandlers() operator.Handlers {
+func (n *instance) remoteHandlers() operator.Handlers {
 	h := n.handlers()
 	h[localsock.GetNodes] = n.roles.getNodes
 	h[localsock.GetHealth] = n.roles.getHealth

@@ -44,7 +44,7 @@ func correlationHome(t *testing.T, name string, role config.Role, port int) *con
 func TestCorrelation_OverFourNodes(t *testing.T) {
 	t.Parallel()
 	port := freeport.New(t)
-	var nodes []*Node
+	var nodes []*instance
 	for i, role := range []config.Role{config.Master, config.Worker, config.Worker, config.Worker} {
 		nodes = append(nodes, run(t, correlationHome(t, fmt.Sprint("n", i), role, port)))
 	}
@@ -93,7 +93,7 @@ func TestCorrelation_UnsentEventsCountAfterATakeover(t *testing.T) {
 func TestCorrelation_Sigma(t *testing.T) {
 	t.Parallel()
 	port := freeport.New(t)
-	var nodes []*Node
+	var nodes []*instance
 	for i, role := range []config.Role{config.Master, config.Worker, config.Worker} {
 		c := correlationHome(t, fmt.Sprint("n", i), role, port)
 		c.Analysis.Responses[0].RulesID, c.Analysis.Responses[0].RulesGroup = "", "sigma"

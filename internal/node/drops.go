@@ -19,7 +19,7 @@ func (s *agentListener) watchDrops(b *base, agents dropwatch.Agents, roles *role
 }
 
 // sampleAgents is a drops.Sampler.
-func (n *Node) sampleAgents(ctx context.Context) drops.Sample {
+func (n *instance) sampleAgents(ctx context.Context) drops.Sample {
 	switch {
 	case n.listen.drops != nil:
 		return n.listen.drops.Sample(ctx)

@@ -48,7 +48,7 @@ func enrolmentHome(t *testing.T, name string, role config.Role, port int) *confi
 }
 
 // enrol asks a node for a key.
-func enrol(t *testing.T, n *Node, r enrolment.Request) (agent.Key, error) {
+func enrol(t *testing.T, n *instance, r enrolment.Request) (agent.Key, error) {
 	t.Helper()
 	if r.Version == "" {
 		r.Version = "v4.7.5"
@@ -86,7 +86,7 @@ func hasKey(t *testing.T, c *config.Config, k agent.Key) bool {
 
 // rowOf returns an agent's row in the node's embedded database as JSON, or "" if it has
 // none.
-func rowOf(t *testing.T, n *Node, id agent.ID) string {
+func rowOf(t *testing.T, n *instance, id agent.ID) string {
 	t.Helper()
 	page, err := n.db.store.AgentInfo(t.Context(), id)
 	if err != nil {
@@ -124,7 +124,7 @@ func TestEnrolment_AtMasterAndWorker(t *testing.T) {
 	}
 	check.Eventually(t, "both keys and rows on both nodes", func() bool {
 		for _, k := range []agent.Key{first, second} {
-			for _, n := range []*Node{master, worker} {
+			for _, n := range []*instance{master, worker} {
 				if !hasKey(t, n.cfg, k) || rowOf(t, n, k.ID) == "" {
 					return false
 				}
@@ -146,7 +146,7 @@ func TestEnrolment_AtMasterAndWorker(t *testing.T) {
 
 // checkRemoval removes an agent at the master. Its row must disappear there at once,
 // and on the worker when the new client.keys arrives.
-func checkRemoval(t *testing.T, master, worker *Node, k agent.Key) {
+func checkRemoval(t *testing.T, master, worker *instance, k agent.Key) {
 	t.Helper()
 	remove := fmt.Sprintf(`{"function":"remove","arguments":{"id":%q,"purge":true}}`, k.ID)
 	if got := callAuthSocket(t, worker.cfg, remove); !strings.Contains(got, "9015") {
@@ -245,7 +245,7 @@ func TestEnrolment_NotEmbedded(t *testing.T) {
 			change(m)
 			change(w)
 			master, worker := run(t, m), run(t, w)
-			for _, n := range []*Node{master, worker} {
+			for _, n := range []*instance{master, worker} {
 				if _, err := os.Lstat(filepath.Join(n.cfg.Home, layout.EnrolSocket)); !errors.Is(err, fs.ErrNotExist) || n.enrol.port() != nil {
 					t.Errorf("%s serves enrolment: %v", n.cfg.Cluster.NodeName, err)
 				}

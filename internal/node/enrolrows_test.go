@@ -116,7 +116,7 @@ func newcomer(id agent.ID, groups ...string) registrar.NewAgent {
 	}
 }
 
-func checkRows(t *testing.T, n *Node, store *agentdb.Store) {
+func checkRows(t *testing.T, n *instance, store *agentdb.Store) {
 	t.Helper()
 	rows := n.db.rows
 	must := func(err error) {

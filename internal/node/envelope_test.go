@@ -14,7 +14,7 @@ func TestNode_Envelopes(t *testing.T) {
 	t.Parallel()
 	l := newLiveNode(t, `<localfile><log_format>json</log_format><location>logs/in/**/*.json</location></localfile>`)
 	l.write("logs/in/a/b/c.json", "{\"Records\": [\n{\"a\": \"alarm #1#\"},\n{\"a\": \"alarm #2#\"}\n]}")
-	a, connected := connect(t, l.Node, strings.Repeat("a", 64))
+	a, connected := connect(t, l.instance, strings.Repeat("a", 64))
 	<-connected
 	for _, line := range []string{
 		"2026-03-03T08:15:02Z stdout P ala",

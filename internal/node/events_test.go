@@ -77,7 +77,7 @@ type acknowledged struct {
 func (a acknowledged) Connected(fakeagent.Server, time.Duration) { close(a.done) }
 
 // connect runs an agent against the node until the test ends.
-func connect(t *testing.T, n *Node, secret string) (a *fakeagent.Agent, connected <-chan struct{}) {
+func connect(t *testing.T, n *instance, secret string) (a *fakeagent.Agent, connected <-chan struct{}) {
 	t.Helper()
 	watcher := acknowledged{done: make(chan struct{})}
 	a, err := fakeagent.New(fakeagent.Config{
@@ -101,7 +101,7 @@ func connect(t *testing.T, n *Node, secret string) (a *fakeagent.Agent, connecte
 
 // metricValues returns the node's own metrics, keyed by name and labels, without the prefix
 // "testudo_".
-func metricValues(n *Node) map[string]string {
+func metricValues(n *instance) map[string]string {
 	answer := httptest.NewRecorder()
 	export.Metrics(n.metrics).ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	values := make(map[string]string)
@@ -129,7 +129,7 @@ var eventMetrics = map[string]string{
 }
 
 // wrongMetrics returns the differences between /metrics and eventMetrics.
-func wrongMetrics(n *Node) (wrong []string) {
+func wrongMetrics(n *instance) (wrong []string) {
 	got := metricValues(n)
 	for name, value := range eventMetrics {
 		if got[name] != value {
@@ -236,7 +236,7 @@ func TestServices(t *testing.T) {
 	c := eventHome(t, goodRules)
 	c.Testudo.Services.Choice[config.ListenerService], c.Testudo.Services.Choice[config.AnalysisService] = config.External, config.External
 	for _, test := range []struct {
-		node     *Node
+		node     *instance
 		severity why.Severity
 		want     []string
 	}{

@@ -29,7 +29,7 @@ type allocations struct{ objects, bytes uint64 }
 // filePair is a master and a worker with many groups.
 type filePair struct {
 	*testing.T
-	master, worker *Node
+	master, worker *instance
 }
 
 func startFilePair(t *testing.T, groups int) filePair {

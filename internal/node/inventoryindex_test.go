@@ -21,7 +21,7 @@ import (
 )
 
 // sendInventory connects an agent that sends messages of its inventory.
-func (s site) sendInventory(key agent.Key, at *Node, messages ...string) (stop func()) {
+func (s site) sendInventory(key agent.Key, at *instance, messages ...string) (stop func()) {
 	check.Eventually(s.T, "the node knows the agent", func() bool { return at.db.store.Has(key.ID) })
 	a, err := fakeagent.New(fakeagent.Config{
 		Key: key, Servers: []fakeagent.Server{{Address: at.listen.listener.Addr().String()}},
@@ -37,7 +37,7 @@ func (s site) sendInventory(key agent.Key, at *Node, messages ...string) (stop f
 func TestOpenSearch_InventoryFollowsTheAgent(t *testing.T) {
 	server := indexertest.Start(t)
 	s := site{t, freeport.New(t), check.NewLog()}
-	start := func(name string, role config.Role) *Node {
+	start := func(name string, role config.Role) *instance {
 		c := s.home(name, role)
 		c.Indexer.Inventory, c.Indexer.Client.Hosts = true, []string{server.URL}
 		n, _ := s.start(c)
@@ -84,7 +84,7 @@ func TestOpenSearch_InventoryFollowsTheAgent(t *testing.T) {
 
 // checkFindingsIndex follows an agent with more findings than one search can return, and counts them as
 // Wazuh's dashboard does.
-func (s site) checkFindingsIndex(server *indexertest.Server, m *Node) {
+func (s site) checkFindingsIndex(server *indexertest.Server, m *instance) {
 	const index = "wazuh-states-vulnerabilities-*"
 	await := func(want string) {
 		s.Helper()

@@ -17,7 +17,7 @@ func TestLastGoodSettings_KeepThePositionsOfNewerDestinations(t *testing.T) {
 		cfg := eventHome(t, goodRules)
 		position := filepath.Join(cfg.Home, layout.NotifyPositions, "newer")
 		check.Must(t, os.MkdirAll(filepath.Dir(position), 0o770), os.WriteFile(position, nil, 0o640))
-		n, err := New(t.Context(), Options{Config: cfg, Log: slog.New(slog.DiscardHandler), StartFailure: failure})
+		n, err := newInstance(t.Context(), Options{Config: cfg, Log: slog.New(slog.DiscardHandler), StartFailure: failure})
 		check.Must(t, err)
 		n.Close()
 		if _, err := os.Stat(position); (err == nil) != (failure != nil) {

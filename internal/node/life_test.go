@@ -69,9 +69,9 @@ func (s site) background(work func(context.Context)) (stop func()) {
 	return stop
 }
 
-func (s site) start(c *config.Config) (n *Node, stop func()) {
+func (s site) start(c *config.Config) (n *instance, stop func()) {
 	name := c.Cluster.NodeName
-	n, err := New(s.Context(), Options{
+	n, err := newInstance(s.Context(), Options{
 		Config: c, Log: s.log.Logger().With("at", name), Metrics: NewRegistry(name, string(c.Cluster.Role)),
 	})
 	s.must(err)
@@ -87,7 +87,7 @@ func (s site) start(c *config.Config) (n *Node, stop func()) {
 
 // connect connects an agent to the node "at", and waits until the master shows the agent as
 // active on that node.
-func (s site) connect(key agent.Key, at, master *Node) (stop func()) {
+func (s site) connect(key agent.Key, at, master *instance) (stop func()) {
 	a, err := fakeagent.New(fakeagent.Config{
 		Key: key, Servers: []fakeagent.Server{{Address: at.listen.listener.Addr().String()}}, NotifyTime: 200 * time.Millisecond,
 	})
@@ -100,7 +100,7 @@ func (s site) connect(key agent.Key, at, master *Node) (stop func()) {
 	return stop
 }
 
-func (s site) call(n *Node, function, args string) {
+func (s site) call(n *instance, function, args string) {
 	s.Helper()
 	answer, err := localClient(s.T, n.cfg)("dapi", apiRequest(function, "local_master", args))
 	if err != nil || strings.Contains(answer, "exception") {
@@ -108,9 +108,9 @@ func (s site) call(n *Node, function, args string) {
 	}
 }
 
-func (s site) awaitSameGroups(master *Node, workers ...*Node) {
+func (s site) awaitSameGroups(master *instance, workers ...*instance) {
 	s.Helper()
-	hash := func(n *Node) string {
+	hash := func(n *instance) string {
 		sum, _, err := n.db.store.GroupsHash(s.Context())
 		s.must(err)
 		return sum
@@ -166,7 +166,7 @@ func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 	for i := range 8 {
 		group := fmt.Sprint("g", i)
 		s.call(w1, "create_group", `{"group_id": "`+group+`"}`)
-		key, err := enrol(t, []*Node{m, w1}[i%2], enrolment.Request{Name: fmt.Sprint("host", i), Groups: []string{group}})
+		key, err := enrol(t, []*instance{m, w1}[i%2], enrolment.Request{Name: fmt.Sprint("host", i), Groups: []string{group}})
 		s.must(err)
 		keys = append(keys, key)
 		s.call(m, "assign_agents_to_group", `{"group_list": ["`+group+`"], "agent_list": ["001"]}`)

@@ -41,7 +41,7 @@ func TestHAProxy_MasterReachesAgentsOfWorkers(t *testing.T) {
 		t.Errorf("get_config doesn't mask the password: %s, %v", section, err)
 	}
 	const missing = "has no <haproxy_address>, <haproxy_user>, <haproxy_password>"
-	for n, want := range map[*Node]bool{m: true, w: false} {
+	for n, want := range map[*instance]bool{m: true, w: false} {
 		status, err := n.metrics.MarshalJSON()
 		s.must(err)
 		problems := preflight.Check(t.Context(), n.cfg, true)

@@ -83,8 +83,31 @@ type Options struct {
 }
 
 // Node is one node of a cluster. New builds it and Run runs it. Its services live as long as
-// the node; only its role changes, and the parts that Reload replaces.
-type Node struct {
+// the node; only its role changes, and the parts that a reload replaces.
+//
+// It is an interface so that importers don't compile the generic types of all services again.
+type Node interface {
+	// Run runs the node until ctx ends or one of its tasks fails.
+	Run(ctx context.Context) error
+	// Close releases the resources that New opened. It must not be called while Run is running.
+	Close()
+	// Config returns the effective configuration. It equals the configuration from Options,
+	// except for reloaded settings, and that services left to other processes are marked as external.
+	Config() *config.Config
+	// HasStarted reports whether the node has run well with its settings, so that a later failure
+	// isn't theirs.
+	HasStarted() bool
+	// AnalysisTried returns a channel that is closed once the running node accepts events, or has
+	// logged why it can't. It is closed from the start if the analysis is external.
+	AnalysisTried() <-chan struct{}
+	// ReloadUnlessHeld applies changed settings, unless the master holds them back.
+	ReloadUnlessHeld(ctx context.Context) error
+	// LeaveBalancers moves agents to other nodes before a restart.
+	LeaveBalancers(ctx context.Context, hasOthers func() bool)
+}
+
+// instance implements Node.
+type instance struct {
 	*base
 	services []*service // in the order of building
 	group    *lifecycle.Group
@@ -121,8 +144,10 @@ type Node struct {
 // New builds a node. The caller must have locked and prepared the node's home directory
 // (see package home), and must call Close on the node. After an error the node is
 // already closed, and only its methods Config and HasStarted are of use.
-func New(ctx context.Context, o Options) (*Node, error) {
-	n := &Node{base: newBase(o)}
+func New(ctx context.Context, o Options) (Node, error) { return newInstance(ctx, o) }
+
+func newInstance(ctx context.Context, o Options) (*instance, error) {
+	n := &instance{base: newBase(o)}
 	n.group = lifecycle.New(n.log)
 	for _, step := range []func(context.Context) error{n.buildFoundation, n.buildCluster, n.buildEvents, n.buildOperations} {
 		if err := step(ctx); err != nil {
@@ -143,7 +168,7 @@ func New(ctx context.Context, o Options) (*Node, error) {
 //     error is checked, and Close releases it.
 
 // buildFoundation decides which services the node runs, and opens the home.
-func (n *Node) buildFoundation(ctx context.Context) (err error) {
+func (n *instance) buildFoundation(ctx context.Context) (err error) {
 	b := n.base
 	if err = b.chooseReleases(); err != nil {
 		return err
@@ -162,7 +187,7 @@ func (n *Node) buildFoundation(ctx context.Context) (err error) {
 
 // buildCluster builds the node's role, the services that a role uses, and the local socket.
 // Late: n.roles has no role until newRoleRunner has built the first one.
-func (n *Node) buildCluster(ctx context.Context) (err error) {
+func (n *instance) buildCluster(ctx context.Context) (err error) {
 	b, roles := n.base, &n.roles
 	n.election, err = newElection(ctx, b, roles, n.whyUnwell) // Late: n.whyUnwell uses n.ready
 	n.add(n.election)
@@ -229,7 +254,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 }
 
 // buildEvents builds the services for agents, their events and the alerts.
-func (n *Node) buildEvents(ctx context.Context) (err error) {
+func (n *instance) buildEvents(ctx context.Context) (err error) {
 	b, roles, tooNew := n.base, &n.roles, newVersionRefusals(n.base)
 	n.enrol, err = newEnrolment(ctx, b, tooNew, roles)
 	n.add(n.enrol)
@@ -283,7 +308,7 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 // buildOperations builds the services for operators. They are built last so that they stop
 // first. Running API requests can then finish, and the upkeep doesn't restore the sockets
 // of services that are stopping.
-func (n *Node) buildOperations(ctx context.Context) error {
+func (n *instance) buildOperations(ctx context.Context) error {
 	b, roles := n.base, &n.roles
 	n.http = newHTTPAPI(ctx, b, n.audit, n.tokens, roles, n.analysis, n.functions, n.input.input)
 	n.add(n.http)
@@ -300,7 +325,7 @@ func (n *Node) buildOperations(ctx context.Context) error {
 }
 
 // add registers a newly built service and its tasks with the node.
-func (n *Node) add(built interface{ asService() *service }) {
+func (n *instance) add(built interface{ asService() *service }) {
 	s := built.asService()
 	n.services = append(n.services, s)
 	for _, t := range s.tasks {
@@ -309,7 +334,7 @@ func (n *Node) add(built interface{ asService() *service }) {
 }
 
 // withParts returns the services, each followed by its present parts.
-func (n *Node) withParts() (all []*service) {
+func (n *instance) withParts() (all []*service) {
 	for _, s := range n.services {
 		all = append(append(all, s), s.parts.all()...)
 	}
@@ -317,7 +342,7 @@ func (n *Node) withParts() (all []*service) {
 }
 
 // provided returns the services whose daemons the node replaces; see service.provide.
-func (n *Node) provided() (all []config.Service) {
+func (n *instance) provided() (all []config.Service) {
 	for _, s := range n.withParts() {
 		all = append(all, s.provides...)
 	}
@@ -325,7 +350,7 @@ func (n *Node) provided() (all []config.Service) {
 }
 
 // sockets returns the local sockets that the node serves now.
-func (n *Node) sockets() (all []upkeep.Socket) {
+func (n *instance) sockets() (all []upkeep.Socket) {
 	for _, s := range n.withParts() {
 		for _, list := range s.sockets {
 			all = append(all, list()...)
@@ -334,13 +359,9 @@ func (n *Node) sockets() (all []upkeep.Socket) {
 	return n.plan.MarkYielding(all)
 }
 
-// Config returns the effective configuration. It equals the configuration from Options,
-// except for reloaded settings, and that services left to other processes are marked as external.
-func (n *Node) Config() *config.Config { return n.withCurrentKey() }
+func (n *instance) Config() *config.Config { return n.withCurrentKey() }
 
-// HasStarted reports whether the node has run well with its settings, so that a later failure
-// isn't theirs.
-func (n *Node) HasStarted() bool {
+func (n *instance) HasStarted() bool {
 	if n.restarts == nil {
 		return false
 	}
@@ -348,9 +369,7 @@ func (n *Node) HasStarted() bool {
 	return started
 }
 
-// AnalysisTried returns a channel that is closed once the running node accepts events, or has
-// logged why it can't. It is closed from the start if the analysis is external.
-func (n *Node) AnalysisTried() <-chan struct{} {
+func (n *instance) AnalysisTried() <-chan struct{} {
 	if n.analysis.analyser != nil {
 		return n.analysis.analyser.Tried()
 	}
@@ -359,8 +378,7 @@ func (n *Node) AnalysisTried() <-chan struct{} {
 	return closed
 }
 
-// Run runs the node until ctx ends or one of its tasks fails.
-func (n *Node) Run(ctx context.Context) error {
+func (n *instance) Run(ctx context.Context) error {
 	n.stopWanted = ctx.Done()
 	err := n.group.Run(ctx)
 	_, restarting := n.restarts.Progress()
@@ -370,9 +388,7 @@ func (n *Node) Run(ctx context.Context) error {
 	return err
 }
 
-// Close releases the resources that New opened. It must not be called while Run is
-// running.
-func (n *Node) Close() {
+func (n *instance) Close() {
 	for _, stage := range closingOrder {
 		var errs []error
 		for _, s := range slices.Backward(n.services) {

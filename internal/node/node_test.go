@@ -53,15 +53,15 @@ func homeOf(t *testing.T, name string, role config.Role, port int) *config.Confi
 	return c
 }
 
-func build(t *testing.T, c *config.Config) (*Node, error) {
+func build(t *testing.T, c *config.Config) (*instance, error) {
 	t.Helper()
-	return New(t.Context(), Options{
+	return newInstance(t.Context(), Options{
 		Config: c, Log: slog.New(slog.DiscardHandler), Metrics: NewRegistry(c.Cluster.NodeName, string(c.Cluster.Role)),
 	})
 }
 
 // run runs a node until the test ends.
-func run(t *testing.T, c *config.Config) *Node {
+func run(t *testing.T, c *config.Config) *instance {
 	t.Helper()
 	n, err := build(t, c)
 	if err != nil {
@@ -177,7 +177,7 @@ func TestReady_GroupsOfAFirstStart(t *testing.T) {
 	}
 }
 
-func awaitReady(t *testing.T, n *Node) {
+func awaitReady(t *testing.T, n *instance) {
 	t.Helper()
 	soon := time.After(time.Minute)
 	tick := time.NewTicker(time.Millisecond)

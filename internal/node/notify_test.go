@@ -50,7 +50,7 @@ func TestNotifications_ReachAllDestinations(t *testing.T) {
 		Integrations: []config.Integration{{Name: "hook", HookURL: config.Secret(hook.URL), Timeout: time.Minute, AlertFilter: filter}},
 		Syslog:       []config.SyslogOutput{{Server: "127.0.0.1", Port: syslog.LocalAddr().(*net.UDPAddr).Port, Format: "cef", MaxSize: 8000, AlertFilter: filter}},
 	}
-	alarm := func(t *testing.T, n *Node, text string) {
+	alarm := func(t *testing.T, n *instance, text string) {
 		t.Helper()
 		awaitReady(t, n)
 		if err := n.analysis.events.Submit(t.Context(), []byte("1:/var/log/app:"+text)); err != nil {

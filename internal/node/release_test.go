@@ -35,14 +35,14 @@ func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 	pin("old", "4.9.2")
 	pin("new", "4.14.7")
 
-	for _, n := range []*Node{master, follower} {
+	for _, n := range []*instance{master, follower} {
 		check.Eventually(t, "the row of agent 0 has the version", func() bool { return strings.Contains(rowOf(t, n, 0), `"Wazuh v4.9.2"`) })
 		check.Eventually(t, "the file states have the version", func() bool {
 			stored, _ := n.files.roster.Nodes(t.Context()) // ignore the error: the list is then empty, and the condition false
 			return len(stored) > 0 && !slices.ContainsFunc(stored, func(s filestate.NodeState) bool { return s.Version != "4.9.2" && s.Node != "new" })
 		})
 	}
-	for n, want := range map[*Node]string{
+	for n, want := range map[*instance]string{
 		master:   `"version":"4.9.2","ready":true,"auth":"key","version_source":"workers","stored_version":"4.9.2","version_held_back_by":[{"name":"old","version":"4.9.2"}]`,
 		follower: `"version":"4.9.2","ready":true,"auth":"key","version_source":"master","stored_version":"4.7.5"`,
 	} {
@@ -51,7 +51,7 @@ func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 		}
 	}
 	for _, tt := range []struct {
-		at                     *Node
+		at                     *instance
 		command, payload, want string
 	}{
 		{master, "get_nodes", `{"filter_node": "m"}`, `"4.9.2"`},
@@ -75,7 +75,7 @@ func TestRelease_OfANewCluster(t *testing.T) {
 	c.Testudo.Version = "4.8.2"
 	old, _ := s.start(c)
 
-	for _, n := range []*Node{master, follower} {
+	for _, n := range []*instance{master, follower} {
 		check.Eventually(t, "the node stores the newest formats", func() bool { return n.releases.stored.Get() == release.Newest })
 	}
 	s.must(os.WriteFile(filepath.Join(master.cfg.Home, "etc/lists/hosts"), []byte("a:b\n"), 0o640))

@@ -92,7 +92,7 @@ func TestReleasedHomes(t *testing.T) {
 	}
 }
 
-func checkReleased(t *testing.T, n *Node) {
+func checkReleased(t *testing.T, n *instance) {
 	t.Helper()
 	name := n.cfg.Cluster.NodeName
 	store := n.db.store
@@ -131,7 +131,7 @@ func checkReleased(t *testing.T, n *Node) {
 }
 
 // checkReleasedInventory checks that 001.db has kept its rows and takes new commands.
-func checkReleasedInventory(t *testing.T, n *Node) {
+func checkReleasedInventory(t *testing.T, n *instance) {
 	t.Helper()
 	for _, step := range [][2]string{
 		{`sql SELECT concat_ws(' ', hostname, board_serial, hotfix, p.name, local_port, mtu, dhcp, address) r

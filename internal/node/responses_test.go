@@ -68,7 +68,7 @@ func contentOf(c *config.Config, name string) string {
 
 // responder enrols an agent and connects it to a node. The channel gets the active
 // responses that the agent receives.
-func (s site) responder(name string, at, master *Node) (*fakeagent.Agent, <-chan string) {
+func (s site) responder(name string, at, master *instance) (*fakeagent.Agent, <-chan string) {
 	key, err := enrol(s.T, at, enrolment.Request{Name: name})
 	s.must(err)
 	commands := make(chan string, 16)
@@ -195,7 +195,7 @@ func TestRestart_OnlyWithAValidConfiguration(t *testing.T) {
 	s.must(err)
 	defer lock.Release()
 	restarts := make(chan *config.Config, 1)
-	n, err := New(t.Context(), Options{
+	n, err := newInstance(t.Context(), Options{
 		Config:  c,
 		Log:     s.log.Logger(),
 		Restart: func(c *config.Config, _ []config.Problem) { restarts <- c },

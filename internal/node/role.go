@@ -135,7 +135,7 @@ type roleParts struct {
 	feeds     *feedsync.Store
 	backups   *dailybackup.Keeper // may be nil
 
-	isReady      func() bool                                      // see Node.takesAgents
+	isReady      func() bool                                      // see instance.takesAgents
 	whyTurnsAway func() string                                    // see listener.Listener.WhyTurnsAway
 	agentPort    balance.Node                                     // drains this node and counts its agents
 	sampleAgents drops.Sampler                                    // asks this node's agents for their settings

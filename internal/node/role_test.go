@@ -31,7 +31,7 @@ import (
 
 // changingNode is a running node whose roles the test chooses, in place of an election.
 type changingNode struct {
-	*Node
+	*instance
 	site     site
 	stopRole func()
 }
@@ -45,9 +45,9 @@ func (s site) startChanging(name string, first config.Role, out *check.Log) *cha
 
 // runChanging runs a node until the test ends. Its log goes to out.
 func (s site) runChanging(c *config.Config, out *check.Log) *changingNode {
-	n, err := New(s.Context(), Options{Config: c, Log: slog.New(logging.NewHandler(out, slog.LevelInfo, false))})
+	n, err := newInstance(s.Context(), Options{Config: c, Log: slog.New(logging.NewHandler(out, slog.LevelInfo, false))})
 	s.must(err)
-	changing := &changingNode{Node: n, site: s}
+	changing := &changingNode{instance: n, site: s}
 	n.runner.runRoles = func(ctx context.Context, _ *role) error {
 		<-ctx.Done()
 		return nil
@@ -99,10 +99,10 @@ func (s site) await(what string, holds func() bool) {
 func (n *changingNode) checkShows(want, other config.Role) {
 	s, name := n.site, n.cfg.Cluster.NodeName
 	s.Helper()
-	if page := statusOf(s.T, n.Node); page.Role != string(want) || !page.Ready || want == config.Worker && page.Files != 0 {
+	if page := statusOf(s.T, n.instance); page.Role != string(want) || !page.Ready || want == config.Worker && page.Files != 0 {
 		s.Errorf("/status of the %s %s: %+v", want, name, page)
 	}
-	metrics, info := metricValues(n.Node), `node_info{node="`+name+`",role="%s"}`
+	metrics, info := metricValues(n.instance), `node_info{node="`+name+`",role="%s"}`
 	if metrics[fmt.Sprintf(info, want)] != "1" || metrics[fmt.Sprintf(info, other)] != "" || want == config.Worker && metrics["keys"] != "0" {
 		s.Errorf("/metrics of the %s %s: %v", want, name, metrics)
 	}
@@ -133,10 +133,10 @@ func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 	const swaps = 12
 	s, log := site{T: t, port: freeport.New(t)}, check.NewLog()
 	a, b := s.startChanging("a", config.Master, log), s.startChanging("b", config.Worker, log)
-	awaitReady(t, a.Node)
+	awaitReady(t, a.instance)
 	var book ledgertest.Ledger
 	a.become(roleSpec{master: true, lease: book.Elect()})
-	key, err := enrol(t, a.Node, enrolment.Request{Name: "steady"})
+	key, err := enrol(t, a.instance, enrolment.Request{Name: "steady"})
 	s.must(err)
 	s.await("the worker has the key", func() bool { return b.ready() && hasKey(t, b.cfg, key) })
 	watcher := new(steadyAgent)
@@ -148,7 +148,7 @@ func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 	s.await("the agent is connected", func() bool { return watcher.connections.Load() > 0 })
 
 	var goroutines, files []int
-	work := s.startClients(a.Node)
+	work := s.startClients(a.instance)
 	master, worker := a, b
 	for i := range swaps {
 		line.Offer(fmt.Appendf(nil, "1:/var/log/app:swap %d", i))
@@ -156,7 +156,7 @@ func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 		lease := book.Elect() // revokes the old master's lease while it is still serving
 		worker.become(roleSpec{})
 		master.become(roleSpec{master: true, lease: lease})
-		s.await("the worker has its master", func() bool { return len(statusOf(t, master.Node).Workers) == 1 })
+		s.await("the worker has its master", func() bool { return len(statusOf(t, master.instance).Workers) == 1 })
 		master.checkShows(config.Master, config.Worker)
 		worker.checkShows(config.Worker, config.Master)
 		work.awaitAnswers()
@@ -196,7 +196,7 @@ func TestRoles_CleanUp(t *testing.T) {
 	t.Parallel()
 	s := site{T: t, port: freeport.New(t)}
 	n := s.runChanging(homeOf(t, "a", config.Master, s.port), check.NewLog())
-	awaitReady(t, n.Node)
+	awaitReady(t, n.instance)
 	old := n.roles.latest()
 	old.health.Raise(status.Declaration{Name: "of-the-role", Severity: status.Critical}, "", "")
 	n.health.Raise(status.Declaration{Name: "of-the-node", Severity: status.Warning}, "", "")

@@ -26,7 +26,7 @@ import (
 // The only acceptable errors are those that tell the client to retry.
 type clients struct {
 	site
-	node     *Node
+	node     *instance
 	port     *enrolport.Client
 	answered [2]atomic.Int64 // counts the successful local and HTTP API requests
 	stops    []func()
@@ -35,7 +35,7 @@ type clients struct {
 	keys []agent.Key // the keys of the agents that have enrolled
 }
 
-func (s site) startClients(n *Node) *clients {
+func (s site) startClients(n *instance) *clients {
 	port, err := enrolport.NewClient(enrolport.ClientConfig{
 		Address: n.enrol.port().Addresses()[0], CA: filepath.Join(n.cfg.Home, layout.EnrolCertificate),
 	})

@@ -23,7 +23,7 @@ func TestScenarios_OverThreeNodes(t *testing.T) {
 <rule id="11" level="10" frequency="8" timeframe="900"><scenario>failures</scenario><description>Guessing by $(client).</description></rule>
 <rule id="22" level="12" timeframe="900"><scenario>break-in</scenario><description>Break-in by $(client).</description></rule></group>`
 	port := freeport.New(t)
-	var nodes []*Node
+	var nodes []*instance
 	for i, role := range []config.Role{config.Master, config.Worker, config.Worker} {
 		c := correlationHome(t, fmt.Sprint("n", i), role, port)
 		c.Cluster.Present = true

@@ -15,7 +15,7 @@ import (
 func TestService_DefaultPlaces(t *testing.T) {
 	t.Parallel()
 	log := check.NewLog()
-	n := &Node{base: &base{log: log.Logger(), metrics: status.NewRegistry("x")}}
+	n := &instance{base: &base{log: log.Logger(), metrics: status.NewRegistry("x")}}
 	var closed []string
 	add := func(key string, stage stage, err error) {
 		s := &service{stage: stage}

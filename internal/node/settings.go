@@ -68,7 +68,7 @@ func (s *roleRunner) masterScale(r *role) {
 }
 
 // storeConf calls write, which stores an uploaded ossec.conf, if the node's role allows that text.
-func (n *Node) storeConf(ctx context.Context, text []byte, write func() error) (err error) {
+func (n *instance) storeConf(ctx context.Context, text []byte, write func() error) (err error) {
 	if r := n.roles.latest(); r.master != nil {
 		err = r.master.settings.Upload(ctx, text, write)
 	} else {
@@ -81,7 +81,7 @@ func (n *Node) storeConf(ctx context.Context, text []byte, write func() error) (
 }
 
 // heldSettings returns why this node, as the master, holds back the settings on its disk.
-func (n *Node) heldSettings() error {
+func (n *instance) heldSettings() error {
 	if r := n.roles.latest(); r != nil && r.master != nil && r.master.settings.Publishes() {
 		if review := r.master.settings.Review(); review != nil {
 			return review.Held
@@ -92,7 +92,7 @@ func (n *Node) heldSettings() error {
 
 // ReloadUnlessHeld handles SIGHUP. It is like Reload, but applies nothing of a change that the master
 // holds back.
-func (n *Node) ReloadUnlessHeld(ctx context.Context) error {
+func (n *instance) ReloadUnlessHeld(ctx context.Context) error {
 	defer n.restarts.HangupHandled()
 	if r := n.roles.latest(); r != nil && r.master != nil {
 		r.master.settings.Rescan(ctx)

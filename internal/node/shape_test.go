@@ -184,7 +184,7 @@ func (h shapeHome) record(settings string, steppedAside ...*upkeep.TakenError) (
 	for i := range c.Remote.Syslog {
 		c.Remote.Syslog[i].Port = 0
 	}
-	n, err := New(h.Context(), Options{Config: c, Log: slog.New(slog.DiscardHandler), SteppedAside: steppedAside})
+	n, err := newInstance(h.Context(), Options{Config: c, Log: slog.New(slog.DiscardHandler), SteppedAside: steppedAside})
 	h.must(err)
 	add := func(kind string, names ...string) {
 		for _, name := range names {

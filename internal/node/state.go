@@ -20,9 +20,9 @@ import (
 // ready reports whether the node can serve agents: it has the cluster's files, the agent
 // database matches them, agents can connect, and their events are analysed. A node without a
 // working ruleset isn't ready, so that a load balancer sends the agents to other nodes.
-func (n *Node) ready() bool { return n.whyNotReady() == "" }
+func (n *instance) ready() bool { return n.whyNotReady() == "" }
 
-func (n *Node) whyNotReady() string {
+func (n *instance) whyNotReady() string {
 	switch {
 	case n.gate.IsRevoked():
 		return readiness.Revoked
@@ -43,7 +43,7 @@ func (n *Node) whyNotReady() string {
 }
 
 // needsNoRuleset reports whether the node only serves the cluster, and has no ruleset at all.
-func (n *Node) needsNoRuleset() bool {
+func (n *instance) needsNoRuleset() bool {
 	fault := n.analysis.analyser.Ruleset().Fault
 	return fault != nil && fault.File == "" && preflight.IsClusterOnly(n.current())
 }
@@ -51,9 +51,9 @@ func (n *Node) needsNoRuleset() bool {
 // takesAgents is like ready, but also false while the node turns its agents away. Load
 // balancers get this answer. A drained node is still ready to be the master, and its start
 // still counts as a success.
-func (n *Node) takesAgents() bool { return n.whyTakesNoAgents() == "" }
+func (n *instance) takesAgents() bool { return n.whyTakesNoAgents() == "" }
 
-func (n *Node) whyTakesNoAgents() string {
+func (n *instance) whyTakesNoAgents() string {
 	if n.isLeaving.Load() {
 		return "it is restarting"
 	}
@@ -61,7 +61,7 @@ func (n *Node) whyTakesNoAgents() string {
 }
 
 // whyUnwell is like whyNotReady, but also objects to a worker that is cut off from its master.
-func (n *Node) whyUnwell() string {
+func (n *instance) whyUnwell() string {
 	if w := n.roles.latest().worker; w != nil && w.member.Connected().IsZero() {
 		if p := w.member.Problem(); p.Exists() {
 			return "it isn't connected to the master: " + strings.TrimSuffix(p.Text, ".")
@@ -73,22 +73,22 @@ func (n *Node) whyUnwell() string {
 
 // isStarting reports whether the node's own service that replaces the given Wazuh daemon
 // isn't ready yet, for example because the ruleset is broken.
-func (n *Node) isStarting(daemon string) bool {
+func (n *instance) isStarting(daemon string) bool {
 	return daemon == home.ListenerDaemon && !n.listen.ready() || daemon == home.AnalysisDaemon && !n.analysis.ready() ||
 		daemon == home.APIDaemon && !n.http.serving()
 }
 
 // isCatchingUp reports whether the node is a starting worker that may lack agents or their groups.
-func (n *Node) isCatchingUp() bool { return !n.gate.HasGroups() && n.roles.latest().worker != nil }
+func (n *instance) isCatchingUp() bool { return !n.gate.HasGroups() && n.roles.latest().worker != nil }
 
 // restarter returns the function that asks for a restart of the node, or nil if it can't restart.
-func (n *Node) restarter() func() { return n.execd.restart }
+func (n *instance) restarter() func() { return n.execd.restart }
 
 // analyser returns the embedded analysis, or nil.
-func (n *Node) analyser() *analyser.Service { return n.analysis.analyser }
+func (n *instance) analyser() *analyser.Service { return n.analysis.analyser }
 
 // analysisBacklog returns how far the analysis is behind. It must not be called before Run.
-func (n *Node) analysisBacklog() time.Duration {
+func (n *instance) analysisBacklog() time.Duration {
 	if n.analyser() == nil {
 		return 0
 	}
@@ -96,13 +96,13 @@ func (n *Node) analysisBacklog() time.Duration {
 }
 
 // alertSearch returns the search in the alerts of all nodes.
-func (n *Node) alertSearch() *alertsearch.Service { return n.http.alerts }
+func (n *instance) alertSearch() *alertsearch.Service { return n.http.alerts }
 
 // receivedEvents returns how many events the embedded analysis has received.
-func (n *Node) receivedEvents() uint64 { return n.analysis.analyser.Statistics().Received }
+func (n *instance) receivedEvents() uint64 { return n.analysis.analyser.Statistics().Received }
 
 // vitals returns the data about this node that the operators' page shows.
-func (n *Node) vitals() survey.Vitals {
+func (n *instance) vitals() survey.Vitals {
 	v := survey.Vitals{Conditions: n.health.All(), Election: n.election.view(), Eligible: n.election.knownEligible()}
 	v.DiskDays = n.checks.Forecast().Days
 	v.Destinations = n.notify.pool.Status()

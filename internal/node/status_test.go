@@ -27,7 +27,7 @@ type statusPage struct {
 	Conditions status.Conditions `json:"conditions"`
 }
 
-func statusOf(t *testing.T, n *Node) (page statusPage) {
+func statusOf(t *testing.T, n *instance) (page statusPage) {
 	t.Helper()
 	text, err := json.Marshal(n.metrics)
 	if err == nil {
@@ -42,7 +42,7 @@ func statusOf(t *testing.T, n *Node) (page statusPage) {
 // NewRegistry must declare the metrics of every component. An undeclared metric would
 // be missing from /metrics until its first use.
 func TestNewRegistry_MetricsExistFromTheStart(t *testing.T) {
-	got := metricValues(&Node{base: &base{metrics: NewRegistry("m", "master")}})
+	got := metricValues(&instance{base: &base{metrics: NewRegistry("m", "master")}})
 	if got[`node_info{node="m",role="master"}`] != "1" {
 		t.Errorf("node_info is missing: %v", got)
 	}

@@ -52,7 +52,7 @@ func saveState[T any](dir string, file statefile.File[T], value T) error {
 	if err := atomicfile.MakeDirs(root, path.Dir(file.Name), directoryMode); err != nil {
 		return err
 	}
-	return file.Save(root, value)
+	return statefile.Save(root, file, value)
 }
 
 // makeMonth creates a month's directory, such as logs/alerts/2026/Dec, with its parent and

@@ -74,7 +74,7 @@ var sentFile = statefile.File[map[string]string]{Name: layout.SentReports, Mode:
 
 // loadSent reads layout.SentReports, and adds and removes recipients to match the configuration.
 func (w *worker) loadSent(today time.Time) (*sentDays, error) {
-	saved, err := sentFile.LoadFrom(w.Home)
+	saved, err := statefile.LoadFrom(w.Home, sentFile)
 	if errors.Is(err, statefile.ErrDamaged) {
 		w.Log.Warn("The list of sent reports is damaged; reports begin again with the current day.", "path", layout.SentReports)
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -116,7 +116,7 @@ func (w *worker) awaitDeliveries(ctx context.Context) bool {
 func (w *worker) loadNotices() {
 	r := &w.retention
 	r.isLoaded = true
-	switch saved, err := noticeFile.LoadFrom(w.Home); {
+	switch saved, err := statefile.LoadFrom(w.Home, noticeFile); {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
 		w.Log.Warn("The list of announced deletions can't be used; they are announced again.", "error", err)

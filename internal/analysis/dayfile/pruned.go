@@ -29,7 +29,7 @@ func (p Pruned) Precedes(file ID) bool {
 
 // IsShortened reports whether a retention has deleted the first records of a file below dir.
 func IsShortened(dir, name string) bool {
-	pruned, _ := Series{Dir: "."}.PrunedFile().LoadFrom(dir) // without the mark, no file is shortened
+	pruned, _ := statefile.LoadFrom(dir, Series{Dir: "."}.PrunedFile()) // without the mark, no file is shortened
 	return pruned.IsShortened && pruned.File == IDOf(name)
 }
 

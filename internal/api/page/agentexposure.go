@@ -24,7 +24,7 @@ func (h *Handler) addExposure(r *request, p *agentsPage) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), exposureTimeout)
 	defer cancel()
-	answer, err := fleetapi.Exposed.Ask(ctx, h.fleetCaller(r), query)
+	answer, err := fleetapi.Ask(ctx, h.fleetCaller(r), fleetapi.Exposed, query)
 	p.Exposure = &fleetapi.Answer[fleetapi.Exposure]{}
 	switch {
 	case err == nil:

@@ -66,7 +66,7 @@ type fleetSource struct {
 
 func sourceOf[R fleetapi.Row](q fleetapi.Question[R], cells func(*fleetPage, R) []fleetCell) fleetSource {
 	fill := func(ctx context.Context, call fleetapi.Caller, p *fleetPage) error {
-		answer, err := q.Ask(ctx, call, p.query)
+		answer, err := fleetapi.Ask(ctx, call, q, p.query)
 		if err != nil {
 			return err
 		}
@@ -77,7 +77,10 @@ func sourceOf[R fleetapi.Row](q fleetapi.Question[R], cells func(*fleetPage, R) 
 		}
 		return nil
 	}
-	return fleetSource{fill, q.WriteCSV}
+	writeCSV := func(ctx context.Context, call fleetapi.Caller, query fleetapi.Query, w io.Writer) (fleetapi.Coverage, error) {
+		return fleetapi.WriteCSV(ctx, call, q, query, w)
+	}
+	return fleetSource{fill, writeCSV}
 }
 
 // fleetCaller returns a Caller that has the user's permissions.

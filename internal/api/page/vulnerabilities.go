@@ -114,7 +114,7 @@ func (h *Handler) describeCVE(r *request, q fleetapi.Query) *fleetapi.CVE {
 	q.Status = fleetapi.AnyStatus
 	q.Match = ""
 	q.Offset = 0
-	answer, err := fleetapi.CVEs.Ask(r.Context(), h.fleetCaller(r), q)
+	answer, err := fleetapi.Ask(r.Context(), h.fleetCaller(r), fleetapi.CVEs, q)
 	if err != nil || len(answer.Items) == 0 {
 		return nil
 	}

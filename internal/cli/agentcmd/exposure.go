@@ -78,7 +78,7 @@ func (s *exposureSource) ask(ctx context.Context, agents []agentreader.Agent, by
 	deadline := time.Now().Add(s.timeLeft)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	answer, err := fleetapi.Exposed.Ask(ctx, s.call, query)
+	answer, err := fleetapi.Ask(ctx, s.call, fleetapi.Exposed, query)
 	s.timeLeft = time.Until(deadline)
 	if err != nil {
 		return err

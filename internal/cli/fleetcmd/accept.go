@@ -125,7 +125,7 @@ func countMatches(ctx context.Context, call fleetapi.Caller, a *accepted.Accepta
 		terms = terms[:1]
 	}
 	for _, term := range terms {
-		answer, err := fleetapi.Findings.Ask(ctx, call, fleetapi.Query{
+		answer, err := fleetapi.Ask(ctx, call, fleetapi.Findings, fleetapi.Query{
 			Agents:  strings.Fields(a.Agent),
 			Group:   a.Group,
 			CVE:     a.CVE,

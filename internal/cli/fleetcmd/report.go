@@ -124,7 +124,7 @@ type list[R fleetapi.Row] struct {
 func (l list[R]) print(r *report) error {
 	switch {
 	case r.flags.CSV:
-		coverage, err := l.question.WriteCSV(r.env.Ctx, r.call, r.query, r.out)
+		coverage, err := fleetapi.WriteCSV(r.env.Ctx, r.call, l.question, r.query, r.out)
 		r.addCoverage(coverage)
 		return err
 	case r.flags.JSON:
@@ -137,7 +137,7 @@ func (l list[R]) print(r *report) error {
 func (l list[R]) read(r *report, visit func(R) error) (total int, err error) {
 	limit := r.flags.limit()
 	if limit == 0 {
-		coverage, err := l.question.Each(r.env.Ctx, r.call, r.query, func(row R) error {
+		coverage, err := fleetapi.Each(r.env.Ctx, r.call, l.question, r.query, func(row R) error {
 			total++
 			return visit(row)
 		})
@@ -146,7 +146,7 @@ func (l list[R]) read(r *report, visit func(R) error) (total int, err error) {
 	}
 	query := r.query
 	query.Limit = limit
-	page, err := l.question.Ask(r.env.Ctx, r.call, query)
+	page, err := fleetapi.Ask(r.env.Ctx, r.call, l.question, query)
 	if err != nil {
 		return 0, err
 	}

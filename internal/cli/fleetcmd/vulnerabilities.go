@@ -89,7 +89,7 @@ func tryAsPackage(r *report) error {
 	probe := r.query
 	probe.Status = fleetapi.AnyStatus
 	probe.Limit = 1
-	answer, err := fleetapi.Updates.Ask(r.env.Ctx, r.call, probe)
+	answer, err := fleetapi.Ask(r.env.Ctx, r.call, fleetapi.Updates, probe)
 	if err == nil && answer.Total == 0 {
 		r.query.Package = r.query.Update
 		r.query.Update = ""

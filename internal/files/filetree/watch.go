@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -31,9 +32,7 @@ const retryLinks = time.Second
 func (t *Tree) Watch(ctx context.Context, changed chan<- struct{}) error {
 	s := &t.subscribers
 	s.changing.Lock()
-	s.channels.Store(&changed, nil)
-	s.count++
-	if s.count == 1 {
+	if s.add(changed) == 1 {
 		running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 		done := make(chan error, 1)
 		go func() { done <- t.runWatch(running) }()
@@ -46,9 +45,7 @@ func (t *Tree) Watch(ctx context.Context, changed chan<- struct{}) error {
 	<-ctx.Done()
 	s.changing.Lock()
 	defer s.changing.Unlock()
-	s.channels.Delete(&changed)
-	s.count--
-	if s.count == 0 {
+	if s.remove(changed) == 0 {
 		return s.stop()
 	}
 	return nil
@@ -56,16 +53,35 @@ func (t *Tree) Watch(ctx context.Context, changed chan<- struct{}) error {
 
 // subscribers are the running calls of Watch. The first starts the watch, and the last stops it.
 type subscribers struct {
-	channels sync.Map // the keys are of type *chan<- struct{}
-
-	changing sync.Mutex // guards count and stop
-	count    int
+	changing sync.Mutex // held while the watch starts or stops; guards stop
 	stop     func() error
+
+	mu       sync.Mutex
+	channels []chan<- struct{}
+}
+
+// add adds a subscriber, and returns their number.
+func (s *subscribers) add(changed chan<- struct{}) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.channels = append(s.channels, changed)
+	return len(s.channels)
+}
+
+// remove undoes one call of add, and returns the number of subscribers that are left.
+func (s *subscribers) remove(changed chan<- struct{}) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	i := slices.Index(s.channels, changed)
+	s.channels = slices.Delete(s.channels, i, i+1)
+	return len(s.channels)
 }
 
 func (s *subscribers) wake() {
-	for changed := range s.channels.Range {
-		wakeup.Notify(*changed.(*chan<- struct{}))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, changed := range s.channels {
+		wakeup.Notify(changed)
 	}
 }
 

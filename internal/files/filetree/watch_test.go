@@ -255,7 +255,7 @@ func TestWatch_NotifiesAfterLostEvents(t *testing.T) {
 	changed := make(chan struct{}, 1)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
-	w.subscribers.channels.Store(new(chan<- struct{}(changed)), nil)
+	w.subscribers.add(changed)
 	go func() { w.run(ctx); close(ended) }()
 	w.notify.Errors <- os.ErrDeadlineExceeded
 	<-changed

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/platform/download"
+	"testudo/internal/platform/download/weburl"
 )
 
 // field describes one setting: its path in the file, its place in Config and its valid
@@ -35,8 +35,8 @@ func (f *field) set(c *Config, n *node, numericSeconds bool) error {
 	case *string:
 		return f.setText(at, n)
 	case *SecretURL:
-		if n.kind != kindText || n.text != "" && download.Server(n.text) == "" {
-			return download.ErrURL
+		if n.kind != kindText || n.text != "" && weburl.Server(n.text) == "" {
+			return weburl.ErrInvalid
 		}
 		at.Secret = Secret(n.text)
 	case *[]string:
@@ -219,7 +219,7 @@ func show(at any) string {
 	case *string:
 		return strconv.Quote(*v)
 	case *SecretURL:
-		return strconv.Quote(download.Server(v.Reveal()))
+		return strconv.Quote(weburl.Server(v.Reveal()))
 	case *[]string:
 		return "[" + quoteAll(*v) + "]"
 	case *[]netip.Prefix:

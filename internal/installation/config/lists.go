@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/download"
+	"testudo/internal/platform/download/weburl"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -84,15 +84,15 @@ func (d *decoder) listSource(entry *node) (ListSource, error) {
 		return s, errors.New("each entry needs a name of letters, digits, - and _; a GeoIP database's name also ends in .mmdb")
 	case (s.URL == "") == (s.URLFile == ""):
 		return s, fmt.Errorf("%s needs either url or url_file", s.Name)
-	case s.URL != "" && download.Server(s.URL.Reveal()) == "":
-		return s, fmt.Errorf("%s: %w", s.Name, download.ErrURL)
+	case s.URL != "" && weburl.Server(s.URL.Reveal()) == "":
+		return s, fmt.Errorf("%s: %w", s.Name, weburl.ErrInvalid)
 	}
 	return s, nil
 }
 
 func (c *Config) explainLists(add func(path, value string)) {
 	for _, s := range c.Testudo.Lists {
-		from := download.Server(s.URL.Reveal())
+		from := weburl.Server(s.URL.Reveal())
 		if s.URLFile != "" {
 			from = "the URL in " + s.URLFile
 		}

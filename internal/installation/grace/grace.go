@@ -64,7 +64,7 @@ var changing sync.Mutex
 
 // Load returns the limits that wait in the home dir. After an error, delete nothing.
 func Load(dir string) (Waits, error) {
-	s, err := file.LoadFrom(dir)
+	s, err := statefile.LoadFrom(dir, file)
 	if statefile.MustKeep(err) {
 		return nil, fmt.Errorf("%w; repair the file, or delete it to put all retention into force", err)
 	}
@@ -176,7 +176,7 @@ func save(dir string, waits Waits) error {
 	if err := atomicfile.MakeDirs(root, path.Dir(file.Name), 0o750); err != nil {
 		return err
 	}
-	return file.Save(root, saved{version, waits})
+	return statefile.Save(root, file, saved{version, waits})
 }
 
 // Notice returns the sentences with which a command announces waiting limits, or "" for none.

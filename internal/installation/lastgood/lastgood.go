@@ -93,7 +93,7 @@ func Exists(dir string) bool {
 
 // Load returns the saved files of the home dir. They are nil if none are saved, and after an error.
 func Load(dir string) (Saved, error) {
-	saved, err := savedFile.LoadFrom(dir)
+	saved, err := statefile.LoadFrom(dir, savedFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Saved{}, nil
 	}
@@ -116,5 +116,5 @@ func Update(dir string, change func(*Saved)) error {
 		return err
 	}
 	defer root.Close()
-	return savedFile.Save(root, next)
+	return statefile.Save(root, savedFile, next)
 }

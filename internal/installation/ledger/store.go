@@ -113,7 +113,7 @@ func (s *Store) readFile(name string) (file storeFile, text []byte, err error) {
 	} else if err != nil {
 		return file, nil, err
 	}
-	file, err = fileAt(name).Decode(text)
+	file, err = statefile.Decode(fileAt(name), text)
 	if errors.Is(err, statefile.ErrTooNew) {
 		return file, nil, fmt.Errorf("%w; upgrade this node", err)
 	} else if err != nil {
@@ -159,10 +159,10 @@ func (s *Store) write(records map[string][]byte) (err error) {
 }
 
 func (s *Store) writeFile(name string, file storeFile) (text []byte, err error) {
-	if text, err = fileAt(name).Encode(file); err != nil {
+	if text, err = statefile.Encode(fileAt(name), file); err != nil {
 		return nil, err
 	}
-	return text, fileAt(name).Write(s.home, text)
+	return text, statefile.Write(s.home, fileAt(name), text)
 }
 
 // save writes changes that s.records doesn't have yet.

@@ -81,7 +81,7 @@ func Choose(home, setting string) (Choice, error) {
 		if installed.IsSupported() {
 			c.Presented, c.Source = installed, FromInstallation
 		}
-	} else if first, err := firstFile.LoadFrom(home); first.Version.IsSupported() {
+	} else if first, err := statefile.LoadFrom(home, firstFile); first.Version.IsSupported() {
 		c.Presented, c.Source = first.Version, FromNewHome
 		if first.Installed != (Release{}) { // Wazuh has created the home
 			c.Source = FromLastRun
@@ -89,7 +89,7 @@ func Choose(home, setting string) (Choice, error) {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		c.badFirst = cmp.Or(err, errors.New("it names no supported version"))
 	}
-	last, err := savedFile.LoadFrom(home)
+	last, err := statefile.LoadFrom(home, savedFile)
 	switch {
 	case !errors.Is(err, fs.ErrNotExist):
 		c.damage = err
@@ -145,7 +145,7 @@ func First(home string) []byte {
 	if _, ok := Installed(home); ok || hasRun(home) || exists(home, layout.SavedVersion) || exists(home, layout.GlobalDB) {
 		return nil
 	}
-	data, _ := firstFile.Encode(saved{Format: savedFormat, Version: Newest}) // all its fields can be encoded
+	data, _ := statefile.Encode(firstFile, saved{Format: savedFormat, Version: Newest}) // all its fields can be encoded
 	return data
 }
 

@@ -45,8 +45,8 @@ func NewChooser(cfg ChooserConfig) (*Chooser, error) {
 	c := &Chooser{Presented: NewCurrent(choice.Presented), Stored: NewCurrent(choice.Stored()), cfg: cfg, choice: choice}
 	c.announceLocked("")
 	c.choice.damage = nil
-	if last, err := savedFile.LoadFrom(cfg.Home); err == nil {
-		c.written, _ = savedFile.Encode(last) // can't fail: last was just parsed from JSON
+	if last, err := statefile.LoadFrom(cfg.Home, savedFile); err == nil {
+		c.written, _ = statefile.Encode(savedFile, last) // can't fail: last was just parsed from JSON
 		if last.Installed.IsSupported() && choice.Installed == (Release{}) {
 			c.keepRemoved(last.Installed)
 		}
@@ -57,7 +57,7 @@ func NewChooser(cfg ChooserConfig) (*Chooser, error) {
 
 // keepRemoved saves the release of a Wazuh installation that is gone in FirstPath.
 func (c *Chooser) keepRemoved(r Release) {
-	data, _ := firstFile.Encode(saved{Format: savedFormat, Version: r, Installed: r}) // all its fields can be encoded
+	data, _ := statefile.Encode(firstFile, saved{Format: savedFormat, Version: r, Installed: r}) // all its fields can be encoded
 	if err := c.write(firstFile, data); err != nil {
 		c.cfg.Log.Warn("Can't save the version of the removed Wazuh. If queue/db is ever lost, set version in etc/testudo.yaml.",
 			"version", r, "error", err)
@@ -165,7 +165,7 @@ func (c *Chooser) saveLocked() {
 	if c.choice.Refused {
 		s.RefusedBy = c.choice.Master
 	}
-	data, err := savedFile.Encode(s)
+	data, err := statefile.Encode(savedFile, s)
 	if err == nil && !bytes.Equal(data, c.written) {
 		err = c.write(savedFile, data)
 	}
@@ -185,5 +185,5 @@ func (c *Chooser) write(file statefile.File[saved], data []byte) error {
 		return err
 	}
 	defer func() { _ = home.Close() }()
-	return file.Write(home, data)
+	return statefile.Write(home, file, data)
 }

@@ -47,7 +47,7 @@ func (n Notice) Post(home confine.Dir) error {
 	}
 	file := fileIn(n.Dir)
 	n.Version = file.Version
-	return file.Save(home, n)
+	return statefile.Save(home, file, n)
 }
 
 // Pending returns the notices with the files that still need an operator, the latest first. It
@@ -56,7 +56,7 @@ func Pending(home confine.Dir) (pending []Notice) {
 	names, _ := fs.Glob(home.FS(), path.Join(layout.UndoneDir, "*", noticeName)) // the pattern is valid
 	for _, name := range slices.Backward(names) {
 		info, statErr := home.Stat(name)
-		n, err := fileIn(path.Dir(name)).Load(home)
+		n, err := statefile.Load(home, fileIn(path.Dir(name)))
 		if statErr != nil || err != nil {
 			continue
 		}

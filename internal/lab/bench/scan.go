@@ -146,7 +146,7 @@ func (b *scanBench) measureIdle(ctx context.Context) (err error) {
 func (b *scanBench) measureReading(ctx context.Context) (err error) {
 	b.report.Reading, err = b.measure(func() error {
 		return poll.Until(ctx, 200*time.Millisecond, func() (bool, error) {
-			answer, err := fleetapi.Systems.Ask(ctx, b.call, fleetapi.Query{})
+			answer, err := fleetapi.Ask(ctx, b.call, fleetapi.Systems, fleetapi.Query{})
 			return err == nil && !answer.IsPending, err
 		})
 	})
@@ -189,7 +189,7 @@ func askAll[R fleetapi.Row](
 	ctx context.Context, b *scanBench, q fleetapi.Question[R], query fleetapi.Query,
 ) (*fleetapi.Answer[R], error) {
 	query.Limit = screenRows
-	answer, err := q.Ask(ctx, b.call, query)
+	answer, err := fleetapi.Ask(ctx, b.call, q, query)
 	if err == nil && (answer.Covered != b.o.Agents || len(answer.Lacks) > 0) {
 		err = fmt.Errorf("%s covers %d agents: %s", q, answer.Covered, answer.Sentences())
 	}

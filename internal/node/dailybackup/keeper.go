@@ -17,6 +17,7 @@ import (
 	"testudo/internal/platform/objectstore"
 	"testudo/internal/platform/pace"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/statefile"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
@@ -69,7 +70,7 @@ type Keeper struct {
 
 // New returns a Keeper that knows this node's last backup.
 func New(c Config) *Keeper {
-	last, _ := recordFile.Load(c.Home) // without it, a backup is due
+	last, _ := statefile.Load(c.Home, recordFile) // without it, a backup is due
 	return &Keeper{
 		home:     c.Home,
 		save:     c.Save,

@@ -33,7 +33,7 @@ var recordFile = statefile.File[record]{Name: layout.DailyBackup, Mode: 0o640, V
 
 func (r record) save(dir confine.Dir) error {
 	r.Version = recordFile.Version
-	return recordFile.Save(dir, r)
+	return statefile.Save(dir, recordFile, r)
 }
 
 func storeOf(settings config.DailyBackup) string {
@@ -67,7 +67,7 @@ func NoteRestore(dir string, settings config.DailyBackup) error {
 		return err
 	}
 	defer root.Close()
-	r, _ := recordFile.Load(root) // a new disk has none
+	r, _ := statefile.Load(root, recordFile) // a new disk has none
 	r = record{Store: storeOf(settings), Last: r.in(settings), Restored: time.Now()}
 	return r.save(home.ForNode(root))
 }

@@ -91,7 +91,7 @@ type Keeper struct {
 // New returns the Keeper of a node that doesn't serve its port yet. It resumes a drain.
 func New(cfg Config) *Keeper {
 	k := &Keeper{cfg: cfg, state: saved{Version: stateVersion}, isOwed: true}
-	old, err := stateFile.Load(cfg.Home)
+	old, err := statefile.Load(cfg.Home, stateFile)
 	if err == nil {
 		k.state = old
 	} else if !errors.Is(err, fs.ErrNotExist) {
@@ -114,7 +114,7 @@ func (k *Keeper) enforceLocked() {
 }
 
 func (k *Keeper) saveLocked() {
-	err := stateFile.Save(k.cfg.Home, k.state)
+	err := statefile.Save(k.cfg.Home, stateFile, k.state)
 	if err != nil && k.unsaved == nil {
 		k.cfg.Log.Warn("Can't save whether the node is drained, and how many agents it has; retrying every second.", "error", err)
 	}

@@ -90,7 +90,7 @@ func (p place) follow(dir confine.Dir, saved string, log *slog.Logger, save func
 		return saved, nil
 	}
 	address := saved
-	last, _ := placeFile.Load(dir) // without the file, the address stays
+	last, _ := statefile.Load(dir, placeFile) // without the file, the address stays
 	if last.listensOn(at.Addr()) && !p.listensOn(at.Addr()) {
 		next, found := p.successor(at.Addr(), last)
 		if !found {
@@ -106,7 +106,7 @@ func (p place) follow(dir confine.Dir, saved string, log *slog.Logger, save func
 	if p.Bind == last.Bind && slices.Equal(p.Local, last.Local) {
 		return address, nil
 	}
-	if err := placeFile.Save(dir, p); err != nil {
+	if err := statefile.Save(dir, placeFile, p); err != nil {
 		log.Warn("Can't record this machine's addresses; after a move, run 'testudo readdress --address ADDRESS'.",
 			slog.Any("error", err))
 	}

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/download"
+	"testudo/internal/platform/download/weburl"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -61,7 +62,7 @@ func origins(mirrors *config.FeedURLs) []origin {
 	}
 }
 
-func (o origin) server() string { return download.Server(o.url.Reveal()) }
+func (o origin) server() string { return weburl.Server(o.url.Reveal()) }
 
 // hash returns the digest that is stored in place of the URL, which may hold a secret.
 func (o origin) hash() string { return fmt.Sprintf("%x", sha256.Sum256([]byte(o.url.Reveal()))) }
@@ -287,7 +288,7 @@ func (s *Supplier) fetchMonth(ctx context.Context, o origin, name string) error 
 func (o origin) month(m feed.Month) origin {
 	index, _ := url.Parse(o.url.Reveal()) // it has been downloaded
 	document, err := index.Parse(m.URL)
-	if err != nil || m.URL == "" || download.Server(document.String()) != o.server() {
+	if err != nil || m.URL == "" || weburl.Server(document.String()) != o.server() {
 		document = index.JoinPath("..", "cvrf", m.ID)
 	}
 	document.User = index.User

@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
@@ -50,8 +51,8 @@ type Master struct {
 
 // peer is a connected worker.
 type peer struct {
-	*session.Session
-	asks chan chan<- error // each message asks for a round, and takes its outcome
+	session *session.Session
+	asks    chan chan<- error // each message asks for a round, and takes its outcome
 }
 
 // NewMaster makes a node's own setting the cluster's. expected names the nodes that may be absent. The
@@ -70,7 +71,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		}
 		return m.Handle(ctx, r)
 	}
-	rollcall.HandleSlow(mux, Command.Name, maxMessage, Command.Handler(answer))
+	rollcall.HandleSlow(mux, Command.Name, maxMessage, operator.Handle(Command, answer))
 
 	return func(ctx context.Context) {
 		p := &peer{s, make(chan chan<- error)}
@@ -84,10 +85,12 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 }
 
 // isIntroducing reports whether a worker that looks like Wazuh may still name its features.
-func (p *peer) isIntroducing() bool { return !p.PeerIsTestudo() && time.Since(p.Opened()) < reportWait }
+func (p *peer) isIntroducing() bool {
+	return !p.session.PeerIsTestudo() && time.Since(p.session.Opened()) < reportWait
+}
 
 func (p *peer) send(ctx context.Context, r Request) (Answer, error) {
-	return nodeCommand.Call(ctx, rollcall.Sender(p.Session, nodeCommand.Name, maxMessage), r)
+	return operator.Call(ctx, rollcall.Sender(p.session, nodeCommand.Name, maxMessage), nodeCommand, r)
 }
 
 // serve runs a round with a worker after each change, and at intervals while scanning is on.
@@ -109,7 +112,7 @@ func (m *Master) serve(ctx context.Context, p *peer) {
 		}
 		isRelevant := v.whyOff == "" || errors.Is(err, errUntrusted)
 		if err != nil && isRelevant && ctx.Err() == nil {
-			raiseDifference(health, p.Name(), err)
+			raiseDifference(health, p.session.Name(), err)
 		}
 		if outcome != nil {
 			outcome <- err
@@ -177,7 +180,7 @@ func (m *Master) take(ctx context.Context, p *peer, theirs Editions) error {
 	v := m.store.view()
 	later := theirs.laterThan(v.present)
 	wanted := later
-	if p.PeerIsRestricted() {
+	if p.session.PeerIsRestricted() {
 		wanted = v.lost.filter(func(name feed.Name, e Edition) bool { return e.Digest == later[name].Digest })
 	}
 	upload := rand.Text()
@@ -225,7 +228,7 @@ func (m *Master) stragglers(ctx context.Context) []Straggler {
 		case name == m.name:
 		case p == nil:
 			n.Reason = "it isn't connected, and gets them when it returns"
-		case !p.isIntroducing() && !p.PeerHas(feature):
+		case !p.isIntroducing() && !p.session.PeerHas(feature):
 			n.Reason = "it runs Wazuh or an older Testudo"
 		default:
 			asking.Go(func() { n.Reason, n.IsPending = p.awaitRound(ctx) })

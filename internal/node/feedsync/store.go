@@ -98,7 +98,7 @@ func load(home confine.Dir, settings *config.Config, scanning *finding.Current, 
 		home: home, dir: settings.Home, scanning: scanning, log: logging.OrDiscard(log),
 		settings: settings, isMaster: settings.Cluster.Role != config.Worker, feeds: &feed.Set{},
 	}
-	saved, err := recordFile.Load(s.home)
+	saved, err := statefile.Load(s.home, recordFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		s.log.Warn("Can't read where the feeds came from; they stay in use.", "error", err)
 	}
@@ -117,7 +117,7 @@ func (s *Store) saveLocked() error {
 	if err := s.home.MkdirAll(layout.FeedsDir, 0o750); err != nil {
 		return err
 	}
-	return recordFile.Save(s.home, s.record)
+	return statefile.Save(s.home, recordFile, s.record)
 }
 
 // Close closes the present files. Nothing may scan afterwards.

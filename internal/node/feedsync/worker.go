@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 )
 
@@ -23,7 +24,7 @@ func NewWorker(s *Supplier) *Worker {
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(feature)
-	rollcall.HandleSlow(mux, nodeCommand.Name, maxMessage, nodeCommand.Handler(w.answerMaster))
+	rollcall.HandleSlow(mux, nodeCommand.Name, maxMessage, operator.Handle(nodeCommand, w.answerMaster))
 	return func(ctx context.Context) {
 		if !s.PeerHas(feature) {
 			w.store.follow(unsupplied)
@@ -61,7 +62,7 @@ func (w *Worker) Handle(ctx context.Context, r Request) (Answer, error) {
 		relay := func(ctx context.Context, payload []byte) ([]byte, error) {
 			return w.link.Relay(ctx, rollcall.Protocol{Feature: feature, Command: Command.Name}, payload)
 		}
-		return Command.Call(ctx, relay, r)
+		return operator.Call(ctx, relay, Command, r)
 	}
 	answer, err := w.supplier.handle(ctx, r)
 	answer.Report.Note = note

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"unicode"
 
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
@@ -102,7 +103,7 @@ func (f *fixture) start(dir string, lease ledger.Lease) {
 
 func (f *fixture) ask(r Request) (report Report, _ error) {
 	request, _ := json.Marshal(r)
-	answer, err := Command.Handler(f.Handle)(f.Context(), request)
+	answer, err := operator.Handle(Command, f.Handle)(f.Context(), request)
 	if err != nil {
 		return report, err
 	}

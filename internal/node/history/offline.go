@@ -42,7 +42,7 @@ func WroteOffline(dir, account string, paths []string) error {
 		return err
 	}
 	defer root.Close()
-	w, _ := offlineFile.Load(root) // the files of a lost note count as edits
+	w, _ := statefile.Load(root, offlineFile) // the files of a lost note count as edits
 	if w.Files == nil {
 		w = offlineWrites{Version: offlineFile.Version, Files: map[string]int64{}}
 	}
@@ -59,7 +59,7 @@ func WroteOffline(dir, account string, paths []string) error {
 			return err
 		}
 	}
-	return offlineFile.Save(root, w)
+	return statefile.Save(root, offlineFile, w)
 }
 
 // authorOf returns the author of a change that was found at the start: a command, if the file is

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/platform/statefile"
 )
 
 const (
@@ -155,7 +156,7 @@ func (s *Snapshot) read(ctx context.Context, path string, v version) ([]byte, er
 // entry.
 func (h *History) addByAuthor(ctx context.Context, changes []change, writes []*write) error {
 	records := map[string][]byte{}
-	offline, _ := offlineFile.Load(h.cfg.Home) // it exists only after a command on the stopped node
+	offline, _ := statefile.Load(h.cfg.Home, offlineFile) // it exists only after a command on the stopped node
 	var entries []entry
 	entryOf := map[*write]int{} // indexes into entries
 	for _, c := range changes {

@@ -24,6 +24,7 @@ import (
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/pace"
+	"testudo/internal/platform/statefile"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
@@ -196,7 +197,7 @@ func TestMaster_PrunedFilesAreNoLoss(t *testing.T) {
 		w.raise(1, 25, 49)
 		w.want()
 		mark := dayfile.AlertsJSON.PrunedFile()
-		text, err := mark.Encode(dayfile.Pruned{Version: dayfile.PrunedVersion, File: dayfile.ID{Day: dayfile.DayOf(w.start)}})
+		text, err := statefile.Encode(mark, dayfile.Pruned{Version: dayfile.PrunedVersion, File: dayfile.ID{Day: dayfile.DayOf(w.start)}})
 		check.Must(w, err, os.WriteFile(filepath.Join(w.home, mark.Name), text, 0o600), os.Remove(w.path(0)))
 		w.want()
 		check.Must(w, os.Remove(w.path(1)))

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
@@ -96,7 +97,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		return report{}, m.check(ctx, s.Name(), askerOf(s))
 	})
 	protocol := rollcall.Protocol{Feature: feature, Command: Command.Name}
-	track := m.sessions.Offer(protocol, s, mux, Command.Handler(m.Handle))
+	track := m.sessions.Offer(protocol, s, mux, operator.Handle(Command, m.Handle))
 	return func(ctx context.Context) {
 		first := time.AfterFunc(introductionTime, func() { wakeup.Notify(m.due) })
 		defer first.Stop()

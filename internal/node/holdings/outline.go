@@ -64,7 +64,7 @@ func (o outline) records() records {
 
 // inherit takes over the outline that this node has got as a worker, unless it has the ledger.
 func (m *Master) inherit(ctx context.Context) error {
-	o, err := outlineFile.Load(m.cfg.Home)
+	o, err := statefile.Load(m.cfg.Home, outlineFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -128,10 +128,10 @@ func (w *Worker) answer(ctx context.Context, q question) (report, error) {
 		return r, err
 	}
 	var r report
-	if old, err := outlineFile.Load(w.Home); err == nil && old.Restored < q.Outline.Restored {
+	if old, err := statefile.Load(w.Home, outlineFile); err == nil && old.Restored < q.Outline.Restored {
 		r.Replaced = &old
 	}
-	err := outlineFile.Save(w.Home, *q.Outline)
+	err := statefile.Save(w.Home, outlineFile, *q.Outline)
 	if err == nil {
 		w.outline = q.Outline.digest()
 	}

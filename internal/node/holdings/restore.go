@@ -32,11 +32,11 @@ var restoreFile = statefile.File[Restore]{Name: layout.LastRestore, Version: res
 // Encode returns the content of layout.LastRestore.
 func (r Restore) Encode() ([]byte, error) {
 	r.Version = restoreVersion
-	return restoreFile.Encode(r)
+	return statefile.Encode(restoreFile, r)
 }
 
 func lastRestore(home, node string) *Restore {
-	if r, err := restoreFile.LoadFrom(home); err == nil && r.Node == node {
+	if r, err := statefile.LoadFrom(home, restoreFile); err == nil && r.Node == node {
 		return &r
 	}
 	return nil

@@ -57,7 +57,7 @@ type Master struct {
 
 // link is the connection to one worker.
 type link struct {
-	*session.Session
+	session   *session.Session
 	open      chan struct{} // has an element for each request under way
 	hasFailed atomic.Bool
 }
@@ -72,7 +72,7 @@ func NewMaster(c MasterConfig) *Master {
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(feature)
 	return func(ctx context.Context) {
-		l := &link{Session: s, open: make(chan struct{}, maxOpen)}
+		l := &link{session: s, open: make(chan struct{}, maxOpen)}
 		remove := m.workers.Add(s.Name(), l)
 		defer remove()
 		<-ctx.Done()
@@ -113,7 +113,7 @@ func (m *Master) askNode(
 		return padded(nil, len(ids), hostfacts.NeverConnected)
 	case l == nil, l.isIntroducing(), l.isHanging(ctx):
 		return padded(nil, len(ids), hostfacts.NodeAbsent)
-	case !l.PeerHas(feature):
+	case !l.session.PeerHas(feature):
 		return padded(nil, len(ids), hostfacts.NodeUnable)
 	}
 
@@ -134,7 +134,7 @@ func (m *Master) askNode(
 
 // askPage completes the request with the revisions of the copies, and returns the entries of its first agents.
 func (m *Master) askPage(ctx context.Context, l *link, q request) ([]hostfacts.Entry, error) {
-	known := m.copies.hostsFrom(q.topic, l.Name(), q.ids)
+	known := m.copies.hostsFrom(q.topic, l.session.Name(), q.ids)
 	q.revisions = make([]uint64, len(known))
 	for i, h := range known {
 		if h != nil {
@@ -150,7 +150,7 @@ func (m *Master) askPage(ctx context.Context, l *link, q request) ([]hostfacts.E
 		return nil, err
 	}
 
-	hasRoom := sync.OnceValue(func() bool { return m.copies.admit(l.Name(), len(reply)) })
+	hasRoom := sync.OnceValue(func() bool { return m.copies.admit(l.session.Name(), len(reply)) })
 	for i, e := range entries {
 		switch {
 		case e.Host == nil, e.Host == known[i]:
@@ -169,7 +169,7 @@ func (m *Master) noteFailure(ctx context.Context, l *link, err error) {
 	}
 	l.hasFailed.Store(true)
 	m.failures.Fail(m.c.Log, slog.LevelInfo, "A worker doesn't send its agents' inventory; answers about the fleet name these agents until it does.",
-		slog.String("node", l.Name()), slog.String("error", logging.Quote(err.Error())))
+		slog.String("node", l.session.Name()), slog.String("error", logging.Quote(err.Error())))
 }
 
 func (l *link) ask(ctx context.Context, q request, timeout time.Duration) ([]byte, error) {
@@ -178,7 +178,7 @@ func (l *link) ask(ctx context.Context, q request, timeout time.Duration) ([]byt
 	select {
 	case l.open <- struct{}{}:
 		defer func() { <-l.open }()
-		return l.Request(ctx, command, q.encode())
+		return l.session.Request(ctx, command, q.encode())
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -186,7 +186,7 @@ func (l *link) ask(ctx context.Context, q request, timeout time.Duration) ([]byt
 
 // isIntroducing reports whether a worker has just connected, and may still name its features.
 func (l *link) isIntroducing() bool {
-	return !l.PeerIsTestudo() && time.Since(l.Opened()) < introductionTime
+	return !l.session.PeerIsTestudo() && time.Since(l.session.Opened()) < introductionTime
 }
 
 // isHanging sends an empty request to a worker that has failed, so that only one question waits long for it.

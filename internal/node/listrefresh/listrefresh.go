@@ -23,6 +23,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/credential"
 	"testudo/internal/platform/download"
+	"testudo/internal/platform/download/weburl"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -144,7 +145,7 @@ func (r *Refresher) refresh(ctx context.Context, f *feed) (err error) {
 		err = checkList(content, present, f.MinEntries, result.IsUnframed)
 	}
 	if err != nil {
-		return fmt.Errorf("the answer of %s is refused: %w", download.Server(url), err)
+		return fmt.Errorf("the answer of %s is refused: %w", weburl.Server(url), err)
 	}
 	if !bytes.Equal(content, present) {
 		if err := r.write(ctx, f.Path(), content); err != nil {

@@ -66,11 +66,11 @@ func (n Node) Prune(ctx context.Context, o daily.Order) Result {
 // Handler answers a Command that names this node, so that it works without a master. It passes
 // other requests to next.
 func (n Node) Handler(next operator.Handler) operator.Handler {
-	return Command.Handler(func(ctx context.Context, r Request) (Report, error) {
+	return operator.Handle(Command, func(ctx context.Context, r Request) (Report, error) {
 		if r.Node == n.Name {
 			return Report{[]Result{n.Prune(ctx, r.Order)}}, nil
 		}
-		return Command.Call(ctx, next, r)
+		return operator.Call(ctx, next, Command, r)
 	})
 }
 
@@ -78,7 +78,7 @@ func (n Node) Handler(next operator.Handler) operator.Handler {
 func (n Node) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(protocol.Feature)
 	prune := func(ctx context.Context, o daily.Order) (Result, error) { return n.Prune(ctx, o), nil }
-	rollcall.HandleSlow(mux, nodeCommand.Name, rollcall.MaxRequest, nodeCommand.Handler(prune))
+	rollcall.HandleSlow(mux, nodeCommand.Name, rollcall.MaxRequest, operator.Handle(nodeCommand, prune))
 	return nil
 }
 
@@ -92,7 +92,7 @@ type Master struct {
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	return m.calls.Offer(protocol, s, mux, Command.Handler(m.Handle))
+	return m.calls.Offer(protocol, s, mux, operator.Handle(Command, m.Handle))
 }
 
 // Handle answers Command.
@@ -142,7 +142,7 @@ func ask(ctx context.Context, s *session.Session, o daily.Order) Result {
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	result, err := nodeCommand.Call(ctx, rollcall.Sender(s, nodeCommand.Name, rollcall.MaxState), o)
+	result, err := operator.Call(ctx, rollcall.Sender(s, nodeCommand.Name, rollcall.MaxState), nodeCommand, o)
 	if err != nil {
 		return Result{Failure: "it gave no usable answer: " + logging.Quote(err.Error())}
 	}

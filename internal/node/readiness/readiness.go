@@ -98,7 +98,7 @@ type Gate struct {
 func New(cfg Config) *Gate {
 	g := &Gate{cfg: cfg, state: saved{Version: stateFile.Version}}
 	var err error
-	g.disk, err = stateFile.Load(cfg.Home)
+	g.disk, err = statefile.Load(cfg.Home, stateFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		cfg.Log.Warn("Can't read whether this node was revoked; it learns that again from the master.", "error", err)
 	}
@@ -142,7 +142,7 @@ func (g *Gate) update(change func(*saved)) {
 	if g.state == g.disk {
 		return
 	}
-	if err := stateFile.Save(g.cfg.Home, g.state); err != nil {
+	if err := statefile.Save(g.cfg.Home, stateFile, g.state); err != nil {
 		g.failures.Fail(g.cfg.Log, slog.LevelWarn,
 			"Can't save whether this node may start without a master; retrying.", slog.Any("error", err))
 		return

@@ -130,7 +130,7 @@ func (m *Master) callNodes(ctx context.Context, report *Report) map[string]httpi
 	var mu sync.Mutex
 	var calls sync.WaitGroup
 	for name, l := range links {
-		if !l.PeerHas(feature) {
+		if !l.session.PeerHas(feature) {
 			report.Unable = append(report.Unable, name)
 			continue
 		}

@@ -39,7 +39,7 @@ type Master struct {
 
 // link is the connection to one worker.
 type link struct {
-	*session.Session
+	session *session.Session
 	sending sync.Mutex // keeps an older table from overtaking a newer one
 }
 
@@ -157,7 +157,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	mux.HandleLate(cmdIsWrong, session.InBackground(checksPerSecond, 2*sha256.Size, answer))
 
 	return func(ctx context.Context) {
-		l := &link{Session: s}
+		l := &link{session: s}
 		remove := m.links.Add(s.Name(), l)
 		defer remove()
 		if s.WaitPeerHas(ctx, feature) && m.damage == nil {
@@ -186,11 +186,11 @@ func (m *Master) send(ctx context.Context, l *link) (state workerState, err erro
 	l.sending.Lock()
 	defer l.sending.Unlock()
 	all, _ := m.cfg.Table.current()
-	if l.PeerIsRestricted() {
+	if l.session.PeerIsRestricted() {
 		all = withoutReceipts(all)
 	}
 	payload, _ := json.Marshal(all) // can't fail
-	reply, err := l.Request(ctx, cmdTokens, payload)
+	reply, err := l.session.Request(ctx, cmdTokens, payload)
 	if err != nil {
 		return state, err
 	}
@@ -204,7 +204,7 @@ func (m *Master) send(ctx context.Context, l *link) (state workerState, err erro
 	return state, m.change(ctx, func(all tokens) error {
 		for hash, t := range all.where(token.isValid) {
 			receipt, isRemoved := state.Receipts[hash]
-			isCredible := receipt == t.Receipt || !l.PeerIsRestricted()
+			isCredible := receipt == t.Receipt || !l.session.PeerIsRestricted()
 			if isRemoved && isCredible {
 				all.remove(hash)
 				m.cfg.Log.Info("A worker knows that a sender's token was removed; the token ends again.",

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/statefile"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
 	"testudo/internal/testkit/pairtest"
@@ -36,7 +37,7 @@ func newNode(t *testing.T, text []byte) *testNode {
 	check.Must(t, err)
 	t.Cleanup(func() { root.Close() })
 	if text != nil {
-		check.Must(t, file.Write(root, text))
+		check.Must(t, statefile.Write(root, file, text))
 	}
 	counts := func() map[string]httpinput.Counts { return map[string]httpinput.Counts{"a": {Events: 1}} }
 	return &testNode{Node: Node{Open(root, nil), counts, slog.New(slog.DiscardHandler)}, t: t, dir: dir}

@@ -64,7 +64,7 @@ type Table struct {
 
 // Open reads a home's table. If that fails, it raises a condition, and the table is empty.
 func Open(home confine.Dir, health *status.Board) *Table {
-	content, err := file.Load(home)
+	content, err := statefile.Load(home, file)
 	t := &Table{
 		home:   home,
 		health: health,
@@ -102,7 +102,7 @@ func (t *Table) save(next tokens) error {
 	if now, _ := t.current(); t.failure == nil && maps.Equal(now, next) {
 		return nil
 	}
-	return file.Save(t.home, stored{file.Version, next})
+	return statefile.Save(t.home, file, stored{file.Version, next})
 }
 
 // follow takes over tokens that are decided elsewhere, even if it can't save them. The caller holds t.writing.
@@ -155,12 +155,12 @@ func (t *Table) Identify(ctx context.Context, secret string) (httpinput.Sender, 
 // Restored returns the file that a restore writes into the home dir: the home's own, merged with the
 // archived text. It returns nil if the home has no readable file.
 func Restored(dir string, archived []byte) []byte {
-	own, err := file.LoadFrom(dir)
+	own, err := statefile.LoadFrom(dir, file)
 	if err != nil {
 		return nil
 	}
-	old, _ := file.Decode(archived) // the archive may have none
+	old, _ := statefile.Decode(file, archived) // the archive may have none
 	merged := own.Tokens.merged(old.Tokens)
-	text, _ := file.Encode(stored{file.Version, merged}) // can't fail
+	text, _ := statefile.Encode(file, stored{file.Version, merged}) // can't fail
 	return text
 }

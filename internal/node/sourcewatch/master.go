@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
@@ -80,7 +81,7 @@ type Master struct {
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	return m.calls.Offer(protocol, s, mux, Command.Handler(m.Handle))
+	return m.calls.Offer(protocol, s, mux, operator.Handle(Command, m.Handle))
 }
 
 // census asks all nodes for their tables.
@@ -106,7 +107,7 @@ func askWorker(s *session.Session) asker {
 		case !s.PeerHas(protocol.Feature):
 			return answer{}, errors.New("it runs Wazuh or an older Testudo")
 		}
-		a, err := nodeCommand.Call(ctx, send, q)
+		a, err := operator.Call(ctx, send, nodeCommand, q)
 		if err != nil {
 			return answer{}, errors.New("it gives no answer: " + logging.Quote(err.Error()))
 		}

@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 )
 
@@ -21,7 +22,7 @@ type Worker struct {
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(protocol.Feature)
-	handle := session.InBackground(maxQuestions, rollcall.MaxRequest, nodeCommand.Handler(w.answer))
+	handle := session.InBackground(maxQuestions, rollcall.MaxRequest, operator.Handle(nodeCommand, w.answer))
 	mux.HandleLate(nodeCommand.Name, quietIfExternal(handle))
 	return w.calls.Track(s)
 }
@@ -49,7 +50,7 @@ func (w *Worker) Handle(ctx context.Context, r Request) (source.List, error) {
 		relay := func(ctx context.Context, payload []byte) ([]byte, error) {
 			return w.calls.Relay(ctx, protocol, payload)
 		}
-		return Command.Call(ctx, relay, r)
+		return operator.Call(ctx, relay, Command, r)
 	}
 	c := takeCensus(ctx, map[string]asker{w.Name: w.answer})
 	gap := source.Gap{Node: w.Name, Reason: "it lists only its own sources, without their states, because " + whyAlone}

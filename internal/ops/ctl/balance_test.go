@@ -110,7 +110,7 @@ func TestMover_CountsOmitRefusedAgents(t *testing.T) {
 }
 
 func TestMover_WarnsBeforeItMovesAgents(t *testing.T) {
-	survey := drops.Command.Handler(func(context.Context, drops.Request) (drops.Survey, error) {
+	survey := operator.Handle(drops.Command, func(context.Context, drops.Request) (drops.Survey, error) {
 		return drops.Survey{Nodes: []drops.Sample{{Risks: []drops.Risk{{ID: "007", Name: "web"}}}}}, nil
 	})
 	m := &Mover{Client: New(serveHome(t, localsock.Commands{Operator: operator.Handlers{drops.Command.Name: survey}})), Grace: time.Minute}

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 )
@@ -173,7 +174,7 @@ func (c *Client) Health(ctx context.Context, names []string) (nodeinfo.Health, e
 // Why returns reports on the named node, or on all nodes if name is empty. For a local Wazuh
 // node, which lacks the command, it builds the reports from get_health.
 func (c *Client) Why(ctx context.Context, name string) ([]why.Report, error) {
-	answer, err := why.Command.Call(ctx, c.sender(why.Command.Spec()), name)
+	answer, err := operator.Call(ctx, c.sender(why.Command.Spec()), why.Command, name)
 	if !why.IsUnknownCommand(err) {
 		return answer.Reports, err
 	}

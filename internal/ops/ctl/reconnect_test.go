@@ -34,7 +34,7 @@ func (m *restartingMaster) handle(_ context.Context, r rollout.Request) (rollout
 
 func (m *restartingMaster) serve(t *testing.T) *Client {
 	m.run = "first"
-	handlers := operator.Handlers{rollout.Command.Name: rollout.Command.Handler(m.handle)}
+	handlers := operator.Handlers{rollout.Command.Name: operator.Handle(rollout.Command, m.handle)}
 	return New(serveHome(t, localsock.Commands{Operator: handlers}))
 }
 

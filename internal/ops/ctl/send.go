@@ -17,7 +17,7 @@ var ErrTooOld = errors.New("the node or its master runs Wazuh or an older Testud
 // matches ErrTooOld if the node lacks the command. If the node refuses the request, the error has
 // only the reason, because its code would suggest an internal error.
 func Send[R, A any](ctx context.Context, c *Client, cmd operator.Command[R, A], request R) (A, error) {
-	answer, err := cmd.Call(ctx, c.sender(cmd.Spec()), request)
+	answer, err := operator.Call(ctx, c.sender(cmd.Spec()), cmd, request)
 	if why.IsUnknownCommand(err) {
 		return answer, ErrTooOld
 	}

@@ -13,7 +13,7 @@ import (
 
 func TestQueues_NamesAgents(t *testing.T) {
 	sample := drops.Sample{Connected: 50, Asked: 32, Answered: 30, Risks: []drops.Risk{{ID: "007", Name: "web", Limit: 17}}}
-	survey := drops.Command.Handler(func(context.Context, drops.Request) (drops.Survey, error) {
+	survey := operator.Handle(drops.Command, func(context.Context, drops.Request) (drops.Survey, error) {
 		return drops.Survey{Nodes: []drops.Sample{sample}}, nil
 	})
 	b := newHome(t, nil)

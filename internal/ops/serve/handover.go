@@ -41,7 +41,7 @@ func (r *runner) inherit() (err error) {
 
 // prepareStop makes the sockets of a running node outlive it, if a restart follows. process has ended
 // if the process must exit.
-func (r *runner) prepareStop(process context.Context, built *node.Node) {
+func (r *runner) prepareStop(process context.Context, built node.Node) {
 	ctx := context.WithoutCancel(process)
 	cfg := built.Config()
 	if r.findSuccessor(process, cfg) == handover.Nothing {
@@ -110,7 +110,7 @@ func keepsAgentPort(running *config.Config) bool {
 }
 
 // build builds a node on the kept sockets.
-func (r *runner) build(ctx context.Context, o node.Options) (*node.Node, error) {
+func (r *runner) build(ctx context.Context, o node.Options) (node.Node, error) {
 	r.sockets.Retain(preflight.KeptPorts(o.Config))
 	built, err := node.New(ctx, o)
 	if err == nil {

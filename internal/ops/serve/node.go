@@ -303,7 +303,7 @@ func (r *runner) fallBack(cause error) bool {
 }
 
 // runNode runs a node together with the tasks that maintain the log, and closes it.
-func (r *runner) runNode(process, ctx context.Context, built *node.Node, hangup <-chan os.Signal) error {
+func (r *runner) runNode(process, ctx context.Context, built node.Node, hangup <-chan os.Signal) error {
 	defer built.Close()
 	if err := r.detach(); err != nil {
 		return err
@@ -353,7 +353,7 @@ const maxStartWait = time.Minute
 // reportStart returns a task that notifies systemd, or the daemon's parent process, once the node
 // has tried to start its analysis. If the node ends before that, they keep waiting for the error
 // or the rebuilt node.
-func (r *runner) reportStart(built *node.Node) func(ctx context.Context) error {
+func (r *runner) reportStart(built node.Node) func(ctx context.Context) error {
 	return func(ctx context.Context) error {
 		select {
 		case <-built.AnalysisTried():
@@ -371,7 +371,7 @@ func (r *runner) reportStart(built *node.Node) func(ctx context.Context) error {
 }
 
 // reload returns a task that reopens the log and applies the settings on each SIGHUP.
-func (r *runner) reload(built *node.Node, hangup <-chan os.Signal) func(ctx context.Context) error {
+func (r *runner) reload(built node.Node, hangup <-chan os.Signal) func(ctx context.Context) error {
 	return func(ctx context.Context) error {
 		for {
 			select {

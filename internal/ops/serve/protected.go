@@ -60,7 +60,7 @@ type protected struct {
 }
 
 func newProtected(cfg *config.Config, log *slog.Logger) *protected {
-	known, _ := knownNodesFile.LoadFrom(cfg.Home) // the master names the nodes again
+	known, _ := statefile.LoadFrom(cfg.Home, knownNodesFile) // the master names the nodes again
 	return &protected{cfg: cfg, log: log, known: known}
 }
 
@@ -146,7 +146,7 @@ func (p *protected) save() error {
 		return err
 	}
 	defer root.Close()
-	return knownNodesFile.Save(root, p.known)
+	return statefile.Save(root, knownNodesFile, p.known)
 }
 
 // resolve returns the sorted addresses of each host, which may have a port.

@@ -12,10 +12,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
-)
 
-// ErrURL is returned for a URL that Get can't use.
-var ErrURL = errors.New("the URL must be a valid one that begins with https:// or http://")
+	"testudo/internal/platform/download/weburl"
+)
 
 const maxRedirects = 10
 
@@ -60,21 +59,12 @@ type Result struct {
 	IsUnframed bool
 }
 
-// Server returns the scheme and host of a URL, or "" if Get can't use the URL.
-func Server(address string) string {
-	u, err := url.Parse(address)
-	if err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http" {
-		return ""
-	}
-	return u.Scheme + "://" + u.Host
-}
-
 // Get writes the file at a URL to w, unless it still has the known version. After an error, w may
 // have received a part of the file.
 func (c Client) Get(ctx context.Context, address string, known Version, w io.Writer) (Result, error) {
-	server := Server(address)
+	server := weburl.Server(address)
 	if server == "" {
-		return Result{}, ErrURL
+		return Result{}, weburl.ErrInvalid
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
@@ -97,7 +87,7 @@ func (c Client) Get(ctx context.Context, address string, known Version, w io.Wri
 func (c Client) get(ctx context.Context, address string, known Version, w io.Writer) (Result, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, http.NoBody)
 	if err != nil {
-		return Result{}, ErrURL
+		return Result{}, weburl.ErrInvalid
 	}
 	request.Header.Set("User-Agent", "testudo")
 	if c.Accept != "" {

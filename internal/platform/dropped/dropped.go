@@ -27,7 +27,9 @@ var (
 type Log struct {
 	log     *slog.Logger
 	metrics *status.Registry
-	reasons sync.Map // maps a reason to its *limits; bounded, because reasons are constants
+
+	mu      sync.Mutex
+	reasons map[string]*limits // bounded, because reasons are constants
 }
 
 type limits struct {
@@ -37,7 +39,7 @@ type limits struct {
 
 // New returns a Log. Both arguments may be nil.
 func New(log *slog.Logger, metrics *status.Registry) *Log {
-	return &Log{log: logging.OrDiscard(log), metrics: metrics}
+	return &Log{log: logging.OrDiscard(log), metrics: metrics, reasons: map[string]*limits{}}
 }
 
 // Note counts one dropped input. It logs line the first time that this reason and sender
@@ -55,13 +57,19 @@ func (l *Log) NoteEach(level slog.Level, reason, sender, line string, attrs ...s
 
 func (l *Log) note(each bool, level slog.Level, reason, sender, line string, attrs []slog.Attr) {
 	l.metrics.Inc(total, reason)
-	entry, known := l.reasons.Load(reason)
-	if !known {
-		entry, _ = l.reasons.LoadOrStore(reason, &limits{repeats: logging.Limited(l.log)})
-	}
-	limit, sender := entry.(*limits), logging.Cut(sender)
+	limit := l.limitsOf(reason)
+	sender = logging.Cut(sender)
 	attrs = append(attrs[:len(attrs):len(attrs)], slog.String("sender", sender), slog.String("reason", reason))
 	if !limit.senders.LogByKey(l.log, level, sender, line, attrs...) && each {
 		limit.repeats.LogAttrs(context.Background(), level, line, attrs...)
 	}
+}
+
+func (l *Log) limitsOf(reason string) *limits {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.reasons[reason] == nil {
+		l.reasons[reason] = &limits{repeats: logging.Limited(l.log)}
+	}
+	return l.reasons[reason]
 }

@@ -59,7 +59,7 @@ func readItems(answer []byte, want int) ([]Item, error) {
 			var item Item
 			for in.Enter('{'); in.More('}'); {
 				in.Key() // the action
-				item.read(&in)
+				readItem(&in, &item)
 			}
 			if item.Err == nil && item.Status/100 != 2 && item.Status != http.StatusNotFound {
 				item.Err = &Error{}
@@ -82,7 +82,7 @@ func readItems(answer []byte, want int) ([]Item, error) {
 // maxDepth bounds the nesting of an answer's values, such as the causes of an error.
 const maxDepth = 64
 
-func (item *Item) read(in *jsontext.Scanner[[]byte]) {
+func readItem(in *jsontext.Scanner[[]byte], item *Item) {
 	for in.Enter('{'); in.More('}'); {
 		switch string(in.Key()) {
 		case "status":

@@ -33,13 +33,17 @@ func MustKeep(err error) bool {
 // maxBytes bounds the memory that loading a damaged file takes.
 const maxBytes = 256 << 20
 
-// File describes a file that holds one value of type T.
-type File[T any] struct {
-	Name string // relative to the directory that the methods get
+// File describes a file that holds one value of type T. It has functions in place of methods, which
+// Go would compile again in every package that can reach a File.
+type File[T any] Format
+
+// Format is the part of a File that doesn't depend on its type.
+type Format struct {
+	Name string // relative to the directory that the functions get
 	Mode fs.FileMode
 
-	// Version is the version of the format, or 0 if it has none. T has a field for it, which the
-	// caller sets before saving.
+	// Version is the version of the format, or 0 if it has none. The value has a field for it, which
+	// the caller sets before saving.
 	Version int
 	// VersionKey is the JSON name of that field. The default is "version".
 	VersionKey string
@@ -49,42 +53,48 @@ type File[T any] struct {
 
 // Load reads the file in dir. Its error names the file, and wraps fs.ErrNotExist, ErrDamaged,
 // ErrTooNew or another error of the file system. After an error, the value is zero.
-func (f File[T]) Load(dir confine.Dir) (T, error) { return f.load(dir.OpenFile, f.Name) }
-
-// LoadFrom is like Load, for a caller that has only the directory's path. It follows all links.
-func (f File[T]) LoadFrom(dir string) (T, error) {
-	return f.load(os.OpenFile, filepath.Join(dir, f.Name))
-}
-
-func (f File[T]) load(open openfile.Opener, name string) (zero T, err error) {
-	file, info, err := openfile.Regular(open, name)
+func Load[T any](dir confine.Dir, f File[T]) (zero T, err error) {
+	text, err := Format(f).read(dir.OpenFile, f.Name)
 	if err != nil {
 		return zero, err
+	}
+	return Decode(f, text)
+}
+
+// LoadFrom is like Load, for a caller that has only the directory's path. It follows all links.
+func LoadFrom[T any](dir string, f File[T]) (zero T, err error) {
+	text, err := Format(f).read(os.OpenFile, filepath.Join(dir, f.Name))
+	if err != nil {
+		return zero, err
+	}
+	return Decode(f, text)
+}
+
+func (f Format) read(open openfile.Opener, name string) ([]byte, error) {
+	file, info, err := openfile.Regular(open, name)
+	if err != nil {
+		return nil, err
 	}
 	defer file.Close()
 	if info.Size() > maxBytes {
-		return zero, f.damaged(fmt.Errorf("it has more than %d bytes", maxBytes))
+		return nil, f.damaged(fmt.Errorf("it has more than %d bytes", maxBytes))
 	}
-	text, err := io.ReadAll(io.LimitReader(file, maxBytes))
-	if err != nil {
-		return zero, err
-	}
-	return f.Decode(text)
+	return io.ReadAll(io.LimitReader(file, maxBytes))
 }
 
 // Decode is like Load, for a caller that has read the file itself.
-func (f File[T]) Decode(text []byte) (zero T, err error) {
-	if err := f.checkVersion(text); err != nil { // first, because a later format needn't fit T
+func Decode[T any](f File[T], text []byte) (zero T, err error) {
+	if err := Format(f).checkVersion(text); err != nil { // first, because a later format needn't fit T
 		return zero, err
 	}
 	var value T
 	if err := json.Unmarshal(text, &value); err != nil {
-		return zero, f.damaged(err)
+		return zero, Format(f).damaged(err)
 	}
 	return value, nil
 }
 
-func (f File[T]) checkVersion(text []byte) error {
+func (f Format) checkVersion(text []byte) error {
 	if f.Version == 0 {
 		return nil
 	}
@@ -103,21 +113,21 @@ func (f File[T]) checkVersion(text []byte) error {
 	return nil
 }
 
-func (f File[T]) damaged(cause error) error {
+func (f Format) damaged(cause error) error {
 	return fmt.Errorf("%s is %w: %w", f.Name, ErrDamaged, cause)
 }
 
 // Save creates or replaces the file in dir, atomically and durably.
-func (f File[T]) Save(dir confine.Dir, value T) error {
-	text, err := f.Encode(value)
+func Save[T any](dir confine.Dir, f File[T], value T) error {
+	text, err := Encode(f, value)
 	if err != nil {
 		return err
 	}
-	return f.Write(dir, text)
+	return Write(dir, f, text)
 }
 
 // Encode returns the text that Save writes.
-func (f File[T]) Encode(value T) ([]byte, error) {
+func Encode[T any](f File[T], value T) ([]byte, error) {
 	text, err := json.Marshal(value)
 	if err != nil {
 		return nil, fmt.Errorf("encode %s: %w", f.Name, err)
@@ -129,13 +139,13 @@ func (f File[T]) Encode(value T) ([]byte, error) {
 }
 
 // Write is like Save, for a caller that has called Encode itself.
-func (f File[T]) Write(dir confine.Dir, text []byte) error {
+func Write[T any](dir confine.Dir, f File[T], text []byte) error {
 	return atomicfile.Write(dir, f.Name, text, atomicfile.Options{Mode: f.Mode, Sync: true})
 }
 
 // Append durably adds text to the end of the file, for a caller that keeps a journal in it. The file
 // must exist. After an error or a crash, it may end with a part of text.
-func (f File[T]) Append(dir confine.Dir, text []byte) error {
+func Append[T any](dir confine.Dir, f File[T], text []byte) error {
 	file, err := dir.OpenFile(f.Name, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return err

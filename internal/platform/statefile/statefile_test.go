@@ -33,8 +33,8 @@ func openDir(t *testing.T) confine.Dir {
 func TestSave(t *testing.T) {
 	dir := openDir(t)
 	want := counter{2, 7}
-	check.Must(t, counterFile.Save(dir, want))
-	if counterFile.Save(dir, counter{2, math.NaN()}) == nil {
+	check.Must(t, Save(dir, counterFile, want))
+	if Save(dir, counterFile, counter{2, math.NaN()}) == nil {
 		t.Error("saved a value that JSON can't hold")
 	}
 	text, err := dir.ReadFile(counterFile.Name)
@@ -44,7 +44,7 @@ func TestSave(t *testing.T) {
 	if string(text) != `{"version":2,"count":7}`+"\n" || info.Mode() != 0o640 {
 		t.Errorf("the file holds %q, with mode %v", text, info.Mode())
 	}
-	if got, err := counterFile.LoadFrom(dir.Name()); got != want || err != nil {
+	if got, err := LoadFrom(dir.Name(), counterFile); got != want || err != nil {
 		t.Errorf("loaded %v, %v", got, err)
 	}
 }
@@ -53,7 +53,7 @@ func TestLoad_TellsFailuresApart(t *testing.T) {
 	dir := openDir(t)
 	expect := func(what string, want error) {
 		t.Helper()
-		got, err := counterFile.Load(dir)
+		got, err := Load(dir, counterFile)
 		for _, kind := range []error{fs.ErrNotExist, ErrDamaged, ErrTooNew, openfile.ErrNotRegular} {
 			if errors.Is(err, kind) != errors.Is(want, kind) {
 				t.Fatalf("%s: got %v, want %v", what, err, want)
@@ -86,11 +86,11 @@ func TestLoad_TellsFailuresApart(t *testing.T) {
 }
 
 func TestDecode_OtherVersionFields(t *testing.T) {
-	if got, err := (File[[]int]{}).Decode([]byte(`[4]`)); len(got) != 1 || err != nil {
+	if got, err := Decode((File[[]int]{}), []byte(`[4]`)); len(got) != 1 || err != nil {
 		t.Errorf("without a version: got %v, %v", got, err)
 	}
 	named := File[counter]{Version: 1, VersionKey: "format"}
-	if got, err := named.Decode([]byte(`{"format":1,"version":9}`)); got.Version != 9 || err != nil {
+	if got, err := Decode(named, []byte(`{"format":1,"version":9}`)); got.Version != 9 || err != nil {
 		t.Errorf("with another key: got %v, %v", got, err)
 	}
 }
@@ -101,7 +101,7 @@ func FuzzDecode(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		value, err := counterFile.Decode(text)
+		value, err := Decode(counterFile, text)
 		if err != nil {
 			if errors.Is(err, ErrDamaged) == errors.Is(err, ErrTooNew) || value != (counter{}) {
 				t.Fatalf("got %v, %v", value, err)
@@ -109,9 +109,9 @@ func FuzzDecode(f *testing.F) {
 			return
 		}
 		value.Version = counterFile.Version
-		saved, err := counterFile.Encode(value)
+		saved, err := Encode(counterFile, value)
 		check.Must(t, err)
-		if again, err := counterFile.Decode(saved); again != value || err != nil {
+		if again, err := Decode(counterFile, saved); again != value || err != nil {
 			t.Fatalf("saved %v, and loaded %v, %v", value, again, err)
 		}
 	})

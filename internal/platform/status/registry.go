@@ -3,6 +3,8 @@ package status
 import (
 	"sync"
 	"time"
+
+	"testudo/internal/platform/syncmap"
 )
 
 // Registry holds the values of metrics, and the components that were added with
@@ -10,7 +12,7 @@ import (
 // recorded in it.
 type Registry struct {
 	namespace string
-	families  sync.Map // maps *metric to *family
+	families  syncmap.Map // maps *metric to *family
 
 	mu         sync.Mutex // guards the fields below, and additions to families
 	byName     map[string]*family
@@ -19,7 +21,7 @@ type Registry struct {
 
 // NewRegistry returns a registry whose metric names begin with namespace and an underscore.
 func NewRegistry(namespace string) *Registry {
-	return &Registry{namespace: namespace, byName: make(map[string]*family)}
+	return &Registry{namespace: namespace, families: syncmap.New(), byName: make(map[string]*family)}
 }
 
 // Declare exports the metrics of the given sets with the value zero. An undeclared

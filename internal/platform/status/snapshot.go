@@ -8,9 +8,13 @@ import (
 
 type component struct {
 	name string
-	typ  reflect.Type // the type that read returns
 	read func() any
+	// typedNil is a nil pointer to the type that read returns. With a reflect.Type here, every package
+	// that can reach a Registry would compile reflect's generic iterators.
+	typedNil any
 }
+
+func snapshotType(c component) reflect.Type { return reflect.TypeOf(c.typedNil).Elem() }
 
 // Publish adds a component to r. snapshot returns the component's current state; it is
 // called on demand, possibly from several goroutines at once.
@@ -21,7 +25,7 @@ type component struct {
 func Publish[T any](r *Registry, name string, snapshot func() T) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.components = append(r.components, component{name, reflect.TypeFor[T](), func() any { return snapshot() }})
+	r.components = append(r.components, component{name, func() any { return snapshot() }, (*T)(nil)})
 }
 
 func (r *Registry) published() []component {
@@ -38,10 +42,11 @@ func (r *Registry) published() []component {
 // read the other components, and leaves out nil pointers.
 func Snapshots[I any](r *Registry) (snapshots []I) {
 	for _, c := range r.published() {
-		if !c.typ.Implements(reflect.TypeFor[I]()) {
+		typ := snapshotType(c)
+		if !typ.Implements(reflect.TypeFor[I]()) {
 			continue
 		}
-		if s, ok := c.read().(I); ok && (c.typ.Kind() != reflect.Pointer || !reflect.ValueOf(s).IsNil()) {
+		if s, ok := c.read().(I); ok && (typ.Kind() != reflect.Pointer || !reflect.ValueOf(s).IsNil()) {
 			snapshots = append(snapshots, s)
 		}
 	}
@@ -56,7 +61,7 @@ func (r *Registry) MarshalJSON() ([]byte, error) {
 		text, err := json.Marshal(c.read())
 		switch {
 		case err != nil:
-			return nil, fmt.Errorf("encode the snapshot %s: %w", c.typ, err)
+			return nil, fmt.Errorf("encode the snapshot %s: %w", snapshotType(c), err)
 		case string(text) == "null", c.name == "" && string(text) == "{}":
 			continue
 		case len(object) > 1:

@@ -95,7 +95,7 @@ func TestFleet_ThroughAJoinedWorker(t *testing.T) {
 	awaitOwnAgent := func(why string) {
 		t.Helper()
 		check.Within(t, time.Minute, func() string {
-			a, err := fleetapi.Findings.Ask(t.Context(), ctl.New(worker.Home).Fleet, fleetapi.Query{})
+			a, err := fleetapi.Ask(t.Context(), ctl.New(worker.Home).Fleet, fleetapi.Findings, fleetapi.Query{})
 			hasOnlyOwn := err == nil && a.Total == 1 && a.Items[0].ID == "002"
 			if hasOnlyOwn && a.Lacks[0].Count == 2 && strings.Contains(a.Lacks[0].Reason, why) {
 				return ""

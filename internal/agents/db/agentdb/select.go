@@ -119,7 +119,7 @@ func (s *Store) Summary() Summary {
 	r := s.roster
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	sum := Summary{States: r.states.counts(), Systems: r.systems.counts()}
+	sum := Summary{States: sortedCounts(r.states.rows), Systems: sortedCounts(r.systems.rows)}
 	if b, e := r.find(agent.Manager); e != nil {
 		sum.manager = new(record)
 		r.unpack(sum.manager, b, e)

@@ -138,9 +138,9 @@ func (t *tally[V]) findFirsts(r *records, indexOf func(*entry) uint32) {
 	}
 }
 
-// counts returns the values that agents have, ordered by their first ids.
-func (t *tally[V]) counts() []Count[V] {
-	list := slices.DeleteFunc(slices.Clone(t.rows), func(c Count[V]) bool { return c.Agents == 0 })
+// sortedCounts returns the values that agents have, ordered by their first ids.
+func sortedCounts[V any](rows []Count[V]) []Count[V] {
+	list := slices.DeleteFunc(slices.Clone(rows), func(c Count[V]) bool { return c.Agents == 0 })
 	slices.SortFunc(list, func(a, b Count[V]) int { return cmp.Compare(a.first, b.first) })
 	return list
 }

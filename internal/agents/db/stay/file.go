@@ -93,7 +93,7 @@ func (k *Keeper) load(text []byte) error {
 		text = text[:end]
 	}
 	for line := range bytes.SplitSeq(text, []byte("\n")) {
-		s, err := file.Decode(line)
+		s, err := statefile.Decode(file, line)
 		if err != nil {
 			return err
 		}
@@ -149,7 +149,7 @@ func (k *Keeper) save(isFinal bool) {
 	if isRewrite {
 		j.rewritten = time.Now()
 		j.appended = 0
-		err = file.Save(k.c.Home, s)
+		err = statefile.Save(k.c.Home, file, s)
 	} else {
 		err = k.appendLine(s)
 	}
@@ -182,10 +182,10 @@ func (k *Keeper) recordToSave(id agent.ID, isFinal bool) *record {
 }
 
 func (k *Keeper) appendLine(s saved) error {
-	line, err := file.Encode(s)
+	line, err := statefile.Encode(file, s)
 	if err != nil {
 		return err
 	}
 	k.journal.appended += len(line)
-	return file.Append(k.c.Home, line)
+	return statefile.Append(k.c.Home, file, line)
 }

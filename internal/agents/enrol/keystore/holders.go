@@ -39,7 +39,7 @@ type Holders struct {
 // OpenHolders reads the renames of a home. After an error, the result knows no renames. Unless
 // the file is damaged, it then keeps new renames only in memory.
 func OpenHolders(home confine.Dir, keys *keytable.Table) (*Holders, error) {
-	saved, err := renamesFile.Load(home)
+	saved, err := statefile.Load(home, renamesFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
@@ -80,5 +80,5 @@ func (h *Holders) Renamed(former map[agent.ID]string) error {
 	if h.keepsFile {
 		return nil
 	}
-	return renamesFile.Save(h.home, renames{renamesFile.Version, h.names})
+	return statefile.Save(h.home, renamesFile, renames{renamesFile.Version, h.names})
 }

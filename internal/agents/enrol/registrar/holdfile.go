@@ -76,7 +76,7 @@ func (m *Master) holdAfterCrash() {
 
 // readHolds reads layout.UnconfirmedKeys. A missing file counts as an empty list.
 func readHolds(home confine.Dir) ([]savedHold, error) {
-	left, err := heldFile.Load(home)
+	left, err := statefile.Load(home, heldFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -93,7 +93,7 @@ func (m *Master) saveHolds() {
 		}
 		return
 	}
-	if err := heldFile.Save(m.cfg.Home, left); err != nil {
+	if err := statefile.Save(m.cfg.Home, heldFile, left); err != nil {
 		m.log.Warn("Can't save the list of unconfirmed registrations; their agents may be refused after the next start.", slog.Any("err", err))
 	}
 }

@@ -9,12 +9,12 @@ package alert
 
 import (
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/syncmap"
 )
 
 // Options holds the settings that apply to all alerts of a node.
@@ -36,10 +36,10 @@ type Cluster struct {
 // Renderer renders events. It is safe for concurrent use.
 type Renderer struct {
 	options Options
-	rules   sync.Map // cache that maps *event.Rule to *ruleText
-	manager []byte   // pre-rendered JSON: `"manager":{"name":"..."},"id":"`
-	name    []byte   // the manager's name as a JSON string
-	cluster []byte   // `,"cluster":{...}`, empty without a cluster
+	rules   syncmap.Map // cache that maps *event.Rule to *ruleText
+	manager []byte      // pre-rendered JSON: `"manager":{"name":"..."},"id":"`
+	name    []byte      // the manager's name as a JSON string
+	cluster []byte      // `,"cluster":{...}`, empty without a cluster
 	custom  []customPart
 	second  atomic.Pointer[moment]
 	layouts layouts
@@ -51,6 +51,7 @@ func New(options Options) *Renderer {
 		options.Zone = time.Local
 	}
 	r := &Renderer{
+		rules:   syncmap.New(),
 		options: options,
 		name:    jsontext.AppendValid(nil, options.Manager),
 		custom:  parseCustom(options.Custom),

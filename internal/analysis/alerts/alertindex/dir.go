@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/dayfile"
+	"testudo/internal/platform/statefile"
 )
 
 // indexDir is below logs/alerts and logs/archives. It is hidden, so that the patterns of
@@ -70,7 +71,7 @@ func (d Dir) RemoveIndex(f dayfile.ID) {
 
 // Pruned returns the last file that was deleted on purpose, or the zero value.
 func (d Dir) Pruned() dayfile.Pruned {
-	pruned, _ := d.series().PrunedFile().LoadFrom(d.Home) // without it, the deleted files count as lost
+	pruned, _ := statefile.LoadFrom(d.Home, d.series().PrunedFile()) // without it, the deleted files count as lost
 	return pruned
 }
 

@@ -173,7 +173,7 @@ func (m *Matcher) findNeedle(test, from int) bool {
 
 // visit tests a value, and reports whether the query is still in doubt.
 func (m *Matcher) visit(path, value []byte) bool {
-	end := m.walker.in.Offset()
+	end := m.walker.valueEnd
 	for i := range m.Tests {
 		if m.row[i] != Maybe || end <= m.needleAt[i] {
 			continue

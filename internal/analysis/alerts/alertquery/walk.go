@@ -14,8 +14,8 @@ type Walker struct {
 	// Fields, unless empty, lets Walk skip the objects that hold none of these paths.
 	Fields []string
 
-	in          jsontext.Scanner[[]byte]
 	path, value []byte
+	valueEnd    int // the offset in the line at which the visited value ends
 	visit       func(path, value []byte) bool
 }
 
@@ -23,44 +23,47 @@ type Walker struct {
 // until visit returns false. The elements of a list share its path. Both slices are valid only
 // during the call. Walk reports whether it has read a whole, valid JSON object.
 func (w *Walker) Walk(line []byte, visit func(path, value []byte) bool) bool {
-	w.in, w.visit, w.path = jsontext.NewScanner(line, jsontext.Lenient), visit, w.path[:0]
-	return w.in.Peek() == '{' && w.walk(maxDepth) && w.in.End() == nil
+	w.visit, w.path = visit, w.path[:0]
+	in := jsontext.NewScanner(line, jsontext.Lenient)
+	return in.Peek() == '{' && walkValue(w, &in, maxDepth) && in.End() == nil
 }
 
-func (w *Walker) walk(depth int) bool {
-	switch first := w.in.Peek(); {
+func walkValue(w *Walker, in *jsontext.Scanner[[]byte], depth int) bool {
+	switch first := in.Peek(); {
 	case first == '"':
-		text, isEscaped := w.in.RawString()
+		text, isEscaped := in.RawString()
 		if isEscaped {
 			text = w.unescape(text)
 		}
-		return w.in.OK() && w.visit(w.path, text)
+		w.valueEnd = in.Offset()
+		return in.OK() && w.visit(w.path, text)
 	case first != '{' && first != '[':
-		text := w.in.Literal()
-		return w.in.OK() && w.visit(w.path, text)
+		text := in.Literal()
+		w.valueEnd = in.Offset()
+		return in.OK() && w.visit(w.path, text)
 	case depth == 0:
 		return false
 	case first == '[':
-		for w.in.Enter('['); w.in.More(']'); {
-			if !w.walk(depth - 1) {
+		for in.Enter('['); in.More(']'); {
+			if !walkValue(w, in, depth-1) {
 				return false
 			}
 		}
-		return w.in.OK()
+		return in.OK()
 	}
 	parent := len(w.path)
-	for w.in.Enter('{'); w.in.More('}'); w.path = w.path[:parent] {
+	for in.Enter('{'); in.More('}'); w.path = w.path[:parent] {
 		if parent > 0 {
 			w.path = append(w.path, '.')
 		}
-		w.path = append(w.path, w.in.Key()...)
+		w.path = append(w.path, in.Key()...)
 		if !w.isWanted() {
-			w.in.Skip(depth - 1)
-		} else if !w.walk(depth - 1) {
+			in.Skip(depth - 1)
+		} else if !walkValue(w, in, depth-1) {
 			return false
 		}
 	}
-	return w.in.OK()
+	return in.OK()
 }
 
 // isWanted reports whether the current path leads to one of w.Fields, or lies below one.

@@ -118,18 +118,18 @@ func (w *writer) addFields(object, lineName string) (line string, err error) {
 	}
 	s := jsontext.NewScanner(object, jsontext.Strict)
 	w.name = append(w.name[:0], event.ShipperPrefix...)
-	w.flatten(&s, lineName, &line)
+	flatten(w, &s, lineName, &line)
 	return line, s.Err()
 }
 
-func (w *writer) flatten(s *jsontext.Scanner[string], lineName string, line *string) {
+func flatten(w *writer, s *jsontext.Scanner[string], lineName string, line *string) {
 	parent := len(w.name)
 	for s.Enter('{'); s.More('}'); {
 		w.name = append(w.name[:parent], showZeros(s.Key())...)
 		switch next := s.Peek(); {
 		case next == '{':
 			w.name = append(w.name, '.')
-			w.flatten(s, lineName, line)
+			flatten(w, s, lineName, line)
 		case next != '"':
 			w.addField(s.Value(maxDepth))
 		case *line == "" && string(w.name) == lineName:

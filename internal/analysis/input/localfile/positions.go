@@ -179,7 +179,7 @@ func parsePosition(text string) (p position, ok bool) {
 // load reads saved positions, and reports whether there are any.
 func load[T any](c *Collector, file statefile.File[T], into *T) bool {
 	var err error
-	*into, err = file.Load(c.o.Home)
+	*into, err = statefile.Load(c.o.Home, file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		c.o.Metrics.Inc(flawsTotal, notFound.reason)
 		c.o.Log.Warn("Can't use the saved positions in this machine's logs; lines written since the node stopped are skipped.",
@@ -190,12 +190,12 @@ func load[T any](c *Collector, file statefile.File[T], into *T) bool {
 
 // save writes positions, and reports whether it could.
 func save[T any](c *Collector, file statefile.File[T], value T) bool {
-	text, err := file.Encode(value)
+	text, err := statefile.Encode(file, value)
 	if err == nil && c.o.Spool != nil {
 		err = c.o.Spool.Sync() // a position must not outlive the events before it in a power failure
 	}
 	if err == nil {
-		err = file.Write(c.o.Home, text)
+		err = statefile.Write(c.o.Home, file, text)
 	}
 	condition := positionsUnsaved
 	if file.Name == layout.JournaldCursor {

@@ -18,7 +18,7 @@ var diskFile = statefile.File[disk]{Name: layout.BucketDisk, Mode: 0o640, Versio
 
 // diskID returns the number by which the bucket tells this home from the node's earlier ones.
 func diskID(home confine.Dir) (uint64, error) {
-	d, err := diskFile.Load(home)
+	d, err := statefile.Load(home, diskFile)
 	if err == nil {
 		return d.ID, nil
 	}
@@ -26,12 +26,12 @@ func diskID(home confine.Dir) (uint64, error) {
 	if statefile.MustKeep(err) {
 		return d.ID, err // only for this run
 	}
-	return d.ID, diskFile.Save(home, d)
+	return d.ID, statefile.Save(home, diskFile, d)
 }
 
 // DiskOf returns the alertbucket.Life.Disk of a home, or 0 if it has never had a bucket.
 func DiskOf(home string) uint64 {
-	d, _ := diskFile.LoadFrom(home) // zero after an error
+	d, _ := statefile.LoadFrom(home, diskFile) // zero after an error
 	return d.ID
 }
 

@@ -28,7 +28,7 @@ func endpointOfEnvironment() string {
 }
 
 func recordedEndpoint(home string) string {
-	e, _ := endpointFile.LoadFrom(home) // zero after an error
+	e, _ := statefile.LoadFrom(home, endpointFile) // zero after an error
 	return e.URL
 }
 
@@ -40,7 +40,7 @@ func (u *Uploader) recordEndpoint() error {
 	if err := atomicfile.MakeDirs(u.o.Home, layout.BucketStates, 0o750); err != nil {
 		return err
 	}
-	return endpointFile.Save(u.o.Home, endpoint{endpointFile.Version, current})
+	return statefile.Save(u.o.Home, endpointFile, endpoint{endpointFile.Version, current})
 }
 
 // Inspect implements forward.Mirror. Commands call it, so it goes by the recorded endpoint.

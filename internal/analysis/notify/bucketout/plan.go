@@ -16,6 +16,7 @@ import (
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/statefile"
 )
 
 const (
@@ -305,7 +306,7 @@ func (u *Uploader) save(f *file) error {
 	}
 	err := atomicfile.MakeDirs(u.o.Home, u.states, 0o750)
 	if err == nil {
-		err = u.stateFile(f.File.Day, f.Key).Write(u.o.Home, text)
+		err = statefile.Write(u.o.Home, u.stateFile(f.File.Day, f.Key), text)
 	}
 	if err != nil {
 		return forward.WithRemedy(err, "Free disk space, or make "+layout.BucketStates+" writable for the node's account.")

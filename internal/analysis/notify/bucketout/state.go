@@ -125,7 +125,7 @@ func (s Shelf) stateFile(day int, key uint64) statefile.File[state] {
 
 // load returns the state of a file. If that is missing or damaged, nothing counts as uploaded.
 func (s Shelf) load(id dayfile.ID, key uint64) (state, error) {
-	saved, err := s.stateFile(id.Day, key).LoadFrom(s.dir.Home)
+	saved, err := statefile.LoadFrom(s.dir.Home, s.stateFile(id.Day, key))
 	isUsable := err == nil && saved.isValid() && saved.Key == key && saved.File.Day == id.Day
 	if isUsable || statefile.MustKeep(err) {
 		return saved, err
@@ -144,7 +144,7 @@ func (s Shelf) hasUploaded() bool {
 	entries := s.listStates()
 	return slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
 		stateFile := statefile.File[state]{Name: s.states + "/" + entry.Name(), Version: stateVersion}
-		saved, err := stateFile.LoadFrom(s.dir.Home)
+		saved, err := statefile.LoadFrom(s.dir.Home, stateFile)
 		return err == nil && saved.Previous != nil
 	})
 }

@@ -151,7 +151,7 @@ func (s Source) readHead(record []byte) (h head, ok bool) {
 		case "timestamp":
 			h.Time, _ = time.Parse(jsonTime, string(in.String())) // checked below
 		case "rule":
-			h.readRule(&in)
+			readRule(&in, &h)
 			hasRule = true
 		default:
 			in.Skip(maxDepth)
@@ -160,7 +160,7 @@ func (s Source) readHead(record []byte) (h head, ok bool) {
 	return h, in.OK() && hasRule && !h.Time.IsZero()
 }
 
-func (h *head) readRule(in *jsontext.Scanner[[]byte]) {
+func readRule(in *jsontext.Scanner[[]byte], h *head) {
 	for in.Enter('{'); in.More('}'); {
 		switch string(in.Key()) {
 		case "level":

@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/statefile"
 )
 
 // orphan is a file in layout.NotifyPositions that belongs to no destination, because the
@@ -98,7 +99,7 @@ func (all forwarders) findOrphans(o Options) (orphans []*orphan, _ error) {
 			continue
 		}
 		old.nameHash, old.source, old.settingsID = splitStateFile(old.path)
-		old.state, _ = savedState(old.path).Load(o.Home) // an heir of the same name reports a damaged file
+		old.state, _ = statefile.Load(o.Home, savedState(old.path)) // an heir of the same name reports a damaged file
 		for _, f := range all {
 			if _, err := o.Home.Stat(f.stateFile); isMissing(err) && old.suits(f) {
 				pairs = append(pairs, pair{old, f, old.likeness(f)})

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/statefile"
 )
 
 // Positions tells a retention which files the destinations of a stopped node still need.
@@ -23,7 +24,7 @@ func LoadPositions(home string, mirrors ...Destination) (p Positions) {
 		if path.Ext(entry.Name()) != stateSuffix {
 			continue
 		}
-		saved, _ := savedState(path.Join(layout.NotifyPositions, entry.Name())).LoadFrom(home)
+		saved, _ := statefile.LoadFrom(home, savedState(path.Join(layout.NotifyPositions, entry.Name())))
 		_, source, _ := splitStateFile(entry.Name())
 		d := Destination{Name: cmp.Or(saved.Destination, entry.Name()), Source: source}
 		p.all = append(p.all, &Forwarder{d: d, done: saved.position})

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/statefile"
 )
 
 // delivered holds the bytes that a destination has already received of each file after its position.
@@ -98,7 +99,7 @@ func (r Restore) Positions() (map[string][]byte, error) {
 	files := map[string][]byte{}
 	archived := map[string]*state{}
 	for _, name := range slices.Sorted(maps.Keys(r.Archived)) {
-		s, err := savedState(name).Decode(r.Archived[name])
+		s, err := statefile.Decode(savedState(name), r.Archived[name])
 		heir := r.heirOf(name, &s, own)
 		if heir == "" {
 			if _, absent := r.Home.Stat(name); absent != nil && hasDir && r.IsSameDisk {
@@ -119,7 +120,7 @@ func (r Restore) Positions() (map[string][]byte, error) {
 		if joined == nil {
 			continue
 		}
-		text, err := savedState(name).Encode(*joined)
+		text, err := statefile.Encode(savedState(name), *joined)
 		if err != nil {
 			return nil, err
 		}
@@ -134,7 +135,7 @@ func (r Restore) ownStates() (states map[string]*state, hasDir bool) {
 	entries, err := fs.ReadDir(r.Home.FS(), layout.NotifyPositions)
 	for _, e := range entries {
 		name := path.Join(layout.NotifyPositions, e.Name())
-		if s, err := savedState(name).Load(r.Home); err == nil && IsPosition(name) && s.isValid() {
+		if s, err := statefile.Load(r.Home, savedState(name)); err == nil && IsPosition(name) && s.isValid() {
 			states[name] = &s
 		}
 	}

@@ -122,7 +122,7 @@ func (f *Forwarder) resume() {
 
 // load reads f.state from its file.
 func (f *Forwarder) load() (err error) {
-	f.state, err = savedState(f.stateFile).Load(f.o.Home)
+	f.state, err = statefile.Load(f.o.Home, savedState(f.stateFile))
 	if err == nil && (!f.state.isValid() || !f.state.UnderWay.End.isValid()) {
 		return errors.New("the position is no place in a day file")
 	}
@@ -147,7 +147,7 @@ func (f *Forwarder) saveIfDue() {
 const stateSize = 512
 
 func (f *Forwarder) encodeState() ([]byte, error) {
-	data, err := savedState(f.stateFile).Encode(f.state)
+	data, err := statefile.Encode(savedState(f.stateFile), f.state)
 	return append(append(data, strings.Repeat(" ", max(0, stateSize-1-len(data)))...), '\n'), err
 }
 
@@ -193,7 +193,7 @@ func (f *Forwarder) save() {
 		err = atomicfile.MakeDirs(f.o.Home, layout.NotifyPositions, 0o750)
 	}
 	if err == nil {
-		err = savedState(f.stateFile).Write(f.o.Home, data)
+		err = statefile.Write(f.o.Home, savedState(f.stateFile), data)
 	}
 	if err != nil {
 		f.saveLog.Fail(f.log, slog.LevelError, "Can't save which alerts were sent; a restart may repeat or skip some.", slog.Any("error", err))

@@ -36,7 +36,7 @@ func (saved savedBlocks) inForce(now time.Time) map[netip.Addr]time.Time {
 
 // load takes over the blocks of the previous process.
 func (s *server) load() {
-	saved, err := blocksFile.LoadFrom(s.c.Home)
+	saved, err := statefile.LoadFrom(s.c.Home, blocksFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		s.c.Log.Warn("Can't read the saved blocks; their addresses are free until their next alerts.", slog.Any("err", err))
 	}
@@ -55,7 +55,7 @@ func (s *server) save() {
 	root, err := home.Open(s.c.Home)
 	if err == nil {
 		defer root.Close()
-		err = blocksFile.Save(root, saved)
+		err = statefile.Save(root, blocksFile, saved)
 	}
 	if err != nil {
 		s.failures.Fail(s.c.Log, slog.LevelWarn, "Can't save the blocks; a restart of this service would lift the latest ones.",

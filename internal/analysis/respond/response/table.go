@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/pattern/match"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/syncmap"
 )
 
 // definition is an <active-response> together with its <command>.
@@ -49,12 +49,12 @@ type table struct {
 	definitions []*definition
 	networks    []*match.Networks // the addresses in the white list
 	hosts       []*match.Pattern  // the white list entries that aren't addresses
-	byRule      sync.Map          // caches the results of table.of: *event.Rule to []*definition
+	byRule      syncmap.Map       // caches the results of table.of: *event.Rule to []*definition
 }
 
 // newTable compiles the settings. It logs invalid patterns, which then match nothing.
 func newTable(a *config.Analysis, log *slog.Logger) *table {
-	t := &table{settings: a}
+	t := &table{settings: a, byRule: syncmap.New()}
 	for _, r := range a.Responses {
 		d := &definition{ActiveResponse: r, name: r.Command + strconv.Itoa(r.Timeout)}
 		var ok bool

@@ -31,8 +31,7 @@ func (c Content) String() string {
 // Database is one parsed file. It is immutable. It lies on the heap, because a mapped file that
 // someone truncates would crash the process.
 type Database struct {
-	reader  *maxminddb.Reader
-	decode  func(maxminddb.Result) (event.Place, error)
+	lookUp  func(netip.Addr) (event.Place, error)
 	content Content
 }
 
@@ -42,8 +41,8 @@ func Parse(data []byte) (*Database, error) {
 	if err != nil {
 		return nil, errors.New("the file is cut off, still packed, or no .mmdb database")
 	}
-	d := &Database{reader: reader}
-	if err := d.survey(len(data)); err != nil {
+	d := new(Database)
+	if err := survey(d, reader, len(data)); err != nil {
 		return nil, fmt.Errorf("the database is damaged, or has an unknown layout: %w", err)
 	}
 	if d.content == 0 {
@@ -52,13 +51,16 @@ func Parse(data []byte) (*Database, error) {
 	return d, nil
 }
 
-// survey decodes each record once, and sets d.decode and d.content. Reader.Verify is no substitute,
+// survey decodes each record once, and sets d.lookUp and d.content. Reader.Verify is no substitute,
 // because it refuses files that the format allows.
-func (d *Database) survey(fileBytes int) error {
+func survey(d *Database, reader *maxminddb.Reader, fileBytes int) error {
+	var decode func(maxminddb.Result) (event.Place, error)
+	d.lookUp = func(ip netip.Addr) (event.Place, error) { return decode(reader.Lookup(ip)) }
+
 	seen := make([]uint64, fileBytes/64+1) // a bit for each offset
 	// A tree has about as many networks as nodes. With shared subtrees it can have 2^128.
-	budget := 4 * (d.reader.Metadata.NodeCount + 1)
-	for result := range d.reader.Networks(maxminddb.IncludeNetworksWithoutData()) {
+	budget := 4 * (reader.Metadata.NodeCount + 1)
+	for result := range reader.Networks(maxminddb.IncludeNetworksWithoutData()) {
 		budget--
 		if err := result.Err(); err != nil || budget == 0 {
 			return err
@@ -69,9 +71,9 @@ func (d *Database) survey(fileBytes int) error {
 		}
 		seen[offset/64] |= 1 << (offset % 64)
 		if d.content&Countries == 0 {
-			d.decode = decoderOf(result)
+			decode = decoderOf(result)
 		}
-		p, err := d.decode(result)
+		p, err := decode(result)
 		if err != nil {
 			return err
 		}
@@ -122,7 +124,7 @@ func (s Set) Locate(address string) *event.Place {
 		if !needsCountry && !needsSystem {
 			continue
 		}
-		found, err := d.decode(d.reader.Lookup(ip))
+		found, err := d.lookUp(ip)
 		if err != nil {
 			continue // an IPv6 address in a database for IPv4
 		}

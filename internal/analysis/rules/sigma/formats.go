@@ -143,13 +143,13 @@ func (m *Matcher) readJSON() bool {
 	s := jsontext.NewScanner(m.event.Log, jsontext.Lenient)
 	m.path = m.path[:0]
 	m.put(keywordsField, m.event.Line())
-	m.readValue(&s, 0)
+	readJSONValue(m, &s, 0)
 	return s.OK()
 }
 
-// readValue adds a value under the name in m.path. The elements of an array all get the array's
+// readJSONValue adds a value under the name in m.path. The elements of an array all get the array's
 // name. An object also counts as a value, with its JSON as the text.
-func (m *Matcher) readValue(s *jsontext.Scanner[string], depth int) {
+func readJSONValue(m *Matcher, s *jsontext.Scanner[string], depth int) {
 	if depth > maxJSONDepth {
 		s.Expected("less nesting")
 		return
@@ -161,7 +161,7 @@ func (m *Matcher) readValue(s *jsontext.Scanner[string], depth int) {
 	case '[':
 		count := 0
 		for s.Enter('['); s.More(']'); count++ {
-			m.readValue(s, depth+1)
+			readJSONValue(m, s, depth+1)
 		}
 		isWanted, value = isWanted && count == 0, "[]"
 	case '{':
@@ -171,7 +171,7 @@ func (m *Matcher) readValue(s *jsontext.Scanner[string], depth int) {
 				m.path = append(m.path, '.')
 			}
 			m.path = appendKey(m.path, s.Key())
-			m.readValue(s, depth+1)
+			readJSONValue(m, s, depth+1)
 		}
 		value = m.event.Log[start:max(start, s.Offset())]
 	case '"':

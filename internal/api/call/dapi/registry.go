@@ -94,20 +94,32 @@ func (e *ArgumentError) Error() string { return "arguments of " + e.Function + "
 // unset, unless the field is a json.RawMessage tagged `nullable:"true"`. Arguments that
 // can't be decoded into A cause an *ArgumentError.
 func Typed[A any](f Function, run func(ctx context.Context, c *Call, args A) (result.Result, error)) Function {
-	params := paramsOf(reflect.TypeFor[A]())
+	decode := f.declareParams(new(A))
+	f.run = func(ctx context.Context, c *Call, args result.Object) (result.Result, error) {
+		var into A
+		if err := decode(args, &into); err != nil {
+			return nil, err
+		}
+		return run(ctx, c, into)
+	}
+	return f
+}
+
+// declareParams sets f.Params to the fields of the struct that sample points to. It returns a function
+// that decodes arguments into such a struct. It is apart from Typed so that Go compiles it only once.
+func (f *Function) declareParams(sample any) (decode func(args result.Object, into any) error) {
+	params := paramsOf(reflect.TypeOf(sample).Elem())
 	f.Params = make([]Param, len(params))
 	for i, p := range params {
 		f.Params[i] = p.Param
 	}
 	key := f.Key()
-	f.run = func(ctx context.Context, c *Call, args result.Object) (result.Result, error) {
-		var into A
-		if err := readParams(reflect.ValueOf(&into).Elem(), params, args); err != nil {
-			return nil, &ArgumentError{key, err.Error()}
+	return func(args result.Object, into any) error {
+		if err := readParams(reflect.ValueOf(into).Elem(), params, args); err != nil {
+			return &ArgumentError{key, err.Error()}
 		}
-		return run(ctx, c, into)
+		return nil
 	}
-	return f
 }
 
 // param is a Param with the index of its struct field.

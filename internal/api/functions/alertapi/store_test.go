@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/dayfile"
+	"testudo/internal/platform/statefile"
 	"testudo/internal/testkit/check"
 )
 
@@ -259,7 +260,7 @@ func TestBreaksBetweenRestoredDays(t *testing.T) {
 		sum := "Chained checksum:\nMD5  (" + n.dir(false).Name(c.chainedTo) + ".sum) = 0123\n"
 		check.Must(t, os.WriteFile(n.path(newer)+".sum", []byte(sum), 0o600))
 		mark := dayfile.AlertsJSON.PrunedFile()
-		text, err := mark.Encode(dayfile.Pruned{Version: dayfile.PrunedVersion, File: newer, Until: time.Now()})
+		text, err := statefile.Encode(mark, dayfile.Pruned{Version: dayfile.PrunedVersion, File: newer, Until: time.Now()})
 		check.Must(t, err)
 		check.Must(t, os.WriteFile(filepath.Join(n.cfg.Home, mark.Name), text, 0o600))
 		if r := w.ask(admin, Query{Since: c.since, Rows: 1}); len(r.Gaps) != c.gaps {

@@ -117,7 +117,7 @@ func TestCoverage_NamesEveryLimit(t *testing.T) {
 	w.cfg.Scanning.Use(feedtest.Compile(t, feedtest.OSV(t, advisory)))
 	check.Must(t, w.cfg.Accepted.Home.Mkdir(accepted.Path, 0o750))
 	var file strings.Builder
-	c, err := Findings.WriteCSVUpTo(t.Context(), w.call, Query{}, &file, 2)
+	c, err := WriteCSVUpTo(t.Context(), w.call, Findings, Query{}, &file, 2)
 	if err != nil || c.Agents != 6 || c.Covered != 3 {
 		t.Errorf("got %+v, %v", c, err)
 	}
@@ -173,11 +173,11 @@ func TestPermissions(t *testing.T) {
 	}
 	w.logIn(rbac.White, web)
 	for _, q := range []Query{{Group: "db"}, {Group: "none"}, {Agents: []string{"003"}}, {Agents: []string{"099"}}} {
-		if _, err := Packages.Ask(t.Context(), w.call, q); !fault.Has(err, fault.PermissionDenied) {
+		if _, err := Ask(t.Context(), w.call, Packages, q); !fault.Has(err, fault.PermissionDenied) {
 			t.Errorf("%+v: %v", q, err)
 		}
 	}
-	if _, err := Checks.Ask(t.Context(), w.call, Query{}); !fault.Has(err, fault.PermissionDenied) {
+	if _, err := Ask(t.Context(), w.call, Checks, Query{}); !fault.Has(err, fault.PermissionDenied) {
 		t.Errorf("checks: %v", err)
 	}
 	if a := ask(w, Updates, Query{Agents: []string{"002", "003"}}); a.Counts.Fixable != 2 || a.Lacks[0].Agents[0] != (Agent{ID: "003"}) {

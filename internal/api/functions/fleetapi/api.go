@@ -101,7 +101,10 @@ func define[R Row](q Question[R], s subject, list func(context.Context, *inquiry
 		a.Coverage = in.finish()
 		return result.Data(a)
 	}
-	return question{string(q), s, answer, q.WriteCSVUpTo}
+	writeCSV := func(ctx context.Context, call Caller, query Query, w io.Writer, maxRows int) (Coverage, error) {
+		return WriteCSVUpTo(ctx, call, q, query, w, maxRows)
+	}
+	return question{string(q), s, answer, writeCSV}
 }
 
 // Functions implements functions.Part.

@@ -11,7 +11,7 @@ import (
 type Caller func(ctx context.Context, function string, args json.RawMessage) (json.RawMessage, error)
 
 // Ask returns one page of the answer.
-func (q Question[R]) Ask(ctx context.Context, call Caller, query Query) (*Answer[R], error) {
+func Ask[R Row](ctx context.Context, call Caller, q Question[R], query Query) (*Answer[R], error) {
 	args, err := json.Marshal(query)
 	if err != nil {
 		return nil, err
@@ -26,31 +26,31 @@ func (q Question[R]) Ask(ctx context.Context, call Caller, query Query) (*Answer
 
 // Each passes all rows to visit, page by page. The Coverage names every agent that any page has lacked.
 // It ignores the query's Offset, Limit and After.
-func (q Question[R]) Each(ctx context.Context, call Caller, query Query, visit func(R) error) (Coverage, error) {
+func Each[R Row](ctx context.Context, call Caller, q Question[R], query Query, visit func(R) error) (Coverage, error) {
 	rank := ranking[R]()
 	if rank == nil || query.IsUnranked {
-		return q.eachByKey(ctx, call, query, visit)
+		return eachByKey(ctx, call, q, query, visit)
 	}
-	var rows []R // a row's rank can change between two pages, so the ranking is done here
+	var rows []*R // a row's rank can change between two pages, so the ranking is done here
 	query.IsUnranked = true
-	coverage, err := q.eachByKey(ctx, call, query, func(row R) error {
-		rows = append(rows, row)
+	coverage, err := eachByKey(ctx, call, q, query, func(row R) error {
+		rows = append(rows, &row)
 		return nil
 	})
 	if err != nil {
 		return coverage, err
 	}
-	slices.SortStableFunc(rows, rank)
-	return coverage, visitAll(rows, visit)
+	slices.SortStableFunc(rows, func(a, b *R) int { return rank(*a, *b) })
+	return coverage, visitAll(rows, func(row *R) error { return visit(*row) })
 }
 
-func (q Question[R]) eachByKey(ctx context.Context, call Caller, query Query, visit func(R) error) (coverage Coverage, _ error) {
+func eachByKey[R Row](ctx context.Context, call Caller, q Question[R], query Query, visit func(R) error) (coverage Coverage, _ error) {
 	query.Offset = 0
 	query.Limit = MaxRows
 	query.After = ""
 	query.NamesAll = true
 	for {
-		page, err := q.Ask(ctx, call, query)
+		page, err := Ask(ctx, call, q, query)
 		switch {
 		case err != nil:
 			return coverage, err
@@ -66,7 +66,7 @@ func (q Question[R]) eachByKey(ctx context.Context, call Caller, query Query, vi
 	}
 }
 
-func visitAll[R Row](rows []R, visit func(R) error) error {
+func visitAll[R any](rows []R, visit func(R) error) error {
 	for _, row := range rows {
 		if err := visit(row); err != nil {
 			return err

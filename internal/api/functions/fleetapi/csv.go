@@ -27,15 +27,15 @@ var errCut = errors.New("too many rows")
 
 // WriteCSV writes all rows. The file also names the agents that it lacks, and the feeds' dates.
 // If the first page fails, nothing is written. After a later failure, the file says that it is incomplete.
-func (q Question[R]) WriteCSV(ctx context.Context, call Caller, query Query, w io.Writer) (Coverage, error) {
-	return q.WriteCSVUpTo(ctx, call, query, w, math.MaxInt)
+func WriteCSV[R Row](ctx context.Context, call Caller, q Question[R], query Query, w io.Writer) (Coverage, error) {
+	return WriteCSVUpTo(ctx, call, q, query, w, math.MaxInt)
 }
 
 // WriteCSVUpTo is like WriteCSV, but stops after maxRows rows, and says so in the file and the Coverage.
-func (q Question[R]) WriteCSVUpTo(ctx context.Context, call Caller, query Query, w io.Writer, maxRows int) (Coverage, error) {
+func WriteCSVUpTo[R Row](ctx context.Context, call Caller, q Question[R], query Query, w io.Writer, maxRows int) (Coverage, error) {
 	t := newTable(w, reflect.TypeFor[R]())
 	rows := 0
-	coverage, err := q.Each(ctx, call, query, func(row R) error {
+	coverage, err := Each(ctx, call, q, query, func(row R) error {
 		if rows == maxRows {
 			return errCut
 		}

@@ -43,27 +43,27 @@ func parseCursor(text string) (*cursor, error) {
 	return &c, nil
 }
 
-// keyed is a row with its key.
-type keyed[R Row] struct {
+// keyed is the key of a row, and its index in the unsorted rows.
+type keyed struct {
 	key string
-	row *R
+	row int
 }
 
-func sortByKey[R Row](rows []R) []keyed[R] {
-	list := make([]keyed[R], len(rows))
+func sortByKey[R Row](rows []R) []keyed {
+	list := make([]keyed, len(rows))
 	for i := range rows {
-		list[i] = keyed[R]{rows[i].key(), &rows[i]}
+		list[i] = keyed{rows[i].key(), i}
 	}
-	slices.SortFunc(list, func(a, b keyed[R]) int { return strings.Compare(a.key, b.key) })
+	slices.SortFunc(list, func(a, b keyed) int { return strings.Compare(a.key, b.key) })
 	return list
 }
 
 // firstAfter returns the index of the first row with a greater key.
-func firstAfter[R Row](sorted []keyed[R], key []byte) int {
+func firstAfter(sorted []keyed, key []byte) int {
 	return sort.Search(len(sorted), func(i int) bool { return sorted[i].key > string(key) })
 }
 
-func sumOf[R Row](list []keyed[R]) (sum uint32) {
+func sumOf(list []keyed) (sum uint32) {
 	for _, k := range list {
 		sum += crc32.ChecksumIEEE([]byte(k.key))
 	}
@@ -76,7 +76,7 @@ func pageOf[R Row](in *inquiry, rows []R) *Answer[R] {
 	rank := ranking[R]()
 	isRanked := rank != nil && !in.IsUnranked
 	if isRanked {
-		slices.SortStableFunc(list, func(a, b keyed[R]) int { return rank(*a.row, *b.row) })
+		slices.SortStableFunc(list, func(a, b keyed) int { return rank(rows[a.row], rows[b.row]) })
 	}
 
 	var start int
@@ -96,7 +96,7 @@ func pageOf[R Row](in *inquiry, rows []R) *Answer[R] {
 	end := min(start+in.Limit, len(list))
 	a := &Answer[R]{Items: make([]R, 0, end-start), Total: len(list)}
 	for _, k := range list[start:end] {
-		a.Items = append(a.Items, *k.row)
+		a.Items = append(a.Items, rows[k.row])
 	}
 	if end < len(list) {
 		a.Next = cursor{Key: []byte(list[end-1].key), Rows: end, Sum: sumOf(list[:end])}.String()
@@ -125,13 +125,14 @@ func pageByAgent[R Row](ctx context.Context, in *inquiry, count func(*host) (int
 		if hasMore || start >= n {
 			return true
 		}
-		list := sortByKey(build())
+		rows := build()
+		list := sortByKey(rows)
 		if in.cursor != nil && in.cursor.Agent == h.record.ID {
 			start = firstAfter(list, in.cursor.Key)
 		}
 		end := min(n, start+in.Limit-len(a.Items))
 		for _, k := range list[start:end] {
-			a.Items = append(a.Items, *k.row)
+			a.Items = append(a.Items, rows[k.row])
 		}
 		if end > start {
 			last = cursor{Agent: h.record.ID, Key: []byte(list[end-1].key)}

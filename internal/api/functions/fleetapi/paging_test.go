@@ -52,7 +52,7 @@ func TestPages_WhileTheFleetChanges(t *testing.T) {
 		w.entries[3] = hostfacts.Entry{Gap: hostfacts.NodeAbsent}
 	}
 	var got []string
-	c, err := Findings.Each(t.Context(), w.inPagesOf(1, change), Query{CVE: "CVE-2024-0002"}, func(f Finding) error {
+	c, err := Each(t.Context(), w.inPagesOf(1, change), Findings, Query{CVE: "CVE-2024-0002"}, func(f Finding) error {
 		got = append(got, f.ID+" "+f.Package)
 		return nil
 	})

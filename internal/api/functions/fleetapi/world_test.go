@@ -146,7 +146,7 @@ func (w *world) call(ctx context.Context, function string, args json.RawMessage)
 
 func ask[R Row](w *world, q Question[R], query Query) *Answer[R] {
 	w.Helper()
-	a, err := q.Ask(w.Context(), w.call, query)
+	a, err := Ask(w.Context(), w.call, q, query)
 	check.Must(w, err)
 	return a
 }

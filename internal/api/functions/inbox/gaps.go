@@ -105,7 +105,7 @@ var restoreFile = statefile.File[restoreNote]{Name: layout.InboxRestore, Version
 // RestoreNote returns the content of layout.InboxRestore for a backup that was made at a time.
 func RestoreNote(made time.Time) []byte {
 	gap := Gap{Restore, made.UTC(), time.Now().UTC()}
-	text, _ := restoreFile.Encode(restoreNote{restoreFile.Version, gap}) // can't fail
+	text, _ := statefile.Encode(restoreFile, restoreNote{restoreFile.Version, gap}) // can't fail
 	return text
 }
 
@@ -114,7 +114,7 @@ func (b *Book) withNewGaps(h head) head {
 	if b.cfg.IsPromoted {
 		h = h.withGap(h.gapSinceSaved(Promotion))
 	}
-	note, err := restoreFile.Load(b.cfg.Home)
+	note, err := statefile.Load(b.cfg.Home, restoreFile)
 	if err == nil {
 		return h.withGap(note.Gap)
 	}

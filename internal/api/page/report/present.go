@@ -114,7 +114,7 @@ func awaitFleet[R fleetapi.Row](ctx context.Context, c *collector, q fleetapi.Qu
 	covered := 0
 	grown := time.Now()
 	for {
-		a, err := q.Ask(ctx, c.ask.Fleet, fleetapi.Query{Group: c.Group, Limit: maxRows})
+		a, err := fleetapi.Ask(ctx, c.ask.Fleet, q, fleetapi.Query{Group: c.Group, Limit: maxRows})
 		if err != nil || !a.IsPending {
 			return a, err
 		}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/testkit/check"
@@ -201,11 +202,11 @@ func TestWorker_OnlyAStandbyForwardsCommands(t *testing.T) {
 	m := newNode(t, "a").lead(nil)
 	invite := Request{Op: OpInvite, Role: identity.Eligible, Uses: 1, Valid: time.Hour}
 	for _, n := range []*node{m.joined("w", identity.Worker), newNode(t, "key")} {
-		_, err := Command.Call(t.Context(), n.connected(m).Handle, invite)
+		_, err := operator.Call(t.Context(), n.connected(m).Handle, Command, invite)
 		wantError(t, err, "run it on the master, a")
 	}
 	eligible := m.joined("b", identity.Eligible).connected(m)
-	if report, err := Command.Call(t.Context(), eligible.Handle, invite); err != nil || report.Token == "" {
+	if report, err := operator.Call(t.Context(), eligible.Handle, Command, invite); err != nil || report.Token == "" {
 		t.Errorf("on a standby: %+v, %v", report, err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
@@ -99,7 +100,7 @@ func (n *node) lead(lease ledger.Lease, change ...func(*MasterConfig)) *master {
 
 func (m *master) ask(q Request) Report {
 	m.Helper()
-	report, err := Command.Call(m.Context(), Command.Handler(m.Handle), q)
+	report, err := operator.Call(m.Context(), operator.Handle(Command, m.Handle), Command, q)
 	check.Must(m, err)
 	return report
 }

@@ -10,6 +10,7 @@ import (
 	"reflect"
 	"time"
 
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/identity"
 	"testudo/internal/platform/lifecycle"
@@ -154,7 +155,7 @@ func (m *Master) serveCommand(l *link, payload []byte, respond func(session.Repl
 	}
 	payload = bytes.Clone(payload)
 	l.session.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
-		report, err := Command.Handler(m.Handle)(ctx, payload)
+		report, err := operator.Handle(Command, m.Handle)(ctx, payload)
 		if err != nil {
 			err = session.PlainError(err.Error())
 		}

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/identity"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/pairtest"
@@ -159,7 +160,7 @@ func wantRefusal(t *testing.T, h handler, request, want string) {
 // outcome lets an hour pass, and returns the nodes' agents and the master's progress.
 func (m *model) outcome() (agents []int, _ Progress) {
 	time.Sleep(time.Hour)
-	r := ask(m.t, Command.Handler(m.master.Handle), `{}`)
+	r := ask(m.t, operator.Handle(Command, m.master.Handle), `{}`)
 	for _, s := range r.Nodes {
 		agents = append(agents, s.Agents)
 	}
@@ -206,12 +207,12 @@ func TestRebalance_Stop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newModel(t, []int{300, 0, 0}, nil)
 		m.route = listOf(3)
-		ask(t, Command.Handler(m.master.Handle), `{"rebalance":true}`)
+		ask(t, operator.Handle(Command, m.master.Handle), `{"rebalance":true}`)
 		time.Sleep(10 * time.Second)
-		if p := ask(t, Command.Handler(m.master.Handle), `{}`).Progress; p != (Progress{Running: true, Round: 2, Asked: 200, Refusing: true}) {
+		if p := ask(t, operator.Handle(Command, m.master.Handle), `{}`).Progress; p != (Progress{Running: true, Round: 2, Asked: 200, Refusing: true}) {
 			t.Errorf("%+v", p)
 		}
-		ask(t, Command.Handler(m.master.Handle), `{"stop":true}`)
+		ask(t, operator.Handle(Command, m.master.Handle), `{"stop":true}`)
 		if agents, p := m.outcome(); !slices.Equal(agents, []int{100, 200, 0}) || !strings.Contains(p.Problem, "stopped") {
 			t.Errorf("agents %v; %+v", agents, p)
 		}
@@ -223,7 +224,7 @@ func TestRebalance_WhileOtherAgentsArrive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newModel(t, []int{200, 0}, nil)
 		m.route = listOf(2)
-		ask(t, Command.Handler(m.master.Handle), `{"rebalance":true}`)
+		ask(t, operator.Handle(Command, m.master.Handle), `{"rebalance":true}`)
 		time.Sleep(50 * time.Second)
 		m.change(func() { m.nodes[0].Agents += 200 })
 		if agents, p := m.outcome(); !slices.Equal(agents, []int{200, 200}) || p.Problem != "" {
@@ -237,7 +238,7 @@ func TestRebalance_WhileANodeCloses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newModel(t, []int{0, 200, 100, 100}, nil)
 		m.route = listOf(3)
-		ask(t, Command.Handler(m.master.Handle), `{"rebalance":true}`)
+		ask(t, operator.Handle(Command, m.master.Handle), `{"rebalance":true}`)
 		time.Sleep(10 * time.Second)
 		m.change(func() { m.nodes[3].Closed = "it is stopping" })
 		if agents, p := m.outcome(); !slices.Equal(agents, []int{100, 100, 100, 100}) || p.Problem != "" {
@@ -322,10 +323,10 @@ func TestDrain_OtherPrograms(t *testing.T) {
 		pairtest.Connect(t, "old", false, pairtest.Of(m.master.Offer), pairtest.Of())
 		pairtest.Connect(t, "wazuh", true, pairtest.Of(m.master.Offer), pairtest.Of())
 		synctest.Wait()
-		wantRefusal(t, Command.Handler(m.master.Handle), `{"node":"old","drained":true}`, "it runs an older Testudo")
-		wantRefusal(t, Command.Handler(m.master.Handle), `{"node":"wazuh","drained":true}`, "it runs Wazuh")
-		wantRefusal(t, Command.Handler(m.master.Handle), `{"rebalance":true}`, "HAProxy helper")
-		if r := ask(t, Command.Handler(m.master.Handle), `{"node":"0","drained":true}`); r.Nodes[1].Unknown != "its counts are impossible" {
+		wantRefusal(t, operator.Handle(Command, m.master.Handle), `{"node":"old","drained":true}`, "it runs an older Testudo")
+		wantRefusal(t, operator.Handle(Command, m.master.Handle), `{"node":"wazuh","drained":true}`, "it runs Wazuh")
+		wantRefusal(t, operator.Handle(Command, m.master.Handle), `{"rebalance":true}`, "HAProxy helper")
+		if r := ask(t, operator.Handle(Command, m.master.Handle), `{"node":"0","drained":true}`); r.Nodes[1].Unknown != "its counts are impossible" {
 			t.Errorf("%+v", r)
 		}
 	})
@@ -351,7 +352,7 @@ func FuzzHandle(f *testing.F) {
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		node := func(Order) State { return State{} }
 		master := NewMaster(MasterConfig{Name: "m", Node: node, Recalls: func() bool { return true }})
-		for _, h := range []handler{Command.Handler(master.Handle), (&Worker{Name: "m", Node: node}).Handle} {
+		for _, h := range []handler{operator.Handle(Command, master.Handle), (&Worker{Name: "m", Node: node}).Handle} {
 			if answer, err := h(t.Context(), payload); err == nil && !json.Valid(answer) {
 				t.Errorf("answer %q", answer)
 			}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
@@ -52,7 +53,7 @@ func NewMaster(cfg MasterConfig) *Master {
 
 // Offer implements member.Exchange. A restricted worker may drain and undrain only itself.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	return m.calls.Offer(protocol, s, mux, Command.Handler(func(ctx context.Context, r Request) (Report, error) {
+	return m.calls.Offer(protocol, s, mux, operator.Handle(Command, func(ctx context.Context, r Request) (Report, error) {
 		isForOtherNode := r.Node != "" && r.Node != s.Name()
 		if s.PeerIsRestricted() && (r.Rebalance || r.Stop || isForOtherNode) {
 			return Report{}, fault.RunOnMaster(m.cfg.Name)

@@ -121,7 +121,7 @@ func ParseGroups(chunk []byte) (Groups, error) {
 	s := jsontext.NewScanner(chunk, jsontext.Shallow)
 	s.Enter('[')
 	if s.More(']') {
-		out.read(&s)
+		readGroups(&s, &out)
 		for s.More(']') {
 			s.Skip(maxDepth - 1)
 		}
@@ -138,8 +138,8 @@ func ParseGroups(chunk []byte) (Groups, error) {
 
 var errNoData = errors.New("the chunk has no 'data'")
 
-// read reads the first element of a chunk into g.
-func (g *Groups) read(s *jsontext.Scanner[[]byte]) {
+// readGroups reads the first element of a chunk into g.
+func readGroups(s *jsontext.Scanner[[]byte], g *Groups) {
 	for s.Enter('{'); s.More('}'); {
 		switch key := string(s.Key()); {
 		case key == "data" && s.Peek() != '[':

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 )
 
@@ -30,7 +31,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		}
 		return []byte("Thanks"), m.Book.enter(ctx, s.Name(), r)
 	})
-	return m.calls.Offer(protocol, s, mux, Command.Handler(m.Handle))
+	return m.calls.Offer(protocol, s, mux, operator.Handle(Command, m.Handle))
 }
 
 // Report announces the new drops of one of the master's own agents.

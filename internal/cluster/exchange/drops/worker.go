@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 )
@@ -50,5 +51,5 @@ func (w *Worker) Handle(ctx context.Context, r Request) (Survey, error) {
 	relay := func(ctx context.Context, payload []byte) ([]byte, error) {
 		return w.calls.Relay(ctx, protocol, payload)
 	}
-	return Command.Call(ctx, relay, r)
+	return operator.Call(ctx, relay, Command, r)
 }

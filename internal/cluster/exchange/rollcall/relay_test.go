@@ -16,20 +16,20 @@ var greet = operator.Command[string, []string]{Name: "t_greet", OnWorker: operat
 
 func TestRelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		master := Relayed{greet.Name: greet.Handler(func(_ context.Context, name string) ([]string, error) {
+		master := Relayed{greet.Name: operator.Handle(greet, func(_ context.Context, name string) ([]string, error) {
 			return []string{"hello", name}, nil
 		})}
 		var worker Relay
 		send := worker.Handler(greet.Name)
-		if _, err := greet.Call(t.Context(), send, "w"); !fault.Has(err, fault.NotConnected) {
+		if _, err := operator.Call(t.Context(), send, greet, "w"); !fault.Has(err, fault.NotConnected) {
 			t.Errorf("without a master: %v", err)
 		}
 		pairtest.Connect(t, "w", false, pairtest.Of(master.Offer), pairtest.Of(worker.Offer))
 		synctest.Wait()
-		if words, err := greet.Call(t.Context(), send, "w"); !slices.Equal(words, []string{"hello", "w"}) {
+		if words, err := operator.Call(t.Context(), send, greet, "w"); !slices.Equal(words, []string{"hello", "w"}) {
 			t.Errorf("got %q, %v", words, err)
 		}
-		_, err := greet.Call(t.Context(), send, strings.Repeat("w", MaxRequest+1))
+		_, err := operator.Call(t.Context(), send, greet, strings.Repeat("w", MaxRequest+1))
 		if err == nil || !strings.Contains(err.Error(), "too long") {
 			t.Errorf("a long request: %v", err)
 		}

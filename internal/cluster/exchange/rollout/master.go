@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/lifecycle"
@@ -48,7 +49,7 @@ func NewMaster(cfg MasterConfig) *Master {
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	return m.calls.Offer(protocol, s, mux, Command.Handler(func(ctx context.Context, r Request) (Report, error) {
+	return m.calls.Offer(protocol, s, mux, operator.Handle(Command, func(ctx context.Context, r Request) (Report, error) {
 		if s.PeerIsRestricted() && r != (Request{}) {
 			return Report{}, fault.RunOnMaster(m.cfg.Name)
 		}

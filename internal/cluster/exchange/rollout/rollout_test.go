@@ -131,7 +131,7 @@ func TestKeepsMajority(t *testing.T) {
 func FuzzHandle(f *testing.F) {
 	f.Add([]byte(`{"restart":"m","settle":true}`))
 	f.Fuzz(func(t *testing.T, payload []byte) {
-		if answer, err := Command.Handler(newMaster(new(fakeNode)).Handle)(t.Context(), payload); err == nil && !json.Valid(answer) {
+		if answer, err := operator.Handle(Command, newMaster(new(fakeNode)).Handle)(t.Context(), payload); err == nil && !json.Valid(answer) {
 			t.Errorf("answer %q", answer)
 		}
 	})

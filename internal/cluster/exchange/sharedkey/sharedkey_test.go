@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
@@ -138,7 +139,7 @@ func (c *cluster) work(name string) {
 func (c *cluster) ask(request Request, want string) (r Report) {
 	c.t.Helper()
 	payload, _ := json.Marshal(request)
-	answer, err := Command.Handler(c.Handle)(c.t.Context(), payload)
+	answer, err := operator.Handle(Command, c.Handle)(c.t.Context(), payload)
 	check.Must(c.t, err, json.Unmarshal(answer, &r))
 	got := fmt.Sprint(r.Previous)
 	for _, n := range r.Nodes {

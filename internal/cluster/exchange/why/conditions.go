@@ -92,13 +92,13 @@ func (m *Master) addWorkersConditions(ctx context.Context, reports []Report, ask
 		if s == nil || !s.PeerIsTestudo() || r.Node == asker || r.State != Well && r.State != Behind {
 			continue
 		}
-		asking.Go(func() { r.askWorker(ctx, s, requests[r.Node]) })
+		asking.Go(func() { askWorker(ctx, s, requests[r.Node], r) })
 	}
 	asking.Wait()
 }
 
 // askWorker adds the conditions of the worker at s to r, or notes why they are missing.
-func (r *Report) askWorker(ctx context.Context, s *session.Session, request conditionsRequest) {
+func askWorker(ctx context.Context, s *session.Session, request conditionsRequest, r *Report) {
 	const remedy = "Run 'testudo doctor' on that node."
 	asking, cancel := context.WithTimeout(ctx, conditionsTime)
 	defer cancel()

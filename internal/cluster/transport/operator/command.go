@@ -66,8 +66,8 @@ func (c Command[R, A]) Quick() Command[R, A] {
 	return c
 }
 
-// Handler returns a handler that decodes the request, calls answer, and encodes its result.
-func (c Command[R, A]) Handler(answer func(context.Context, R) (A, error)) Handler {
+// Handle returns a handler that decodes the request, calls answer, and encodes its result.
+func Handle[R, A any](c Command[R, A], answer func(context.Context, R) (A, error)) Handler {
 	return func(ctx context.Context, payload []byte) ([]byte, error) {
 		var request R
 		if text, isText := any(&request).(*string); isText {
@@ -83,8 +83,8 @@ func (c Command[R, A]) Handler(answer func(context.Context, R) (A, error)) Handl
 	}
 }
 
-// Call is the reverse of Handler: it encodes the request, passes it to send, and decodes the answer.
-func (c Command[R, A]) Call(ctx context.Context, send Handler, request R) (answer A, err error) {
+// Call is the reverse of Handle: it encodes the request, passes it to send, and decodes the answer.
+func Call[R, A any](ctx context.Context, send Handler, c Command[R, A], request R) (answer A, err error) {
 	payload, err := encode(request)
 	if err != nil {
 		return answer, fmt.Errorf("encode the request: %w", err)

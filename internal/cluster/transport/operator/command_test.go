@@ -11,7 +11,7 @@ import (
 func FuzzHandler(f *testing.F) {
 	type members = map[string]string
 	echo := Command[members, members]{Name: "t_echo"}
-	handle := echo.Handler(func(_ context.Context, m members) (members, error) { return m, nil })
+	handle := Handle(echo, func(_ context.Context, m members) (members, error) { return m, nil })
 	f.Add([]byte(`{"key": "secret"}`))
 	f.Add([]byte(`{"key": secret}`))
 	f.Fuzz(func(t *testing.T, payload []byte) {
@@ -22,7 +22,7 @@ func FuzzHandler(f *testing.F) {
 			}
 			return
 		}
-		if answer, err := echo.Call(t.Context(), handle, request); err != nil || !maps.Equal(answer, request) {
+		if answer, err := Call(t.Context(), handle, echo, request); err != nil || !maps.Equal(answer, request) {
 			t.Errorf("got %v, %v", answer, err)
 		}
 	})
