@@ -49,7 +49,7 @@ func (c *checker) shape(key patternKey) *shape {
 }
 
 func newShape(key patternKey) *shape {
-	p, err := match.Compile(key.language, key.text)
+	p, err := match.CompileShared(key.language, key.text)
 	if err != nil {
 		return nil
 	}

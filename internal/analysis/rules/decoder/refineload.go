@@ -106,7 +106,7 @@ func (d *draft) fieldPattern(e *rulexml.Element) (compiled *match.Pattern, err e
 		return compiled, nil
 	}
 	language := d.language(e, match.OSRegex)
-	compiled, err = match.Compile(language, e.Text)
+	compiled, err = match.CompileShared(language, e.Text)
 	if err != nil {
 		advice := rulexml.PatternAdvice(language, e.Text, err)
 		return nil, d.Advise("%s", advice).Refuse(fmt.Sprintf("(1452): Syntax error on regex: '%s'", e.Text))

@@ -55,7 +55,7 @@ func (d *draft) node() (*node, error) {
 		}
 	}
 	if d.program.present {
-		if n.program, err = match.Compile(d.program.language, d.program.text); err != nil {
+		if n.program, err = match.CompileShared(d.program.language, d.program.text); err != nil {
 			return nil, d.wrongPattern("program_name", d.program, err)
 		}
 		d.size += n.program.Size()
@@ -144,7 +144,7 @@ func (d *draft) compile(element string, x expression) (*pattern, error) {
 	if p := d.regexes[key]; p != nil {
 		return p, nil
 	}
-	compiled, err := match.Compile(x.language, x.text)
+	compiled, err := match.CompileShared(x.language, x.text)
 	if err != nil {
 		return nil, d.wrongPattern(element, x, err)
 	}

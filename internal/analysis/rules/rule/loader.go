@@ -233,7 +233,7 @@ func (l *Loader) compile(language match.Language, text string) (*match.Pattern, 
 	if l.Size() > maxSize {
 		return nil, errTooLarge
 	}
-	pattern, err := match.Compile(language, text)
+	pattern, err := match.CompileShared(language, text)
 	if err == nil {
 		l.size += pattern.Size()
 	}

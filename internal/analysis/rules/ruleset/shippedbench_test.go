@@ -3,6 +3,7 @@ package ruleset_test
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -10,7 +11,9 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/installation/home"
 	"testudo/internal/lab/eventmix"
+	"testudo/internal/testkit/check"
 )
 
 // BenchmarkShipped measures the decoders and rules on each kind of log. If TESTUDO_OTHER_HOME names a
@@ -31,6 +34,29 @@ func BenchmarkShipped(b *testing.B) {
 	} {
 		b.Run(mix, func(b *testing.B) { compareRulesets(b, mix, sets) })
 	}
+}
+
+// BenchmarkLoadShipped compiles the shipped ruleset as at a start, and as at a reload, which shares the
+// patterns of the ruleset in use.
+func BenchmarkLoadShipped(b *testing.B) {
+	dir := b.TempDir()
+	_, err := home.Init(dir, home.Spec{Role: "master", Name: "m"}, false)
+	check.Must(b, err)
+	load := func(b *testing.B) {
+		for b.Loop() {
+			b.StopTimer()
+			runtime.GC()
+			b.StartTimer()
+			_, _, err := ruleset.Load(dir, ruleset.Settings{})
+			check.Must(b, err)
+		}
+	}
+	b.Run("start", load)
+
+	inUse, _, err := ruleset.Load(dir, ruleset.Settings{})
+	check.Must(b, err)
+	b.Run("reload", load)
+	runtime.KeepAlive(inUse)
 }
 
 func compareRulesets(b *testing.B, mix string, sets []*ruleset.Ruleset) {
