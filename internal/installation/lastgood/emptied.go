@@ -31,15 +31,24 @@ func IsEmptied(before, now []byte) bool { return isBlank(now) && hasSettings(bef
 
 // Emptied returns the names of the files in f that were emptied since the node in dir accepted them.
 func (f Files) Emptied(dir string) []string {
+	if !slices.ContainsFunc(paths, f.mayBeEmptied) {
+		return nil // the usual case, which needn't parse the saved files
+	}
 	saved, _ := Load(dir) // the node reports an unusable file when it starts
 	return f.emptiedSince(saved.Accepted)
 }
 
 func (f Files) emptiedSince(before Files) []string {
 	return slices.DeleteFunc(f.Changed(before), func(name string) bool {
-		isRemoved := f[name] == nil && isOptional(name)
-		return isRemoved || !IsEmptied(before[name], f[name])
+		return !f.mayBeEmptied(name) || !hasSettings(before[name])
 	})
+}
+
+// mayBeEmptied reports whether a file is blank, or is missing although it isn't optional.
+func (f Files) mayBeEmptied(name string) bool {
+	content, isRead := f[name]
+	isRemoved := content == nil && isOptional(name)
+	return isRead && !isRemoved && isBlank(content)
 }
 
 // isOptional reports whether deleting a file is the usual way to undo its settings.

@@ -50,7 +50,7 @@ func (h *home) check(next, good Set) (*config.Config, error) {
 	if next[layout.EnrolPassword] == nil && good[layout.EnrolPassword] != nil && usesPassword(next) { // a random password would lock the agents out
 		return cfg, softError{errors.New(layout.EnrolPassword + " is missing")}
 	}
-	return cfg, h.newFault(next, good)
+	return cfg, h.newFault(h.faultsOf(next, cfg, problems), good)
 }
 
 // checkChange returns an error if local files must not replace the last good ones.
@@ -69,7 +69,7 @@ func (m *Master) checkChange(local Set) error {
 		return nil
 	}
 	if err == nil && local[layout.Overrides] != nil { // overrides can hide a fault that the followers would have
-		err = m.newFault(local.withoutOverrides(), m.lastGood.withoutOverrides())
+		err = m.newFault(m.faults(local.withoutOverrides()), m.lastGood.withoutOverrides())
 	}
 	concernsRules := func(name string) bool {
 		return strings.HasPrefix(name, "ruleset.") || strings.HasPrefix(name, "analysisd.")
@@ -87,9 +87,8 @@ func (m *Master) checkChange(local Set) error {
 	return softError{err}
 }
 
-// newFault returns a softError if next has a fault that good lacks, unless good is nil.
-func (h *home) newFault(next, good Set) error {
-	faults := h.faults(next)
+// newFault returns a softError if good lacks one of the faults, unless good is nil.
+func (h *home) newFault(faults map[string]string, good Set) error {
 	if len(faults) == 0 || good == nil {
 		return nil
 	}
@@ -106,6 +105,11 @@ func (h *home) newFault(next, good Set) error {
 // local files. The keys don't depend on line numbers, so that two results can be compared.
 func (h *home) faults(local Set) map[string]string {
 	cfg, problems := h.load(local)
+	return h.faultsOf(local, cfg, problems)
+}
+
+// faultsOf is like faults, for a caller that has the results of load.
+func (h *home) faultsOf(local Set, cfg *config.Config, problems []config.Problem) map[string]string {
 	problems = slices.DeleteFunc(problems, func(p config.Problem) bool { return p.Severity != config.SeverityError && !p.IsStray() })
 	faults, seen := map[string]string{}, map[string]int{}
 	for _, p := range append(problems, cfg.Unusable()...) {
