@@ -21,6 +21,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"testudo/internal/api/access/password"
 	"testudo/internal/cli"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/files/manifest"
@@ -33,14 +34,18 @@ import (
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
+	"testudo/internal/testkit/testlog"
 )
 
 // TestMain lets the scripts run this test binary as testudo and under the Wazuh program
 // names.
 func TestMain(m *testing.M) {
 	program := func() { os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr})) }
+	if os.Getenv("REAL_PASSWORD_COST") == "" { // a script can set it
+		password.Default = password.Cheap
+	}
 	long.Parallel(6)
-	testscript.Main(m, map[string]func(){"testudo": program, "wazuh-clusterd": program, "wazuh-db": program, "cluster_control": program})
+	testscript.Main(testlog.Compacting(m), map[string]func(){"testudo": program, "wazuh-clusterd": program, "wazuh-db": program, "cluster_control": program})
 }
 
 // longScripts gives the reason for each script that runs only with TESTUDO_LONG=1. A command

@@ -42,10 +42,9 @@ func (s site) home(name string, role config.Role) *config.Config {
 	dir := shortdir.New(s.T)
 	_, err := home.Init(dir, home.Spec{
 		Role: string(role), Name: name, Key: strings.Repeat("k", 32), Port: s.port, Metrics: "off",
-		Master: here, Bind: here, EnrolBind: here, AgentBind: here,
+		Master: here, Bind: here, EnrolBind: here, AgentBind: here, Ruleset: long.SampleRuleset,
 	}, false)
 	s.must(err)
-	long.SampleRuleset(s.T, dir)
 	c, problems := config.Load(config.LoadOptions{Home: dir})
 	if len(problems) > 0 {
 		s.Fatal(problems)

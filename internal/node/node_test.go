@@ -22,13 +22,14 @@ import (
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
+	"testudo/internal/testkit/testlog"
 )
 
 func TestMain(m *testing.M) {
 	long.Parallel(8)
 	long.UseMemory()
 	long.AvoidMidnight()
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(testlog.Compacting(m))
 }
 
 // homeOf creates a node's home directory and returns its configuration. The path is

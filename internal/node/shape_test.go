@@ -135,9 +135,9 @@ func newShapeHome(t *testing.T, role config.Role) shapeHome {
 	_, err := home.Init(h.dir, home.Spec{
 		Role: string(role), Name: "n", Key: strings.Repeat("k", 32), Master: here, Bind: here, AgentBind: here,
 		Port: freeport.New(t), APIPort: freeport.New(t), SyslogFrom: []netip.Prefix{netip.MustParsePrefix(here + "/32")},
+		Ruleset: long.SampleRuleset,
 	}, false)
 	h.must(err)
-	long.SampleRuleset(t, h.dir)
 	conf, err := os.ReadFile(filepath.Join(h.dir, config.ConfPath))
 	h.must(err)
 	h.write(config.ConfPath, string(conf)+shapeSections)

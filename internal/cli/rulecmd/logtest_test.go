@@ -26,9 +26,8 @@ import (
 func logtestHome(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(shortdir.New(t), "m")
-	_, err := home.Init(dir, home.Spec{Role: "master", Name: "m", Cluster: "wazuh"}, false)
+	_, err := home.Init(dir, home.Spec{Role: "master", Name: "m", Cluster: "wazuh", Ruleset: long.SampleRuleset}, false)
 	check.Must(t, err)
-	long.SampleRuleset(t, dir)
 	writePingRule(t, dir, "first")
 	return dir
 }

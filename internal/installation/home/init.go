@@ -64,6 +64,9 @@ func Init(dir string, s Spec, force bool) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
+	if s.Ruleset != nil {
+		shipped = slices.DeleteFunc(shipped, func(f starterFile) bool { return !s.Ruleset(f.path) })
+	}
 	if needsRuleset(dir, shipped, finished) {
 		files = append(shipped, files...)
 	}

@@ -51,6 +51,10 @@ type Spec struct {
 
 	Logs []LocalLog // logs of this machine that the node reads
 
+	// Ruleset selects the files of the shipped ruleset that the home gets, by their paths in it.
+	// Nil selects all.
+	Ruleset func(path string) bool
+
 	APIPort int // port of the HTTP API, which listens on Bind; 0 means no API
 
 	// Masters lists the master-eligible nodes, if the master is elected. The field Master

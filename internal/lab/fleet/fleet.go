@@ -57,6 +57,8 @@ type Options struct {
 	// Prepare, if not nil, is called for each node after its directory has been created
 	// and before it first starts.
 	Prepare func(n *Node) error
+	// Ruleset is passed on in each node's home.Spec.
+	Ruleset func(path string) bool
 	// API makes each node serve the HTTP API; see Node.APIPort.
 	API bool
 	// Flags are extra flags for each "testudo node" command.
@@ -187,6 +189,7 @@ func (f *Fleet) makeHomes(ctx context.Context) error {
 		spec := home.Spec{
 			Role: n.Role, Name: n.Name, Cluster: f.clusterName(), Key: key, Port: n.Port, Bind: "127.0.0.1", Metrics: n.Metrics,
 			EnrolPort: n.EnrolPort, EnrolBind: "127.0.0.1", AgentPort: n.AgentPort, AgentBind: "127.0.0.1", APIPort: n.APIPort,
+			Ruleset: f.options.Ruleset,
 		}
 		if i > 0 {
 			spec.Master = "127.0.0.1"

@@ -20,11 +20,12 @@ import (
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
+	"testudo/internal/testkit/testlog"
 )
 
 func TestMain(m *testing.M) {
 	long.UseMemory()
-	m.Run()
+	testlog.Compacting(m).Run()
 }
 
 // fill writes files, given as pairs of name and content.

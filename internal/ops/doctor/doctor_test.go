@@ -22,11 +22,12 @@ import (
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
+	"testudo/internal/testkit/testlog"
 )
 
 func TestMain(m *testing.M) {
 	long.UseMemory()
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(testlog.Compacting(m))
 }
 
 const key = "0123456789abcdef0123456789ABCDEF"
@@ -48,6 +49,7 @@ func newHome(t *testing.T, change func(*home.Spec)) *testHome {
 		t.Fatal(err)
 	}
 	spec := home.Spec{Role: "master", Name: "m", Key: key, Bind: "127.0.0.1", Port: freeport.New(t), Metrics: "off", EnrolPort: -1, AgentPort: -1}
+	spec.Ruleset = long.SampleRuleset
 	if change != nil {
 		change(&spec)
 	}
@@ -55,7 +57,6 @@ func newHome(t *testing.T, change func(*home.Spec)) *testHome {
 	if _, err := home.Init(b.dir, spec, false); err != nil {
 		t.Fatal(err)
 	}
-	long.SampleRuleset(t, b.dir)
 	return b
 }
 

@@ -131,11 +131,11 @@ func (c *Cluster) newNode(name, dir string) *Node {
 	if name == MasterName {
 		spec.Role = string(config.Master)
 	}
+	if c.options.FewRules {
+		spec.Ruleset = long.SampleRuleset
+	}
 	if _, err := home.Init(dir, spec, false); err != nil {
 		c.t.Fatal(err)
-	}
-	if c.options.FewRules {
-		long.SampleRuleset(c.t, dir)
 	}
 	if !c.options.Newest {
 		if err := os.RemoveAll(n.Path(release.FirstPath)); err != nil {

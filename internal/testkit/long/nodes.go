@@ -3,35 +3,16 @@ package long
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"runtime/debug"
 	"strings"
 	"syscall"
-	"testing"
 	"time"
-
-	"testudo/internal/installation/layout"
 )
 
-// SampleRuleset deletes all but the base rules and decoders from a new home, because
-// compiling them takes most of a node's start-up time. It does nothing with TESTUDO_LONG=1.
-func SampleRuleset(t testing.TB, home string) {
-	t.Helper()
-	if Enabled() {
-		return
-	}
-	for _, dir := range []string{layout.ShippedRulesDir, layout.ShippedDecodersDir} {
-		files, err := os.ReadDir(filepath.Join(home, dir))
-		for _, file := range files {
-			if err == nil && !strings.HasSuffix(file.Name(), "-base.xml") {
-				err = os.Remove(filepath.Join(home, dir, file.Name()))
-			}
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-}
+// SampleRuleset is a value for home.Spec.Ruleset. It selects only the base rules and decoders,
+// because writing and compiling the others takes most of a node's start-up time. With
+// TESTUDO_LONG=1 it selects all files.
+func SampleRuleset(path string) bool { return Enabled() || strings.HasSuffix(path, "-base.xml") }
 
 // UseMemory trades memory for time, unless TESTUDO_LONG=1 is set. It collects garbage less
 // often, and points TMPDIR at /dev/shm so that nothing waits for fsync. It leaves TMPDIR alone

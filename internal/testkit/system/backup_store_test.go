@@ -14,7 +14,6 @@ import (
 	"testudo/internal/lab/mocks3"
 	"testudo/internal/platform/screen"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 	"testudo/internal/testkit/storetest"
 )
@@ -51,10 +50,7 @@ func TestDailyBackup_GoesOnAfterAFailover(t *testing.T) {
 	const url, keysFile = "s3://testudo/vault", "etc/backup.keys"
 	server := storetest.Mock(t)
 	keys := server.Grant(mocks3.Policy{AddOnly: true, Prefix: "vault/"})
-	f := startCluster(t, fleet.Options{Workers: 2, Masters: 2, Join: true, BeforeJoin: func(n *fleet.Node) error {
-		long.SampleRuleset(t, n.Home)
-		return nil
-	}})
+	f := startCluster(t, fleet.Options{Workers: 2, Masters: 2, Join: true})
 	master, standby, worker := f.Master(), f.Workers()[0], f.Nodes()[2]
 	mustRun(t, master, "groups", "add", "saved")
 	check.Must(t, os.Mkdir(filepath.Join(master.Home, "etc/own"), 0o750))

@@ -13,7 +13,6 @@ import (
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/mocks3"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/storetest"
 )
 
@@ -22,7 +21,6 @@ func TestBucket_IsOneMoreDestination(t *testing.T) {
 	t.Parallel()
 	server := storetest.Mock(t)
 	f := startCluster(t, fleet.Options{Workers: 1, Join: true, BeforeJoin: func(n *fleet.Node) error {
-		long.SampleRuleset(t, n.Home)
 		return save(n.Home, "etc/rules/flood.xml", []byte(floodRule))
 	}})
 	master, worker := f.Master(), f.Workers()[0]

@@ -16,7 +16,6 @@ import (
 	"testudo/internal/installation/reserve"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -36,7 +35,6 @@ func TestFull_VolumesRecoverThroughOneSetting(t *testing.T) {
 		Workers: 2, Masters: 3, Join: true, API: true, Dir: top, Keep: true, Flags: []string{"--settings", mounted},
 		Env: []string{fmt.Sprintf("TZ=Etc/GMT%+d", time.Now().UTC().Hour()-12)}, // noon; midnight's compression would make room
 		BeforeJoin: func(n *fleet.Node) error {
-			long.SampleRuleset(t, n.Home)
 			put(t, n, config.APIConfPath, readFile(n, config.APIConfPath)+"access:\n  max_request_per_minute: 0\n")
 			return save(n.Home, saleRulePath, []byte(saleRule(0)))
 		},

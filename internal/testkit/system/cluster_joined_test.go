@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/simulate"
@@ -136,27 +135,6 @@ func runAtMaster(t *testing.T, f *fleet.Fleet, args ...string) {
 		t.Fatalf("%v\n%s\nthe log ends:\n%s", failure, out, tail(master, 12))
 	}
 	mustRun(t, next, args...)
-}
-
-// startWithRules is like startCluster, but always keeps the whole ruleset. Agents' logins need
-// it, and a master that has run would hold back its removal.
-func startWithRules(t *testing.T, o fleet.Options) *fleet.Fleet {
-	t.Helper()
-	f := newCluster(t, o)
-	if o.Program == "" {
-		installRules(t, f)
-	}
-	start(t, f)
-	return f
-}
-
-// installRules gives each node the whole shipped ruleset.
-func installRules(t *testing.T, f *fleet.Fleet) {
-	t.Helper()
-	for _, n := range f.Nodes() {
-		_, err := home.InstallRuleset(n.Home)
-		check.Must(t, err)
-	}
 }
 
 // awaitServed waits until all agents are connected and have raised further alerts.

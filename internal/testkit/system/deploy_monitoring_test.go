@@ -125,13 +125,12 @@ func TestMonitoring_WithPrometheus(t *testing.T) {
 	destination, err := net.ListenPacket("udp", "127.0.0.1:0")
 	check.Must(t, err)
 	defer destination.Close()
-	f := newCluster(t, fleet.Options{Workers: 3, Masters: 3, Join: true, API: true, Prepare: func(n *fleet.Node) error {
+	f := newCluster(t, fleet.Options{Workers: 3, Masters: 3, Join: true, API: true, Ruleset: wholeRuleset, Prepare: func(n *fleet.Node) error {
 		if n.Role != "master" {
 			return nil
 		}
 		return editConf(n, "<global>", fmt.Sprintf("<syslog_output><server>127.0.0.1</server><port>%d</port></syslog_output><global>", destination.LocalAddr().(*net.UDPAddr).Port))
 	}})
-	installRules(t, f)
 	p := startPrometheus(t, f) // first, because it takes five seconds to find its targets
 	start(t, f)
 	agents, stopAgents := connectAgents(t, f, 8)

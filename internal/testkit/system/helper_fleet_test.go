@@ -38,6 +38,9 @@ func newCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 	if o.Dir == "" {
 		o.Dir = shortdir.New(t)
 	}
+	if o.Ruleset == nil && o.Program == "" { // another release has other files of rules
+		o.Ruleset = long.SampleRuleset
+	}
 	f, err := fleet.New(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -50,12 +53,6 @@ func newCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 			t.Error(err)
 		}
 	})
-	if o.Program != "" { // another release has other files of rules
-		return f
-	}
-	for _, n := range f.Nodes() {
-		long.SampleRuleset(t, n.Home)
-	}
 	return f
 }
 
@@ -79,6 +76,17 @@ func startCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 	return f
 }
 
+// startWithRules is like startCluster, but always with the whole ruleset. Agents' logins need it.
+func startWithRules(t *testing.T, o fleet.Options) *fleet.Fleet {
+	t.Helper()
+	o.Ruleset = wholeRuleset
+	return startCluster(t, o)
+}
+
+// wholeRuleset is a value for fleet.Options.Ruleset that selects all files.
+func wholeRuleset(string) bool { return true }
+
+// start starts the nodes of a new cluster, and waits until all are ready.
 func start(t *testing.T, f *fleet.Fleet) {
 	t.Helper()
 	if err := f.Start(within(t, time.Minute), nil); err != nil {

@@ -10,13 +10,16 @@ import (
 
 	"go.uber.org/goleak"
 
+	"testudo/internal/api/access/password"
 	"testudo/internal/cli"
 	"testudo/internal/testkit/long"
+	"testudo/internal/testkit/testlog"
 )
 
 // TestMain runs the testudo program instead of the tests if the binary is called
 // "testudo".
 func TestMain(m *testing.M) {
+	password.Default = password.Cheap
 	if filepath.Base(os.Args[0]) == "testudo" {
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
 	}
@@ -25,7 +28,7 @@ func TestMain(m *testing.M) {
 		long.AvoidMidnight()
 	}
 	long.Parallel(long.Pick(6, 3))
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(testlog.Compacting(m))
 }
 
 // soakVariable sets the duration of TestSoak.

@@ -90,6 +90,7 @@ func newTruth(t *testing.T, shape string) *truth {
 func planTruth(t *testing.T, shape string) *truth {
 	w := &truth{t: t, shape: shape, since: "24h", isElected: strings.Contains(shape, "elected"), isProxied: strings.Contains(shape, "proxied")}
 	o := fleet.Options{Workers: 2, Join: true, API: true, ClusterJSON: truthIntervals, Publish: w.addMachine, BeforeJoin: w.prepare}
+	o.Ruleset = truthRuleset
 	if w.isElected {
 		o.Workers, o.Masters = 3, 3
 	}
@@ -131,14 +132,6 @@ func (w *truth) addMachine(n *fleet.Node) (address string) {
 
 // prepare gives the first master the cluster's rules and settings.
 func (w *truth) prepare(n *fleet.Node) error {
-	for _, name := range []string{
-		"decoders/0020-testudo-agent", "rules/0020-testudo-agent", "rules/0027-testudo-sca",
-		"rules/0455-testudo-unclaimed", "rules/0496-testudo-vulnerabilities",
-	} {
-		path := filepath.Join(n.Home, "ruleset", name)
-		check.Must(w.t, os.Rename(path+".xml", path+"-base.xml")) // so that the sample has it
-	}
-	long.SampleRuleset(w.t, n.Home)
 	w.addCollector(n)
 	w.addBucket(n)
 	put(w.t, n, saleRulePath, saleRule(0))
@@ -146,6 +139,17 @@ func (w *truth) prepare(n *fleet.Node) error {
 	put(w.t, n, "etc/rules/visits.xml", visitRule)
 	put(w.t, n, config.APIConfPath, readFile(n, config.APIConfPath)+"experimental_features: yes\naccess:\n  max_request_per_minute: 0\n")
 	return editConf(n, ">10m</agents_disconnection_time>", fmt.Sprintf(">%v</agents_disconnection_time>", silenceTime))
+}
+
+// truthRuleset selects the sample of the ruleset, and the files whose alerts the model expects.
+func truthRuleset(path string) bool {
+	return long.SampleRuleset(path) || slices.Contains([]string{
+		"ruleset/decoders/0020-testudo-agent.xml",
+		"ruleset/rules/0020-testudo-agent.xml",
+		"ruleset/rules/0027-testudo-sca.xml",
+		"ruleset/rules/0455-testudo-unclaimed.xml",
+		"ruleset/rules/0496-testudo-vulnerabilities.xml",
+	}, path)
 }
 
 const saleRulePath = "etc/rules/sales.xml"

@@ -15,7 +15,6 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 )
 
 // retentionSteps lists the steps that change the retention of all nodes.
@@ -74,10 +73,6 @@ func TestRetention_WaitsWithTheLastGoodSettings(t *testing.T) {
 	for name, options := range map[string]fleet.Options{"alone": {}, "shared": {Workers: 1, Join: true}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			options.BeforeJoin = func(n *fleet.Node) error {
-				long.SampleRuleset(t, n.Home)
-				return nil
-			}
 			f := startCluster(t, options)
 			n := f.Master()
 			awaitText(t, f.Nodes(), layout.LastGoodSettings, layout.Settings)

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/pairtest"
+	"testudo/internal/testkit/testlog"
 )
 
 const confText = `<ossec_config>
@@ -42,7 +43,7 @@ const confText = `<ossec_config>
 
 func TestMain(m *testing.M) {
 	long.UseMemory()
-	m.Run()
+	testlog.Compacting(m).Run()
 }
 
 // testNode is a home with a Keeper, whose reloads record the level of alerts.

@@ -1,0 +1,9 @@
+package failoversim
+
+import (
+	"testing"
+
+	"testudo/internal/testkit/testlog"
+)
+
+func TestMain(m *testing.M) { testlog.Compacting(m).Run() }

@@ -1,0 +1,64 @@
+// Package testlog shortens the log in which a test binary notes each file and variable that it reads.
+//
+// The go command resolves each line of that log to cache the tests' result, and again to reuse it.
+// Nodes that poll their files write a million lines, which cost it more time than most tests take.
+package testlog
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"os"
+	"testing"
+)
+
+// M runs the tests of a package, like a [testing.M].
+type M struct{ tests *testing.M }
+
+// Compacting returns an M that removes the repeated lines of the log after the tests. Use it in
+// TestMain.
+func Compacting(tests *testing.M) M { return M{tests} }
+
+// Run runs the tests, and returns their exit code.
+func (m M) Run() int {
+	code := m.tests.Run()
+	path := flag.Lookup("test.testlogfile")
+	if path == nil || path.Value.String() == "" { // the result won't be cached
+		return code
+	}
+	if err := compactFile(path.Value.String()); err != nil {
+		fmt.Fprintln(os.Stderr, "The test log stays as it is:", err)
+	}
+	return code
+}
+
+// compactFile replaces the file atomically, because a partial log would hide inputs from the cache.
+func compactFile(path string) error {
+	log, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(path+".new", compact(log), 0o600); err != nil { //nolint:gosec // the go command names the file
+		return err
+	}
+	return os.Rename(path+".new", path)
+}
+
+// compact returns the log without repeated lines, or unchanged if its format is unknown.
+func compact(log []byte) []byte {
+	if !bytes.HasPrefix(log, []byte("# test log\n")) {
+		return log
+	}
+	var kept []byte
+	seen := map[string]bool{}
+	for line := range bytes.Lines(log) {
+		if bytes.HasPrefix(line, []byte("chdir ")) { // relative paths now name other files
+			clear(seen)
+		}
+		if !seen[string(line)] {
+			seen[string(line)] = true
+			kept = append(kept, line...)
+		}
+	}
+	return kept
+}
