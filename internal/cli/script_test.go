@@ -104,9 +104,9 @@ func TestCommandLine(t *testing.T) {
 			e.Setenv("PUBLIC", public)
 			e.Setenv("TESTDATA", testdata)
 			e.Setenv("TMPDIR", e.WorkDir)
-			e.Setenv("GOGC", os.Getenv("GOGC")) // see long.UseMemory
-			e.Setenv("TZ", "UTC")
-			e.Setenv("TESTUDO_LOCAL_LOGS", "false") // the machine's own logs would raise alerts
+			e.Setenv("GOGC", os.Getenv("GOGC"))          // see long.UseMemory
+			e.Setenv("TZ", long.DaytimeZone(time.Now())) // at midnight, nodes rotate the logs that scripts read
+			e.Setenv("TESTUDO_LOCAL_LOGS", "false")      // the machine's own logs would raise alerts
 			e.Setenv("KEY", strings.Repeat("k", 32))
 			// When run as root, "node -t" checks permissions for the wazuh account, so
 			// that account needs access to the test directories.

@@ -27,6 +27,7 @@ import (
 	"testudo/internal/node/checkup"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
+	"testudo/internal/testkit/alertfile"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/long"
@@ -66,7 +67,7 @@ func (l *liveNode) write(name, text string) {
 }
 
 func (l *liveNode) read(name string) string {
-	text, _ := os.ReadFile(filepath.Join(l.dir, name))
+	text, _ := alertfile.Read(l.dir, name)
 	return string(text)
 }
 

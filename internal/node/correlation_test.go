@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/testkit/alertfile"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 )
@@ -56,7 +57,7 @@ func TestCorrelation_OverFourNodes(t *testing.T) {
 	}
 	var attack string
 	check.Eventually(t, "the master raises the alert", func() bool {
-		text, _ := os.ReadFile(filepath.Join(nodes[0].cfg.Home, "logs/alerts/alerts.json"))
+		text, _ := alertfile.Read(nodes[0].cfg.Home, "logs/alerts/alerts.json")
 		_, rest, _ := strings.Cut(string(text), "Attack from 192.0.2.7.")
 		var whole bool
 		attack, _, whole = strings.Cut(rest, "\n")
@@ -109,7 +110,7 @@ func TestCorrelation_Sigma(t *testing.T) {
 	}
 	check.Eventually(t, "the master responds twice", func() bool { return nodes[0].analysis.responses.Stats().Sent == 2 })
 	check.Eventually(t, "the master has both alerts", func() bool {
-		text, _ := os.ReadFile(filepath.Join(nodes[0].cfg.Home, "logs/alerts/alerts.json"))
+		text, _ := alertfile.Read(nodes[0].cfg.Home, "logs/alerts/alerts.json")
 		return strings.Count(string(text), `"sigma":{"group":"srcip=192.0.2.7","measure":"3"}`) == 2 && strings.Count(string(text), "previous_output") == 2
 	})
 }

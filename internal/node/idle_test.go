@@ -55,7 +55,7 @@ func TestIdle_StopsPollingButNoticesChanges(t *testing.T) {
 				return err.Error()
 			}
 		}
-		if !fileContains(path("logs/alerts/alerts.json"), "alarm after a rest") {
+		if !strings.Contains(contentOf(c, layout.AlertsJSON), "alarm after a rest") {
 			return "the line has raised no alert"
 		}
 		return ""

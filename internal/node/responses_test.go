@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/unixsock"
+	"testudo/internal/testkit/alertfile"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/need"
@@ -62,7 +63,7 @@ func (s site) appendConf(c *config.Config, sections string) {
 }
 
 func contentOf(c *config.Config, name string) string {
-	text, _ := os.ReadFile(filepath.Join(c.Home, name))
+	text, _ := alertfile.Read(c.Home, name)
 	return string(text)
 }
 

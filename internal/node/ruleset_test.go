@@ -14,6 +14,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/alertfile"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 )
@@ -96,7 +97,7 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 		if err := worker.analysis.events.Submit(t.Context(), []byte("1:[001] (web-01) any->/x:Dec 18 21:00:00 h app: hello")); err != nil {
 			t.Fatal(err)
 		}
-		text, err := os.ReadFile(filepath.Join(w.Home, "logs/alerts/alerts.json"))
+		text, err := alertfile.Read(w.Home, "logs/alerts/alerts.json")
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			t.Fatal(err)
 		}
@@ -156,7 +157,7 @@ func TestRuleset_MitreDatabase(t *testing.T) {
 			if err := worker.analysis.events.Submit(t.Context(), []byte("1:/x:Dec 18 21:00:00 h app: hello")); err != nil {
 				t.Fatal(err)
 			}
-			text, _ := os.ReadFile(filepath.Join(w.Home, layout.AlertsJSON))
+			text, _ := alertfile.Read(w.Home, layout.AlertsJSON)
 			return strings.Contains(string(text), `"technique":["`+name+`"]`)
 		})
 	}

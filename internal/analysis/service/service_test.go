@@ -16,6 +16,7 @@ import (
 	"testudo/internal/analysis/spool"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/alertfile"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -102,7 +103,7 @@ func dial(t testing.TB, network, home, name string) net.Conn {
 
 func readLines(t testing.TB, home, name string) []string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(home, name))
+	text, err := alertfile.Read(home, name)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/node"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/alertfile"
 	"testudo/internal/testkit/check"
 )
 
@@ -203,10 +204,10 @@ func (n *Node) Log() string { return n.log.String() }
 // Path returns the absolute path of a file in the node's home.
 func (n *Node) Path(name string) string { return filepath.Join(n.Home, name) }
 
-// Read returns the content of a file in the node's home.
+// Read returns the content of a file in the node's home. It reads the alerts of all days.
 func (n *Node) Read(name string) string {
 	n.cluster.t.Helper()
-	content, err := os.ReadFile(n.Path(name))
+	content, err := alertfile.Read(n.Home, name)
 	if err != nil {
 		n.cluster.t.Fatal(err)
 	}

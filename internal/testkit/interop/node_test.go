@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/testkit/alertfile"
 	"testudo/internal/testkit/check"
 )
 
@@ -184,7 +185,7 @@ func (n *node) remove(path string) {
 
 // read returns the content of one of the node's files, or the error text.
 func (n *node) read(path string) string {
-	content, err := os.ReadFile(filepath.Join(n.home, path))
+	content, err := alertfile.Read(n.home, path)
 	if err != nil {
 		return err.Error()
 	}

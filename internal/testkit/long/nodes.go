@@ -1,12 +1,10 @@
 package long
 
 import (
-	"fmt"
 	"os"
 	"runtime/debug"
 	"strings"
 	"syscall"
-	"time"
 )
 
 // SampleRuleset is a value for home.Spec.Ruleset. It selects only the base rules and decoders,
@@ -35,20 +33,5 @@ func UseMemory() {
 	}
 	if fs.Flags&noExec == 0 && float64(fs.Bavail)*float64(fs.Bsize) >= room {
 		_ = os.Setenv("TMPDIR", dir) // can't fail: the name and the value are valid
-	}
-}
-
-// AvoidMidnight keeps nodes from rotating the alert files that tests read. In the last hour of
-// the day, it moves this process and its children to a time zone in which it is noon. It does
-// nothing if TESTUDO_LONG is set, or the machine has no zone files. Call it in TestMain.
-func AvoidMidnight() {
-	now := time.Now()
-	if now.Hour() < 23 || os.Getenv("TESTUDO_LONG") != "" {
-		return
-	}
-	name := fmt.Sprintf("Etc/GMT%+d", now.UTC().Hour()-12) // these names count the hours westwards
-	if zone, err := time.LoadLocation(name); err == nil {
-		time.Local = zone
-		_ = os.Setenv("TZ", name) // can't fail: the name and the value are valid
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/reserve"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -33,7 +34,7 @@ func TestFull_VolumesRecoverThroughOneSetting(t *testing.T) {
 	}
 	f := newCluster(t, fleet.Options{
 		Workers: 2, Masters: 3, Join: true, API: true, Dir: top, Keep: true, Flags: []string{"--settings", mounted},
-		Env: []string{fmt.Sprintf("TZ=Etc/GMT%+d", time.Now().UTC().Hour()-12)}, // noon; midnight's compression would make room
+		Env: []string{"TZ=" + long.DaytimeZone(time.Now())}, // midnight's compression would make room
 		BeforeJoin: func(n *fleet.Node) error {
 			put(t, n, config.APIConfPath, readFile(n, config.APIConfPath)+"access:\n  max_request_per_minute: 0\n")
 			return save(n.Home, saleRulePath, []byte(saleRule(0)))

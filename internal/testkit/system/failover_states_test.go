@@ -1,7 +1,6 @@
 package system
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +8,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
+	"testudo/internal/testkit/alertfile"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
 )
@@ -40,7 +40,7 @@ func TestFailover_RemembersASilentAgent(t *testing.T) {
 	first.Stop()
 	c.Wait("the next master raises the alert", func() bool {
 		next := c.master(c.others(first)...)
-		alerts, _ := os.ReadFile(next.Path(layout.AlertsJSON))
+		alerts, _ := alertfile.Read(next.Home, layout.AlertsJSON)
 		return strings.Contains(string(alerts), "Agent disconnected: '"+key.Name)
 	})
 	got := c.get(admin, target)

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/lab/fleet"
 	"testudo/internal/node/feedsync"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/testkit/alertfile"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
 )
@@ -110,9 +111,9 @@ func importFeeds(t *testing.T, master *apitest.Node, inputs ...feed.Input) {
 	check.Must(t, err)
 }
 
-// readFile returns the content of a node's file, or else the error's text.
+// readFile returns the content of a node's file, or else the error's text. It reads the alerts of all days.
 func readFile(n *fleet.Node, path string) string {
-	text, err := os.ReadFile(filepath.Join(n.Home, path))
+	text, err := alertfile.Read(n.Home, path)
 	if err != nil {
 		return err.Error()
 	}

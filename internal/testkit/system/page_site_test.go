@@ -10,8 +10,6 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -22,6 +20,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/poll"
+	"testudo/internal/testkit/alertfile"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
 )
@@ -137,17 +136,11 @@ func startSite(t *testing.T) *site {
 	return s
 }
 
-// waitForAlerts waits until a node has written exactly want alerts for the test's rules. It
-// reads the files of all days, because the test may run past midnight.
+// waitForAlerts waits until a node has written exactly want alerts for the test's rules.
 func (s *site) waitForAlerts(n *apitest.Node, want int) {
 	s.Wait(fmt.Sprintf("%s has %d alerts", n.Name, want), func() bool {
-		count := 0
-		files, _ := filepath.Glob(n.Path("logs/alerts/*/*/*.json")) // the pattern is valid
-		for _, file := range files {
-			text, _ := os.ReadFile(file) // an unreadable file makes the wait fail
-			count += bytes.Count(text, []byte(`"groups":["shop"]`))
-		}
-		return count == want
+		text, _ := alertfile.Read(n.Home, layout.AlertsJSON) // an unreadable file makes the wait fail
+		return bytes.Count(text, []byte(`"groups":["shop"]`)) == want
 	})
 }
 
