@@ -4,15 +4,15 @@ import (
 	"go/scanner"
 	"go/token"
 	"io"
-	"io/fs"
 	"os"
-	"path/filepath"
+	"os/exec"
 	"regexp"
 	"strconv"
 	"strings"
 	"testing"
 
 	"testudo/internal/cli/command"
+	"testudo/internal/testkit/check"
 )
 
 // Every testudo command that a message suggests must be valid. It must also be in
@@ -55,11 +55,9 @@ func TestMessagesNameRealCommands(t *testing.T) {
 
 // eachString calls f for each string literal in non-test code that contains "testudo ".
 func eachString(t *testing.T, f func(file, text string)) {
-	err := filepath.WalkDir("..", func(file string, _ fs.DirEntry, err error) error {
-		if err != nil || filepath.Ext(file) != ".go" || strings.HasSuffix(file, "_test.go") || strings.HasPrefix(file, "../testkit") {
-			return err
-		}
+	for _, file := range productFiles(t) {
 		source, err := os.ReadFile(file)
+		check.Must(t, err)
 		var s scanner.Scanner
 		s.Init(token.NewFileSet().AddFile(file, -1, len(source)), source, nil, 0)
 		for _, kind, literal := s.Scan(); kind != token.EOF; _, kind, literal = s.Scan() {
@@ -67,9 +65,13 @@ func eachString(t *testing.T, f func(file, text string)) {
 				f(file, text)
 			}
 		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
+}
+
+// productFiles lists the product's Go files below internal. It leaves the directories to another
+// process, or else a change to any test in them would make Go repeat all tests of this package.
+func productFiles(t *testing.T) []string {
+	list, err := exec.Command("find", "..", "-name", "*.go", "!", "-name", "*_test.go", "!", "-path", "../testkit/*").Output()
+	check.Must(t, err)
+	return strings.Fields(string(list))
 }

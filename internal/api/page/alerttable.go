@@ -38,7 +38,7 @@ func levelElement(level int) template.HTML {
 
 // TableRows returns the <tr> elements of the template "alert-table". Rendering them with a
 // template costs more than all the rest of an update (BenchmarkOpenPages in
-// testkit/system).
+// e2e/web).
 //
 // An alert's texts come from logs that attackers can influence. Every text must be escaped.
 func (l *alertList) TableRows() template.HTML {

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/lab/simulate"
 )
 
-// The tests that measure real nodes are in testkit/system.
+// The tests that measure real nodes are in e2e/cluster.
 
 func TestTree_IsTheSameForASeed(t *testing.T) {
 	a, b := t.TempDir(), t.TempDir()

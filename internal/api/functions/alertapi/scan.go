@@ -93,7 +93,7 @@ func (s *scan) size(ctx context.Context) (all, unindexed int64) {
 	return all + unindexed, unindexed
 }
 
-// readers spares small searches the allocation of their buffers (BenchmarkOpenPages in testkit/system).
+// readers spares small searches the allocation of their buffers (BenchmarkOpenPages in e2e/web).
 var readers = sync.Pool{New: func() any { return new(alertindex.Reader) }}
 
 // run passes every block with matches to s.visit, until ctx ends.

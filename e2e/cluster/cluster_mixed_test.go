@@ -1,0 +1,110 @@
+package cluster
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/agents/db/wdb"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/e2e"
+	"testudo/internal/testkit/need"
+)
+
+// Nodes of this release and of one that knows only whole files agree on keys and groups, under a
+// master of either release. Each master starts from the files that the other one has left.
+func TestMixed_KeysAndGroups(t *testing.T) {
+	previous := need.SharedKeyBinary.Require(t)
+	current, err := os.Executable()
+	check.Must(t, err)
+	t.Run("fixed master", func(t *testing.T) {
+		f := e2e.NewCluster(t, fleet.Options{Workers: 2, Program: previous, Prepare: fitEarlierRelease})
+		f.Workers()[0].SetProgram(current)
+		e2e.Start(t, f)
+		m, master := newMixed(t, f), f.Master()
+		for _, program := range []string{current, previous} {
+			master.SetProgram(program)
+			check.Must(t, master.Stop(e2e.Within(t, time.Minute)), master.Start(), master.WaitReady(e2e.Within(t, time.Minute)))
+			m.change(program == current)
+		}
+	})
+	t.Run("elected master", func(t *testing.T) {
+		f := e2e.StartCluster(t, fleet.Options{Workers: 2, Masters: 3, Program: previous, Prepare: fitEarlierRelease})
+		check.Must(t, f.WaitMembers(e2e.Within(t, time.Minute)))
+		old, upgraded := f.Master(), f.Workers()[0]
+		upgraded.SetProgram(current)
+		check.Must(t, upgraded.Stop(e2e.Within(t, time.Minute)), upgraded.Start(), f.WaitMembers(e2e.Within(t, time.Minute)))
+		m := newMixed(t, f)
+		for _, next := range []*fleet.Node{upgraded, old} {
+			e2e.MustRun(t, f.Master(), "ctl", "masters", "transfer", next.Name)
+			check.Must(t, f.WaitMembers(e2e.Within(t, time.Minute)))
+			m.change(next == upgraded)
+		}
+	})
+}
+
+// mixed changes the agents of a cluster, and remembers what each node must know.
+type mixed struct {
+	t      *testing.T
+	f      *fleet.Fleet
+	keys   []agent.Key         // of the agents that change hasn't touched yet
+	groups map[agent.ID]string // of the others; "" for a removed agent
+}
+
+// newMixed enrols so many agents that this release wipes removed keys in place, and makes the first changes.
+func newMixed(t *testing.T, f *fleet.Fleet) *mixed {
+	m := &mixed{t: t, f: f, keys: e2e.NewKeys(t, f.Master(), 400), groups: map[agent.ID]string{}}
+	m.change(false)
+	return m
+}
+
+// change removes, enrols and regroups agents, and waits until all nodes know that.
+func (m *mixed) change(wipes bool) {
+	t, master, group := m.t, m.f.Master(), fmt.Sprint("group-", len(m.groups))
+	t.Helper()
+	e2e.MustRun(t, master, "groups", "create", group)
+	e2e.MustRun(t, master, "agents", "remove", m.keys[0].Text)
+	e2e.MustRun(t, master, "agents", "remove", "--purge", m.keys[1].Text)
+	m.groups[m.keys[0].ID], m.groups[m.keys[1].ID] = "", ""
+	regrouped := slices.Clone(m.keys[2:3])
+	for _, n := range m.f.Nodes() {
+		regrouped = append(regrouped, e2e.NewKeys(t, n, 1)...)
+	}
+	for _, key := range regrouped {
+		e2e.MustRun(t, master, "agents", "groups", key.Text, "--set", group+",default")
+		m.groups[key.ID] = group + ",default"
+	}
+	m.keys = m.keys[3:]
+	if wipes && !strings.Contains(e2e.ReadFile(master, layout.Keys), "#      ") {
+		t.Fatal("the master has wiped no line")
+	}
+	e2e.WaitEqual(t, m.f, time.Minute)
+	for _, n := range m.f.Nodes() {
+		check.Within(t, 2*time.Minute, func() string { return m.difference(n) })
+	}
+}
+
+// difference describes the first agent whose row is wrong in a node's database, or returns "".
+func (m *mixed) difference(n *fleet.Node) string {
+	conn, err := wdb.ConnectHome(m.t.Context(), n.Home)
+	if err != nil {
+		return err.Error()
+	}
+	defer conn.Close()
+	for id, groups := range m.groups {
+		want := "[]"
+		if groups != "" {
+			want = fmt.Sprintf(`[{"group":%q}]`, groups)
+		}
+		if got, _, err := conn.Call(m.t.Context(), fmt.Sprintf("global select-agent-group %d", id)); string(got) != want {
+			return fmt.Sprintf("%s has %s for agent %s, want %s (%v); its log ends:\n%s", n.Name, got, id, want, err, e2e.LogTail(n, 12))
+		}
+	}
+	return ""
+}

@@ -1,0 +1,255 @@
+package faults
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"testudo/api/client"
+	"testudo/internal/installation/config"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/e2e"
+	"testudo/internal/testkit/long"
+)
+
+const (
+	// silenceTime is the cluster's agents_disconnection_time.
+	silenceTime = 10 * time.Second
+	// truthIntervals shortens the intervals between nodes as much as the agents' are shortened.
+	truthIntervals = `{"intervals": {"worker": {"sync_integrity": 1, "sync_agent_info": 1, "connection_retry": 1}, "master": {"recalculate_integrity": 1}}}`
+	// shopUser may read only the agents of shopGroup.
+	shopUser, shopGroup = "clerk", "shop"
+)
+
+// truth is a cluster with its agents, and the model of what has happened to them.
+type truth struct {
+	t         *testing.T
+	fleet     *fleet.Fleet
+	shape     string
+	isElected bool
+	isProxied bool
+	machines  []*machine
+	hosts     []*truthHost
+	visitors  []truthVisitor
+	since     string   // the start of every search
+	excused   []string // conditions that may outlast all faults
+	story     []string // the steps so far
+	rule      int      // the version of the cluster's rule
+	ruleEdits int      // the highest version so far; a restore can lower rule
+	isHealed  bool
+	hasLied   bool // see lie
+	hasLost   bool // a disk was lost
+
+	collector truthCollector
+	bucket    *truthBucket // nil unless the shape has one
+
+	isInStep atomic.Bool // the hosts write log lines
+
+	mu sync.Mutex // guards the hosts' records, and a machine's isKilled, isCutOff, rule and refusals
+}
+
+// machine is a node and its state in the model.
+type machine struct {
+	*fleet.Node
+	address      *proxy // leads to the node's cluster port, as a DNS name does; nil unless proxied
+	admin, clerk *client.Client
+
+	isDown, isKilled, isCutOff, isDrained, isForgotten, isDiskLost bool
+
+	rule     int // the oldest version of the rule that the node may use
+	refusals int // attempts of agents that found its port closed
+	backup   *machineBackup
+
+	oldestDay string // a file that only a waiting retention keeps, or ""
+}
+
+// machineBackup is an archive, and what a restore must bring back.
+type machineBackup struct {
+	path  string
+	rule  int
+	lines []*logLine
+}
+
+// newTruth starts a cluster of joined nodes, with an agent on each. Its shape is "elected" or
+// "fixed", and "proxied" or "direct". Only proxies can part nodes, and only direct nodes can move.
+func newTruth(t *testing.T, shape string) *truth {
+	w := planTruth(t, shape)
+	w.startMachines()
+	w.startHosts()
+	return w
+}
+
+// planTruth makes the homes of a cluster.
+func planTruth(t *testing.T, shape string) *truth {
+	w := &truth{t: t, shape: shape, since: "24h", isElected: strings.Contains(shape, "elected"), isProxied: strings.Contains(shape, "proxied")}
+	o := fleet.Options{Workers: 2, Join: true, API: true, ClusterJSON: truthIntervals, Publish: w.addMachine, BeforeJoin: w.prepare}
+	o.Ruleset = truthRuleset
+	if w.isElected {
+		o.Workers, o.Masters = 3, 3
+	}
+	w.fleet = e2e.NewCluster(t, o)
+	t.Cleanup(func() { w.explainFailure(shape) })
+	for _, m := range w.machines {
+		w.giveKeys(m)
+	}
+	return w
+}
+
+func (w *truth) startMachines() {
+	e2e.Start(w.t, w.fleet)
+	for _, m := range w.machines {
+		w.trust(m)
+	}
+	w.addShop()
+	w.importFeed()
+}
+
+func (w *truth) startHosts() {
+	for i := range w.machines {
+		w.hosts = append(w.hosts, newTruthHost(w, i))
+	}
+	w.settle()
+}
+
+// addMachine returns the address of the node's proxy, if it gets one.
+func (w *truth) addMachine(n *fleet.Node) (address string) {
+	m := &machine{Node: n}
+	w.machines = append(w.machines, m)
+	if w.isProxied {
+		address = fmt.Sprint("127.0.0.2:", n.ElectionPort)
+		m.address = newProxyAt(w.t, address)
+		m.address.leadTo(n.ElectionAddress())
+	}
+	return address
+}
+
+// prepare gives the first master the cluster's rules and settings.
+func (w *truth) prepare(n *fleet.Node) error {
+	w.addCollector(n)
+	w.addBucket(n)
+	e2e.Put(w.t, n, saleRulePath, saleRule(0))
+	e2e.Put(w.t, n, rushRulePath, rushRule)
+	e2e.Put(w.t, n, "etc/rules/visits.xml", visitRule)
+	e2e.Put(w.t, n, config.APIConfPath, e2e.ReadFile(n, config.APIConfPath)+"experimental_features: yes\naccess:\n  max_request_per_minute: 0\n")
+	return e2e.EditConf(n, ">10m</agents_disconnection_time>", fmt.Sprintf(">%v</agents_disconnection_time>", silenceTime))
+}
+
+// truthRuleset selects the sample of the ruleset, and the files whose alerts the model expects.
+func truthRuleset(path string) bool {
+	return long.SampleRuleset(path) || slices.Contains([]string{
+		"ruleset/decoders/0020-testudo-agent.xml",
+		"ruleset/rules/0020-testudo-agent.xml",
+		"ruleset/rules/0027-testudo-sca.xml",
+		"ruleset/rules/0455-testudo-unclaimed.xml",
+		"ruleset/rules/0496-testudo-vulnerabilities.xml",
+	}, path)
+}
+
+const saleRulePath = "etc/rules/sales.xml"
+
+// saleRule returns the rule for the agents' log lines. Its alerts show its version.
+func saleRule(version int) string {
+	return fmt.Sprintf(`<group name="shop,"><rule id="100530" level="3"><match>^sold </match><description>Sale %d.</description></rule></group>`, version)
+}
+
+// trust makes the clients for the certificate that the node has now.
+func (w *truth) trust(m *machine) {
+	m.admin = w.newClient(m, fleet.APIUser)
+	m.clerk = w.newClient(m, shopUser)
+}
+
+func (w *truth) newClient(m *machine, user string) *client.Client {
+	api, err := client.New(client.Config{URL: m.APIURL(), User: user, Password: w.fleet.APIPassword(), CAFile: m.APICertificate()})
+	check.Must(w.t, err)
+	w.t.Cleanup(api.Close)
+	return api
+}
+
+// addShop creates shopGroup and shopUser.
+func (w *truth) addShop() {
+	for _, call := range [][2]string{
+		{"/groups", `{"group_id": "` + shopGroup + `"}`},
+		{"/security/policies", `{"name": "shop", "policy": {"actions": ["agent:read", "syscollector:read", "sca:read"], "resources": ["agent:group:` + shopGroup + `"], "effect": "allow"}}`},
+		{"/security/roles", `{"name": "shop"}`},
+		{"/security/users", fmt.Sprintf(`{"username": %q, "password": %q}`, shopUser, w.fleet.APIPassword())},
+		{"/security/roles/100/policies?policy_ids=100"},
+		{"/security/users/100/roles?role_ids=100"},
+	} {
+		_, err := w.master().admin.Do(w.t.Context(), http.MethodPost, call[0], "application/json", []byte(call[1]))
+		check.Must(w.t, err)
+	}
+}
+
+// explainFailure says how to repeat a failed sequence, and saves the nodes' logs.
+func (w *truth) explainFailure(shape string) {
+	if !w.t.Failed() {
+		return
+	}
+	w.t.Logf("to repeat: %s='%s: %s'", storyVariable, shape, strings.Join(w.story, ", "))
+	for _, m := range w.machines {
+		log := e2e.LogText(m.Node)
+		check.Must(w.t, os.WriteFile(filepath.Join(w.t.ArtifactDir(), m.Name+".log"), []byte(log), 0o600))
+		warnings := slices.DeleteFunc(strings.SplitAfter(log, "\n"), func(line string) bool { return strings.Contains(line, " INFO: ") })
+		w.t.Logf("the last warnings of %s:\n%s", m.Name, strings.Join(warnings[max(0, len(warnings)-10):], ""))
+	}
+}
+
+// isPresent reports whether the node runs, belongs to the cluster and can reach the others.
+func (m *machine) isPresent() bool { return !m.isDown && !m.isCutOff && !m.isForgotten }
+
+func (m *machine) takesAgents() bool { return !m.isDown && !m.isDrained && !m.isForgotten }
+
+// selectMachines returns the machines for which has is true.
+func (w *truth) selectMachines(has func(*machine) bool) []*machine {
+	return slices.DeleteFunc(slices.Clone(w.machines), func(m *machine) bool { return !has(m) })
+}
+
+// presentVoters returns the master-eligible nodes that are present, without except.
+func (w *truth) presentVoters(except *machine) []*machine {
+	return w.selectMachines(func(m *machine) bool { return m != except && m.Eligible && m.isPresent() })
+}
+
+// hasMaster reports whether the nodes that are present must have a master.
+func (w *truth) hasMaster() bool {
+	if w.isElected {
+		return len(w.presentVoters(nil)) >= 2
+	}
+	return w.machines[0].isPresent()
+}
+
+func (w *truth) isFixedMasterCutOff() bool { return !w.isElected && w.machines[0].isCutOff }
+
+// reachesMaster reports whether m must be the master or its worker.
+func (w *truth) reachesMaster(m *machine) bool { return m.isPresent() && w.hasMaster() }
+
+// master waits until there is a master. The model doesn't predict who wins an election.
+func (w *truth) master() *machine {
+	master := w.machines[0]
+	if !w.isElected {
+		return master
+	}
+	check.Within(w.t, settleTime, func() string {
+		for _, master = range w.presentVoters(nil) {
+			if r, err := master.Election(w.t.Context()); err == nil && r.Role == string(config.Master) {
+				return ""
+			}
+		}
+		return "there is no master"
+	})
+	return master
+}
+
+// record changes the part of the model that the agents' goroutines use.
+func (w *truth) record(change func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	change()
+}

@@ -1,0 +1,83 @@
+package web
+
+import (
+	"context"
+	"encoding/json"
+	"html"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/result"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/testkit/check"
+)
+
+// slowNode is a cluster of one node without alerts. Each of its searches takes three requests,
+// and it takes a request with another time for a new search.
+type slowNode struct {
+	t        *testing.T
+	mu       sync.Mutex
+	requests map[time.Time]int
+}
+
+func (n *slowNode) Call(_ context.Context, r *dapi.Request) dapi.Answer {
+	var data any = []alertapi.Node{{Name: "mgr-02", Connected: true, Testudo: true}}
+	if request := r.Args.Get("request"); request != nil {
+		var q alertapi.Query
+		check.Must(n.t, json.Unmarshal(request, &q))
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.requests[q.Now]++
+		data = map[string]any{"done": n.requests[q.Now] >= 3, "progress": float64(n.requests[q.Now]) / 4, "took": time.Minute}
+	}
+	answer, err := result.NewPlain(map[string]any{"data": data})
+	check.Must(n.t, err)
+	return dapi.Answer{Outcome: result.Outcome{Result: answer}}
+}
+
+func withSlowNode(t *testing.T) *visitor {
+	w := newWorld()
+	w.alerts = alertapi.NewCluster(alertapi.ClusterConfig{Node: "mgr-02", Calls: &slowNode{t: t, requests: map[time.Time]int{}}})
+	return w.loggedIn(t)
+}
+
+// find returns the text that the first group of a pattern matches in the page's HTML.
+func (s shown) find(pattern string) string {
+	s.t.Helper()
+	m := regexp.MustCompile(pattern).FindStringSubmatch(s.html)
+	if m == nil {
+		s.t.Fatalf("no %s in:\n%s", pattern, s.html)
+	}
+	return html.UnescapeString(m[1])
+}
+
+func TestSlowSearch_CancelAndContinue(t *testing.T) {
+	t.Parallel()
+	v := withSlowNode(t)
+	first := v.get("/page/alerts?query=a+b").expect(200, "Searching: 25 %", "Searching for alerts", "!No alert", "!0 alerts")
+	cancelled := v.get(first.find(`href="([^"]*)">Cancel`)).expect(200, "cancelled at 50 %", "Stopped searching", "!No alert")
+	resume := cancelled.find(`href="([^"]*)">Continue`)
+	if refresh := first.find(`<noscript><meta http-equiv="refresh" content="1; url=([^"]*)"`); refresh != resume {
+		t.Errorf("without the script, the search continues at %s, not at %s", refresh, resume)
+	}
+	done := v.get(resume).expect(200, "0 alerts", "No alert matches", "took 1 min, so it isn’t repeated", "!Searching")
+	for _, page := range []shown{cancelled, done} {
+		if strings.Contains(page.html, "data-next") || strings.Contains(page.html, "http-equiv") {
+			t.Errorf("the page repeats its search: %s", page.text())
+		}
+	}
+}
+
+func TestSlowSearch_OverviewContinuesItAndKeepsTheResult(t *testing.T) {
+	t.Parallel()
+	v := withSlowNode(t)
+	v.get("/").expect(200, "Searching for high alerts", "The search is at 25 %", "0+ medium")
+	v.get("/").expect(200, "The search is at 50 %")
+	for range 2 {
+		v.get("/").expect(200, "0 high alerts", "0 medium", "!The search is at")
+	}
+}

@@ -1,0 +1,164 @@
+package web
+
+import (
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"io"
+	"net/http"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/analysis/input/httpinput"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/node/senders"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/e2e"
+	"testudo/internal/testkit/need"
+)
+
+// postAs sends a body with a token, and fails the test unless the answer has this status.
+func postAs(t *testing.T, n *fleet.Node, token, path, body string, status int) {
+	t.Helper()
+	r, err := http.NewRequestWithContext(e2e.Within(t, time.Minute), http.MethodPost, n.APIURL()+path, strings.NewReader(body))
+	check.Must(t, err)
+	r.Header.Set("Authorization", "Bearer "+token)
+	answer, err := e2e.APITransport(t, n).RoundTrip(r)
+	check.Must(t, err)
+	defer answer.Body.Close()
+	text, _ := io.ReadAll(answer.Body)
+	if answer.StatusCode != status {
+		t.Fatalf("%s at %s: got %d %s, want %d", path, n.Name, answer.StatusCode, text, status)
+	}
+}
+
+func TestSenders_SurviveKillAndRestore(t *testing.T) {
+	// Not parallel: nodes reopen their ports, which another test's child process could hold.
+	const events, alerts, lines = httpinput.EventsPath, "logs/alerts/alerts.json", 3000
+	f := e2e.NewCluster(t, fleet.Options{Workers: 1, API: true})
+	master, worker := f.Master(), f.Nodes()[1]
+	for _, n := range f.Nodes() {
+		e2e.Put(t, n, "etc/rules/sent.xml",
+			`<group name="sent,"><rule id="100900" level="5"><match>^sent-</match><description>From $(shipper.pod)</description></rule></group>`)
+	}
+	smallSpool := strings.Replace(e2e.ReadFile(master, layout.Settings), "\nspool:\n", "\nspool:\n  bytes: 4194304\n", 1)
+	e2e.Put(t, master, layout.Settings, smallSpool)
+	e2e.Put(t, worker, config.APIConfPath,
+		fmt.Sprintf("host: 127.0.0.1\nport: %d\naccess:\n  max_request_per_minute: 3\n  max_login_attempts: 1\n", worker.APIPort))
+	e2e.Start(t, f)
+	findToken := regexp.MustCompile(`tsend_\w+`).FindString
+	printed := e2e.MustRun(t, master, "senders", "add", "app", "--field", "log")
+	token, removed := findToken(printed), findToken(e2e.MustRun(t, master, "senders", "add", "old"))
+	t.Run("curl", func(t *testing.T) {
+		need.Curl.Require(t)
+		command := regexp.MustCompile(`echo .*`).FindString(printed)
+		out, err := exec.Command("sh", "-c", command+" --noproxy '*'").CombinedOutput()
+		if string(out) != "{\"accepted\":1}\n" {
+			t.Fatalf("%s\ngives %s, %v", printed, out, err)
+		}
+	})
+	backup := filepath.Join(t.TempDir(), "backup.tar.gz")
+	e2e.MustRun(t, master, "backup", "--no-alerts", backup)
+	e2e.MustRun(t, master, "senders", "remove", "old")
+	postAs(t, master, token, events, strings.Repeat(strings.Repeat("x", 4999)+"\n", 1000), 200) // more than the whole spool
+
+	// The token opens nothing else, and the API's limits don't apply to it.
+	postAs(t, worker, token, "/events", `{"events": ["a"]}`, 401)
+	postAs(t, worker, token, "/security/user/authenticate", "", 401)
+	postAs(t, worker, token, "/events", "", 403)
+	postAs(t, worker, token+"X", events, "a", 401)
+	postAs(t, worker, token, events, "{\"log\": \"sent-in-vain\"}\n{", 400)
+	if list := e2e.MustRun(t, master, "senders", "list"); !strings.Contains(list, "app: 1 refused") {
+		t.Errorf("the list lacks the refusal:\n%s", list)
+	}
+
+	check.Must(t, master.Kill())
+	var batch strings.Builder
+	batch.WriteString(`{"log": "ossec: Agent disconnected: 'forged-any'."} {"log": "wazuh: Agent buffer: 'full'. forged"}`)
+	batch.WriteString(`{"integration": "virustotal", "virustotal": {"found": 1, "malicious": 1}}`)
+	batch.WriteString(`{"log": "2026-03-03T08:15:02.123456789Z stdout F sent-0", "pod": "web"}`)
+	for i := 1; i < lines; i++ {
+		fmt.Fprintf(&batch, `{"log": "sent-%d", "pod": "web"}`, i)
+	}
+	postAs(t, worker, token, events, batch.String(), 200)
+	check.Must(t, worker.Kill())
+	check.Must(t, worker.Start())
+	check.Eventually(t, "the worker serves its API", func() bool {
+		return e2e.Metric(t.Context(), worker, "testudo_http_serving") == 1
+	})
+	e2e.AwaitText(t, []*fleet.Node{worker}, alerts, fmt.Sprint("sent-", lines-1))
+	postAs(t, worker, token+"X", events, "a", 503)
+	postAs(t, worker, removed, events, "a", 401)
+	postAs(t, worker, token, events, "a", 200)
+	text := e2e.ReadFile(worker, alerts)
+	if strings.Count(text, `"From web"`) != lines || strings.Count(text, `"location":"app"`) != lines {
+		t.Errorf("got %d alerts, want %d: %.2000s", strings.Count(text, `"location":"app"`), lines, text)
+	}
+
+	e2e.MustRun(t, master, "restore", backup, "--yes")
+	check.Must(t, worker.Kill())
+	check.Must(t, master.Start())
+	check.Must(t, master.WaitReady(e2e.Within(t, time.Minute)))
+	postAs(t, master, removed, events, "a", 401)
+	postAs(t, master, token, events, "a", 200)
+}
+
+// BenchmarkSenders measures lines a second from one sender, through TLS and gzip until they are
+// analysed with the shipped rules. One line in 50 raises an alert. The client shares the processors.
+func BenchmarkSenders(b *testing.B) {
+	const size = 5000
+	var lines, records []string
+	for i := range size {
+		line := fmt.Sprintf(`198.51.100.%d - - [03/Mar/2026:08:15:02 +0000] "GET /shop/item/%d HTTP/1.1" 200 5120 "-" "Mozilla/5.0 (X11; Linux x86_64)"`, i%250, i)
+		switch {
+		case i%50 == 0:
+			line = fmt.Sprintf("Mar  3 08:15:02 web1 sshd[%d]: Accepted publickey for u%[1]d from 203.0.113.%d port 5112 ssh2", i, i%250)
+		case i%2 == 0:
+			line = fmt.Sprintf("Mar  3 08:15:02 web1 systemd[1]: Started Session %d of User deploy.", i)
+		}
+		lines = append(lines, line)
+		records = append(records, fmt.Sprintf(`{"body":{"stringValue":%q},"attributes":[{"key":"log.file.name","value":{"stringValue":"a.log"}}]}`, line))
+	}
+	otlp := `{"resourceLogs":[{"resource":{"attributes":[{"key":"host.name","value":{"stringValue":"web1"}}]},"scopeLogs":[{"logRecords":[` + strings.Join(records, ",") + `]}]}]}`
+	for _, format := range []struct{ name, path, media, body string }{
+		{"lines", httpinput.EventsPath, "text/plain", strings.Join(lines, "\n")},
+		{"otlp-json", httpinput.OTLPPath, "application/json", otlp},
+	} {
+		b.Run(format.name, func(b *testing.B) {
+			c := apitest.Start(b, apitest.Options{Alone: true})
+			added, err := ctl.Send(b.Context(), ctl.New(c.Master().Home), senders.Command, senders.Request{
+				Op:     senders.OpAdd,
+				Sender: httpinput.Sender{Name: "bench"},
+			})
+			check.Must(b, err)
+			client := c.Master().Client()
+			client.Token = added.Token
+			var packed bytes.Buffer
+			w := gzip.NewWriter(&packed)
+			io.WriteString(w, format.body)
+			w.Close()
+			began := time.Now()
+			for b.Loop() {
+				r := client.NewRequest(http.MethodPost, format.path, packed.String())
+				r.Header.Set("Content-Type", format.media)
+				if answer := client.Send(r); answer.Status != http.StatusOK {
+					b.Fatalf("%d %s", answer.Status, answer.Body)
+				}
+			}
+			client.Do(http.MethodPost, httpinput.EventsPath,
+				`["Mar  3 08:15:02 web1 sshd[1]: Failed password for the-last from 192.0.2.1 port 1 ssh2"]`)
+			c.Wait("the last line is analysed", func() bool {
+				return strings.Contains(c.Master().Read("logs/alerts/alerts.log"), "the-last")
+			})
+			b.ReportMetric(float64(b.N*size)/time.Since(began).Seconds(), "lines/s")
+		})
+	}
+}
