@@ -20,6 +20,7 @@ import (
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
+	"testudo/internal/testkit/testlog"
 )
 
 // engine stands for a container engine. It runs each container in namespaces of its own, on a
@@ -66,6 +67,7 @@ func newEngine(t *testing.T, gateway string) *engine {
 		n.Require(t)
 	}
 	if os.Getenv(marker) == "" {
+		testlog.DependOn(t, packagingDir)
 		if strings.Contains(gateway, ":") {
 			need.IPv6.Require(t) // not in the new namespace, whose loopback is still down
 		}

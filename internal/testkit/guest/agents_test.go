@@ -110,7 +110,7 @@ func (sh shell) keepsAgents(script string) {
 		sh.t.Error("the node hasn't restarted")
 	}
 	sh.await(fmt.Sprintf("testudo alerts list --json user:%s%d", prefix, sent), "full_log")
-	once := sh.run(fmt.Sprintf("grep -oh 'for %s[0-9]*' /var/ossec/logs/alerts/alerts.json | sort | uniq -u | wc -l", prefix))
+	once := sh.run(catAlerts("/var/ossec") + fmt.Sprintf(" | grep -o 'for %s[0-9]*' | sort | uniq -u | wc -l", prefix))
 	if once != fmt.Sprint(sent) {
 		sh.t.Errorf("%s of %d lines have raised exactly one alert", once, sent)
 	}
@@ -120,4 +120,9 @@ func (sh shell) keepsAgents(script string) {
 	if accepted, refused := restless.connections.Load(), restless.refusals.Load(); accepted < 2 || refused > 0 {
 		sh.t.Errorf("the restless agent was accepted %d times, and refused %d times", accepted, refused)
 	}
+}
+
+// catAlerts returns a command that prints a home's alerts of all days, because a test may run past midnight.
+func catAlerts(home string) string {
+	return "find " + home + `/logs/alerts/ -regex '.*/ossec-alerts-[-0-9]*\.json\(\.gz\)?' -exec zcat -f {} +`
 }

@@ -177,7 +177,7 @@ func testMovedDirectories(sh shell) {
 	sh.follow(moveHome)
 	sh.awaitReady()
 	sh.connect(key).reportLogin("mover")
-	sh.await("grep mover /data/logs/alerts/alerts.json")
+	sh.await(catAlerts("/data") + " | grep mover")
 	sh.run("testudo firewall list; test ! -e /var/ossec")
 }
 

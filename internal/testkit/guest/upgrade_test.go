@@ -34,7 +34,7 @@ func testUpgradeKeepsEverything(sh shell) {
 	sh.await("testudo logtest '"+loginLine("probe")+"'", "100100")
 	sender := sh.connect(key)
 	sender.reportLogin("probe-before")
-	oldAlert := sh.await("grep probe-before /var/ossec/logs/alerts/alerts.json", "100100")
+	oldAlert := sh.await(catAlerts("/var/ossec")+" | grep probe-before", "100100")
 	sh.run("sha256sum /etc/default/testudo /var/ossec/etc/{ossec.conf,testudo.yaml,client.keys,sslmanager.*,rules/own.xml,shared/web/motd} >sums")
 
 	sh.t.Log(sh.run(install))

@@ -3,14 +3,10 @@
 package long
 
 import (
-	"errors"
 	"flag"
-	"fmt"
 	"os"
-	"regexp"
 	"runtime"
 	"strconv"
-	"strings"
 	"testing"
 )
 
@@ -25,27 +21,12 @@ func Only(t testing.TB, reason string) {
 	if Enabled() || os.Getenv("TESTUDO_LONG") == "sample" {
 		return
 	}
-	if err := listSkipped(t.Name()); err != nil {
-		t.Fatal(err)
-	}
-	t.Skip("runs only with TESTUDO_LONG=1: " + reason)
+	t.Skip(SkipPrefix + reason)
 }
 
-// listSkipped appends a pattern for -run that selects the test to the file that TESTUDO_SKIPPED
-// names, if any. With that list, .ci/run runs the skipped tests without repeating the others.
-func listSkipped(test string) error {
-	path := os.Getenv("TESTUDO_SKIPPED")
-	if path == "" {
-		return nil
-	}
-	list, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600) //nolint:gosec // the developer names the file
-	if err != nil {
-		return fmt.Errorf("TESTUDO_SKIPPED: %w", err)
-	}
-	levels := strings.ReplaceAll(regexp.QuoteMeta(test), "/", "$/^")
-	_, err = fmt.Fprintf(list, "^%s$\n", levels)
-	return errors.Join(err, list.Close())
-}
+// SkipPrefix begins the message of a test that Only skips. By it, testreport finds the tests that
+// .ci/run has yet to run.
+const SkipPrefix = "runs only with TESTUDO_LONG=1: "
 
 // Pick returns its argument whole with TESTUDO_LONG=1, and otherwise its argument sample.
 // Use it for a number of rounds, a duration or a list of cases.

@@ -7,6 +7,7 @@
 package need
 
 import (
+	"os"
 	"sync"
 	"testing"
 )
@@ -39,12 +40,17 @@ func row(n Need) *Need {
 // Find returns the path of the needed program or directory, or "" if the need is of another
 // kind. If the need isn't met, the error says what is missing. The result is cached for the
 // life of the process.
-func (n *Need) Find() (string, error) { return n.find() }
+func (n *Need) Find() (string, error) {
+	// Go's test cache ignores files outside the module, but compares the variables that a test reads.
+	// .ci/go sets this one to a digest of the recordings and the installed programs.
+	_ = os.Getenv("TESTUDO_INPUTS")
+	return n.find()
+}
 
 // Require is like [Need.Find], but skips the test if the need isn't met.
 func (n *Need) Require(t testing.TB) string {
 	t.Helper()
-	path, err := n.find()
+	path, err := n.Find()
 	if err != nil {
 		n.Skip(t, err.Error())
 	}

@@ -129,9 +129,9 @@ var (
 	Logger  = row(Need{tests: "syslog from logger", remedy: "install util-linux", find: programs("logger")})
 	Setpriv = row(Need{tests: "nodes started by another account", remedy: "install util-linux", find: programs("setpriv")})
 
-	// This entry is only for the report: the test scripts of package cli check for these
+	// This entry is only for the report: the test scripts of cli and testreport check for these
 	// programs themselves, with [exec:NAME].
-	_ = row(Need{tests: "scripts of the command line", remedy: "install tar, flock and bash", find: programs("tar", "flock", "bash")})
+	_ = row(Need{tests: "scripts of the command line and of .ci", remedy: "install tar, flock, bash and git", find: programs("tar", "flock", "bash", "git")})
 )
 
 // JournalWriter is the path of the program that writes journal files. It is part of the

@@ -1,4 +1,4 @@
-// Package testlog shortens the log in which a test binary notes each file and variable that it reads.
+// Package testlog maintains the log in which a test binary notes each file and variable that it reads.
 //
 // The go command resolves each line of that log to cache the tests' result, and again to reuse it.
 // Nodes that poll their files write a million lines, which cost it more time than most tests take.
@@ -8,9 +8,21 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"testing"
 )
+
+// DependOn notes the files below dir as inputs of the test. Use it for files that only a child
+// process reads, or Go reuses the test's result after they have changed.
+func DependOn(t testing.TB, dir string) {
+	t.Helper()
+	err := filepath.WalkDir(dir, func(_ string, _ fs.DirEntry, err error) error { return err })
+	if err != nil {
+		t.Fatal(err)
+	}
+}
 
 // M runs the tests of a package, like a [testing.M].
 type M struct{ tests *testing.M }

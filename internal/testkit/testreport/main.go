@@ -1,0 +1,73 @@
+// Command testreport keeps the list of tests that .ci/run has run.
+//
+//	go test -json ./... | testreport record LIST
+//	testreport long LIST
+//
+// "record" prints what go test prints without -json, and appends a line for each test to the file
+// LIST: its result, package and name, separated by tabs. The result is pass, fail, skip, or long for
+// a test that long.Only has skipped. Go repeats the JSON of cached tests, so the list has those too.
+//
+// "long" prints a pattern for -run that selects the long tests of LIST.
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+func main() {
+	if err := run(os.Args[1:]); err != nil {
+		fmt.Fprintln(os.Stderr, "testreport:", err)
+		os.Exit(1)
+	}
+}
+
+func run(args []string) error {
+	switch {
+	case len(args) == 2 && args[0] == "record":
+		return appendTo(args[1])
+	case len(args) == 2 && args[0] == "long":
+		return printLong(args[1])
+	}
+	return errors.New("usage: testreport record|long LIST")
+}
+
+func appendTo(path string) error {
+	list, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600) //nolint:gosec // the developer names the file
+	if err != nil {
+		return err
+	}
+	err = record(os.Stdin, os.Stdout, list)
+	return errors.Join(err, list.Close())
+}
+
+func printLong(path string) error {
+	list, err := os.ReadFile(path) //nolint:gosec // the developer names the file
+	if err != nil {
+		return err
+	}
+	pattern := longPattern(string(list))
+	if pattern == "" {
+		return fmt.Errorf("%s has no long test; run the step test first, and mend its errors", path)
+	}
+	fmt.Println(pattern)
+	return nil
+}
+
+// longPattern returns a pattern for -run, or "" if the list has no long test. It doesn't depend on
+// the order of the list, because Go repeats the tests for another pattern.
+func longPattern(list string) string {
+	var patterns []string
+	for line := range strings.SplitSeq(list, "\n") {
+		if fields := strings.Split(line, "\t"); len(fields) == 3 && fields[0] == resultLong {
+			levels := strings.ReplaceAll(regexp.QuoteMeta(fields[2]), "/", "$/^")
+			patterns = append(patterns, "^"+levels+"$")
+		}
+	}
+	slices.Sort(patterns)
+	return strings.Join(patterns, "|")
+}
