@@ -74,6 +74,7 @@ type Options struct {
 // same order.
 func Run(ctx context.Context, rules *ruleset.Ruleset, o Options, cases []Case) ([]Result, error) {
 	results := make([]Result, len(cases))
+	indexed := engine.Index(rules)
 	var group errgroup.Group
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	for i := range cases {
@@ -81,14 +82,14 @@ func Run(ctx context.Context, rules *ruleset.Ruleset, o Options, cases []Case) (
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			results[i], err = cases[i].run(ctx, rules, o)
+			results[i], err = cases[i].run(ctx, rules, indexed, o)
 			return err
 		})
 	}
 	return results, group.Wait()
 }
 
-func (c *Case) run(ctx context.Context, rules *ruleset.Ruleset, o Options) (Result, error) {
+func (c *Case) run(ctx context.Context, rules *ruleset.Ruleset, indexed engine.Indexed, o Options) (Result, error) {
 	r := Result{File: c.File, Line: c.Line, Name: c.Name, Status: Skipped}
 	if c.inverted && slices.ContainsFunc(c.expected, func(x expectation) bool { return x.empty }) {
 		return r, nil
@@ -96,7 +97,7 @@ func (c *Case) run(ctx context.Context, rules *ruleset.Ruleset, o Options) (Resu
 	options := engine.OptionsOf(&o.Settings.Options)
 	options.DropFirewall = options.DropFirewall && !c.original
 	options.TestSession = c.original
-	fresh, err := engine.New(rules, options)
+	fresh, err := engine.NewIndexed(indexed, options)
 	if err != nil {
 		return r, err
 	}

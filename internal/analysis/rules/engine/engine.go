@@ -90,7 +90,10 @@ type Engine struct {
 
 // New returns an engine for a ruleset. It loads the first-time-seen keys from the
 // fts-queue file.
-func New(r *ruleset.Ruleset, o Options) (*Engine, error) {
+func New(r *ruleset.Ruleset, o Options) (*Engine, error) { return NewIndexed(Index(r), o) }
+
+// NewIndexed is like New, for a caller that makes many engines for one ruleset.
+func NewIndexed(r Indexed, o Options) (*Engine, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
@@ -105,7 +108,7 @@ func New(r *ruleset.Ruleset, o Options) (*Engine, error) {
 	}
 	e := &Engine{options: o, memories: newMemories(o.MemoryBytes), accumulator: decoder.NewAccumulator(maxAccumulated)}
 	e.windows = correlate.New(o.MemoryBytes, e.lateness)
-	e.Use(r)
+	e.use(r)
 	var err error
 	if e.seen, err = newSeen(o); err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/platform/fold"
 )
 
@@ -16,6 +17,17 @@ const minIndexed = 6
 // longField is the length from which a pattern finds its one literal in a field faster than a
 // scan finds those of all rules.
 const longField = 1 << 10
+
+// Indexed is a ruleset with the indexes that select its rules. It never changes, so engines can share it.
+type Indexed struct {
+	set   *ruleset.Ruleset
+	roots []*node
+}
+
+// Index builds the indexes of a ruleset, which takes most of the time of New.
+func Index(r *ruleset.Ruleset) Indexed {
+	return Indexed{r, newNodes(r.Rules.Roots, make([]*node, len(r.Rules.All)))}
+}
 
 // node is a rule with its children in the rule tree.
 type node struct {

@@ -49,9 +49,11 @@ type removed struct {
 // Use switches to a new ruleset. Each worker keeps the old one until its next Update. A
 // rule whose id is in both rulesets keeps its hit count, its running "ignore" period
 // and the events counted towards its frequency. Use must not be called concurrently.
-func (e *Engine) Use(r *ruleset.Ruleset) {
-	next, before := compile(r), e.rules.Load()
-	next.frequencies, next.overCluster = e.memories.frequencies(r.Rules), make(map[int]*node)
+func (e *Engine) Use(r *ruleset.Ruleset) { e.use(Index(r)) }
+
+func (e *Engine) use(r Indexed) {
+	next, before := compile(r.set, r.roots), e.rules.Load()
+	next.frequencies, next.overCluster = e.memories.frequencies(r.set.Rules), make(map[int]*node)
 	next.findOverCluster(next.roots)
 	next.scenarios = newScenarios(next.roots)
 	if before != nil {
@@ -65,11 +67,11 @@ func (e *Engine) Use(r *ruleset.Ruleset) {
 	e.memories.logins.Limits = next.scenarios.limits
 }
 
-func compile(from *ruleset.Ruleset) *rules {
+func compile(from *ruleset.Ruleset, roots []*node) *rules {
 	r := &rules{
 		decoders:     from.Decoders,
 		tree:         from.Rules,
-		roots:        newNodes(from.Rules.Roots, make([]*node, len(from.Rules.All))),
+		roots:        roots,
 		byID:         make(map[int]*rule.Rule, len(from.Rules.All)),
 		scanners:     from.Scanners,
 		tallies:      make([]*tally, len(from.Rules.All)),
