@@ -44,6 +44,8 @@ type node struct {
 func (n node) run(args ...string) []byte {
 	n.t.Helper()
 	cmd := exec.Command(os.Getenv("TESTUDO_BINARY"), append(args, "--home", n.home)...)
+	// At midnight, the node would rotate the files that await reads. In this zone it is noon.
+	cmd.Env = append(os.Environ(), fmt.Sprintf("TZ=Etc/GMT%+d", time.Now().UTC().Hour()-12))
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
