@@ -163,7 +163,9 @@ func (s *Server) Restart(t testing.TB) {
 		"OPENSEARCH_TMPDIR=" + filepath.Join(s.home, "tmp"),
 		"OPENSEARCH_JAVA_HOME=" + filepath.Join(s.prefix, "lib/jvm"),
 		// With a hosts file of its own, Java asks no name server.
-		"OPENSEARCH_JAVA_OPTS=-Xms768m -Xmx768m -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Djdk.net.hosts.file=config/hosts",
+		"OPENSEARCH_JAVA_OPTS=-Xms768m -Xmx768m -XX:-UsePerfData -Djdk.net.hosts.file=config/hosts",
+		// These shorten the start, also for the Java programs that the start script runs.
+		"JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote",
 	}
 	cmd.SysProcAttr = attributes()
 	if os.Geteuid() == 0 {
