@@ -41,11 +41,15 @@ import (
 // names.
 func TestMain(m *testing.M) {
 	program := func() { os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr})) }
+	programs := map[string]func(){"testudo": program, "wazuh-clusterd": program, "wazuh-db": program, "cluster_control": program}
+	if programs[filepath.Base(os.Args[0])] == nil { // a program keeps the zone of its script
+		long.AvoidMidnight()
+	}
 	if os.Getenv("REAL_PASSWORD_COST") == "" { // a script can set it
 		password.Default = password.Cheap
 	}
 	long.Parallel(6)
-	testscript.Main(testlog.Compacting(m), map[string]func(){"testudo": program, "wazuh-clusterd": program, "wazuh-db": program, "cluster_control": program})
+	testscript.Main(testlog.Compacting(m), programs)
 }
 
 // longScripts gives the reason for each script that runs only with TESTUDO_LONG=1. A command

@@ -7,10 +7,15 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/testkit/long"
+
 	"go.uber.org/goleak"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.AvoidMidnight()
+	goleak.VerifyTestMain(m)
+}
 
 // open opens a log in a fresh directory.
 func open(t *testing.T, change ...func(*Options)) (*Log, string) {

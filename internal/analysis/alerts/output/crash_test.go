@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/analysis/alerts/journal"
 	"testudo/internal/analysis/event"
+	"testudo/internal/testkit/long"
 )
 
 // crashHome is the environment variable that tells TestCrash's child process which
@@ -21,6 +22,7 @@ import (
 const crashHome = "TESTUDO_TEST_CRASH_HOME"
 
 func TestMain(m *testing.M) {
+	long.AvoidMidnight()
 	if home := os.Getenv(crashHome); home != "" {
 		writeUntilKilled(home)
 	}

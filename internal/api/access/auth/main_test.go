@@ -7,6 +7,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	long.AvoidMidnight()
 	long.UseMemory()
 	m.Run()
 }

@@ -24,10 +24,12 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/indexertest"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
 )
 
 func TestMain(m *testing.M) {
+	long.AvoidMidnight()
 	code := m.Run()
 	indexertest.StopShared()
 	os.Exit(code)

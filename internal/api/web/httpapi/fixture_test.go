@@ -32,9 +32,13 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.AvoidMidnight()
+	goleak.VerifyTestMain(m)
+}
 
 // patience bounds every wait. It is long because the machine may be busy.
 const patience = time.Minute
