@@ -48,6 +48,9 @@ linters:
           arguments: [[], [], [{skipPackageNameChecks: true}]]
   exclusions:
     presets: [std-error-handling]
+    generated: disable # so that govet checks generated files too
     rules:
+      - path: ^(api/client/generated|internal/api/contract/table)\.go$
+        linters: [bodyclose, errcheck, gocritic, gosec, misspell, prealloc, revive, staticcheck, unconvert, unparam, unused, usestdlibvars]
       - path: _test\.go
         linters: [gosec, errcheck, unparam, bodyclose, prealloc, unconvert]

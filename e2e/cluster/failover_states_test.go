@@ -18,11 +18,11 @@ import (
 func TestFailover_RemembersASilentAgent(t *testing.T) {
 	t.Parallel()
 	key := apitest.AgentKey(1)
-	c := e2e.Election{apitest.Start(t, apitest.Options{
+	c := e2e.Election{T: t, Cluster: apitest.Start(t, apitest.Options{
 		Eligible:  3,
 		Prepare:   func(n *apitest.Node) { n.Write(layout.Keys, key.Line()+"\n") },
 		Configure: func(_ *apitest.Node, c *config.Config) { c.Agents.DisconnectionTime = 2 * time.Second },
-	}), t}
+	})}
 	c.WaitMembers(c.Nodes[0], 3)
 	first := c.WaitMaster(c.Nodes...)
 	a, err := fakeagent.New(fakeagent.Config{

@@ -45,7 +45,7 @@ func Program(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	path, err := os.Executable()
 	check.Must(t, err)
-	cmd := exec.CommandContext(Within(t, time.Minute), path, args...)
+	cmd := exec.CommandContext(Within(t, time.Minute), path, args...) //nolint:gosec // this very program
 	cmd.Args[0] = "testudo"
 	return cmd
 }
