@@ -156,8 +156,8 @@ func (db *database) useEmbedded(b *base) {
 	db.read = agentapi.Config{Database: agentapi.Embedded{Store: store}, Tasks: db.tasks}
 	db.change = agentapi.ChangeConfig{Groups: store, States: store}
 	db.ready, db.backup = db.reconciler.Ready, store.Backup
-	db.infoSource, db.infoSink = storeadapter.InfoSource{Store: store}, storeadapter.InfoSink{Store: store, Complete: db.ready}
-	db.groupSource, db.groupSink = storeadapter.GroupSource{Store: store}, store
+	db.infoSource, db.infoSink = store, storeadapter.InfoSink{Store: store, Complete: db.ready}
+	db.groupSource, db.groupSink = store, store
 	db.lead, db.follow = db.takeOver, store.Follow
 	db.activeAgents = func(*role) nodeinfo.Agents { return store }
 	db.show(snapshotOf("agent_data", db.inventory.Status))

@@ -10,7 +10,7 @@ import (
 // Current holds a release that can change while the node runs. A nil or zero Current holds
 // [Baseline].
 type Current struct {
-	value atomic.Pointer[Release]
+	value atomic.Value // a Release; over a hundred packages would compile an atomic.Pointer again
 
 	mu      sync.Mutex
 	changed wakeup.Broadcast
@@ -19,15 +19,15 @@ type Current struct {
 // NewCurrent returns a Current that holds r.
 func NewCurrent(r Release) *Current {
 	c := new(Current)
-	c.value.Store(&r)
+	c.value.Store(r)
 	return c
 }
 
 // Get returns the release.
 func (c *Current) Get() Release {
 	if c != nil {
-		if r := c.value.Load(); r != nil {
-			return *r
+		if r, isSet := c.value.Load().(Release); isSet {
+			return r
 		}
 	}
 	return Baseline
@@ -38,7 +38,7 @@ func (c *Current) Get() Release {
 func (c *Current) Set(r Release) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if old := c.value.Swap(&r); old == nil || *old != r {
+	if c.value.Swap(r) != r {
 		c.changed.Notify()
 	}
 }

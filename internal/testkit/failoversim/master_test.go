@@ -212,7 +212,7 @@ func (m *master) takeOver(ctx context.Context) (err error) {
 	if err := m.users.Adopt(ctx); err != nil {
 		return err
 	}
-	groups := agentgroups.NewMaster(agentgroups.MasterConfig{TookOver: true, Log: m.log}, groupSource{storeadapter.GroupSource{Store: m.agents}, m.sim})
+	groups := agentgroups.NewMaster(agentgroups.MasterConfig{TookOver: true, Log: m.log}, groupSource{m.agents, m.sim})
 	workers := member.NewMaster(member.MasterConfig{
 		NodeName: m.name, Cluster: "wazuh", Session: m.sessionConfig(m.local), ProbeTimeout: time.Second, Log: m.log,
 		Limits:     member.AdmissionLimits{Connections: 100, PerAddress: 100, StrangersPerAddress: 50},

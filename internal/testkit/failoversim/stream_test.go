@@ -18,7 +18,6 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/agentrecord"
-	"testudo/internal/agents/db/storeadapter"
 	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
@@ -63,7 +62,7 @@ func small[T ~int](s *sim, limit T) T {
 
 // groupSource applies smallBatch to the master's database.
 type groupSource struct {
-	storeadapter.GroupSource
+	*agentdb.Store
 	sim *sim
 }
 

@@ -12,18 +12,6 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// InfoSource wraps the embedded database so that it signals changes of agent info.
-type InfoSource struct{ *agentdb.Store }
-
-// Changed implements agentinfo.Changer.
-func (r InfoSource) Changed() <-chan struct{} { return r.InfoChanged() }
-
-// GroupSource wraps the embedded database so that it signals changes of agent groups.
-type GroupSource struct{ *agentdb.Store }
-
-// Changed implements agentgroups.Changer.
-func (g GroupSource) Changed() <-chan struct{} { return g.GroupsChanged() }
-
 // InfoSink stores the agent info that workers send in the master's embedded database.
 type InfoSink struct {
 	*agentdb.Store

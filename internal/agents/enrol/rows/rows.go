@@ -35,11 +35,14 @@ type agentTable interface {
 }
 
 // embeddedTable is the agentTable of this node's own database.
-type embeddedTable struct{ *agentdb.Store }
+type embeddedTable struct {
+	agentTable
+	store *agentdb.Store
+}
 
 // DeleteAgent deletes the row of an agent whose key the registrar has removed.
 func (t embeddedTable) DeleteAgent(ctx context.Context, id agent.ID) error {
-	return t.DeleteRemovedAgent(ctx, id)
+	return t.store.DeleteRemovedAgent(ctx, id)
 }
 
 // agents implements registrar.Agents on top of an agentTable.
@@ -57,7 +60,7 @@ type agents struct {
 // Embedded returns the registrar's access to this node's own agent database.
 func Embedded(store *agentdb.Store, own *inventory.Store, home confine.Dir, log *slog.Logger) registrar.Agents {
 	remove := func(ctx context.Context, id agent.ID) error { return RemoveInventory(ctx, own, id) }
-	return agents{table: embeddedTable{store}, home: home, log: log, removeInventory: remove, removeOrphan: own.RemoveOrphan}
+	return agents{table: embeddedTable{store, store}, home: home, log: log, removeInventory: remove, removeOrphan: own.RemoveOrphan}
 }
 
 // External returns a registrar.Agents that uses the database of an external wazuh-db.

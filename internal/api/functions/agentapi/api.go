@@ -41,12 +41,17 @@ type Row interface {
 }
 
 // Embedded adapts this process's agent database to Database.
-type Embedded struct{ *agentdb.Store }
+type Embedded struct{ Store *agentdb.Store }
+
+// EachNode implements Database.
+func (e Embedded) EachNode(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error {
+	return e.Store.EachNode(ctx, ids, f)
+}
 
 // Rows implements Database.
 func (e Embedded) Rows(ctx context.Context, s query.Statement, each func(Row) error) error {
 	r := new(storedRow)
-	return e.Query(ctx, s.SQL, s.Args, func(s *sqlitedb.Stmt) error {
+	return e.Store.Query(ctx, s.SQL, s.Args, func(s *sqlitedb.Stmt) error {
 		r.s = s
 		return each(r)
 	})

@@ -150,7 +150,7 @@ func (a *API) groupItems(ctx context.Context, wanted func(name string) bool, sum
 	statement := "SELECT name, (SELECT count(*) FROM belongs WHERE id_group = `group`.id) FROM `group` ORDER BY name"
 	var sizes map[string]int
 	if e, embedded := a.cfg.Database.(Embedded); embedded {
-		if counted, ok := e.GroupSizes(); ok {
+		if counted, ok := e.Store.GroupSizes(); ok {
 			sizes, statement = counted, "SELECT name, 0 FROM `group` ORDER BY name"
 		}
 	}

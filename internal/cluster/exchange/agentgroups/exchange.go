@@ -83,7 +83,7 @@ type Source interface {
 // Changer is implemented by a Source that signals its changes. One value on the channel
 // may stand for many changes.
 type Changer interface {
-	Changed() <-chan struct{}
+	GroupsChanged() <-chan struct{}
 }
 
 // Sink is the worker's database.

@@ -213,7 +213,7 @@ func (m *Master) Run(ctx context.Context) error {
 	}
 	var changed <-chan struct{}
 	if src, ok := m.src.(Changer); ok && m.cfg.Early > 0 {
-		changed = src.Changed()
+		changed = src.GroupsChanged()
 	}
 	turn, early := time.NewTimer(m.cfg.StartDelay), time.NewTimer(time.Hour)
 	defer turn.Stop()

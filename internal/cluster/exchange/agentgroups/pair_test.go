@@ -113,7 +113,7 @@ func (s *source) checksum() string {
 	return s.groups.hash()
 }
 
-func (s *source) Changed() <-chan struct{} { return s.changed }
+func (s *source) GroupsChanged() <-chan struct{} { return s.changed }
 
 func (s *source) PendingGroups(context.Context) ([][]byte, func(context.Context) error, error) {
 	s.mu.Lock()

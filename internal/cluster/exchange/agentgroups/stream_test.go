@@ -24,8 +24,6 @@ type countingSource struct {
 	batches, pieces, hashes atomic.Int64
 }
 
-func (s *countingSource) Changed() <-chan struct{} { return s.GroupsChanged() }
-
 func (s *countingSource) MembershipChanges(since uint64) (membership.Batch, uint64, bool) {
 	s.batches.Add(1)
 	return s.Store.MembershipChanges(since)

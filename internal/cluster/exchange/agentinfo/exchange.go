@@ -92,5 +92,5 @@ type BriefSink interface {
 // Changer is implemented by a Source that signals its changes. One value on the channel
 // may stand for many changes.
 type Changer interface {
-	Changed() <-chan struct{}
+	InfoChanged() <-chan struct{}
 }

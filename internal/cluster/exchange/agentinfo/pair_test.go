@@ -60,7 +60,7 @@ func (s *source) set(a state) {
 	}
 }
 
-func (s *source) Changed() <-chan struct{} { return s.changed }
+func (s *source) InfoChanged() <-chan struct{} { return s.changed }
 
 func (s *source) left() int {
 	s.mu.Lock()

@@ -112,7 +112,7 @@ func (c *masterLink) run(ctx context.Context) {
 	cfg := c.w.cfg
 	var changed <-chan struct{}
 	if src, ok := c.w.src.(Changer); ok && cfg.Early > 0 && c.s.PeerHas(session.FeatureAgents) {
-		changed = src.Changed()
+		changed = src.InfoChanged()
 	}
 	turn := time.NewTimer(0)
 	defer turn.Stop()
