@@ -3,9 +3,17 @@
 # first failing command.
 
 scratch=$(mktemp -d)
-background=
-trap '[ -z "$background" ] || kill -- "-$background" 2>/dev/null || true; chmod -R u+w "$scratch"; rm -rf "$scratch"' EXIT
-trap 'exit 130' INT TERM
+
+clean_up() {
+	local job
+	for job in $(jobs -p -r); do
+		kill -- "-$job" 2>/dev/null || true
+	done
+	chmod -R u+w "$scratch"
+	rm -rf "$scratch"
+}
+trap clean_up EXIT
+trap 'exit 130' INT # or else Ctrl-C would end only the current step
 
 # select_steps NAME... sets the array "selected" to the names, or else to the array "steps".
 select_steps() {
@@ -29,13 +37,12 @@ go_on() { "$@" || touch "$scratch/failed"; }
 
 # start_background FUNCTION runs a function at the lowest priority, and discards its output.
 start_background() {
-	set -m # a process group of its own, which the trap can end
+	set -m # a process group of its own, which clean_up can end
 	(
 		flock 3
 		renice -n 19 -p "$BASHPID"
 		"$1"
 	) 3>"$scratch/background" </dev/null >/dev/null 2>&1 &
-	background=$!
 	set +m
 }
 

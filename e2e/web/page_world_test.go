@@ -32,9 +32,10 @@ import (
 	"testudo/internal/testkit/e2e"
 )
 
-var anyTag = regexp.MustCompile(`<[^>]*>`)
-
-var blockTag = regexp.MustCompile(`</?(td|th|dt|dd|li|p|h\d|div|small|b)\b[^>]*>`)
+var (
+	anyTag   = regexp.MustCompile(`<[^>]*>`)
+	blockTag = regexp.MustCompile(`</?(td|th|dt|dd|li|p|h\d|div|small|b)\b[^>]*>`)
+)
 
 // world is a fake of all the services that the page uses. A test sets its fields before the
 // first request, or inside the method change.

@@ -14,6 +14,7 @@ func TestScripts(t *testing.T) {
 		Dir: "testdata",
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("TESTUDO_CI_DIR", t.TempDir())
+			e.Setenv("HOME", os.DevNull) // so that go and git neither read nor write settings
 			return os.CopyFS(filepath.Join(e.WorkDir, ".ci"), os.DirFS("../../../.ci"))
 		},
 	})
