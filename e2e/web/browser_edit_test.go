@@ -38,12 +38,12 @@ func TestBrowser_Edit(t *testing.T) {
 	b.step("the session ends during an edit", func() {
 		b.open("/page/groups/web/configuration")
 		checkBothLayouts(b, "group-configuration")
+		if !b.isLoggedInAt(o.Nodes[1]) {
+			b.t.Fatal("the session has ended before the logout")
+		}
 		o.api.Must("DELETE", "/security/user/authenticate", "")
-		o.Wait("the worker refuses the token", func() bool {
-			c := o.Nodes[1].Client()
-			c.Token = o.api.Token
-			return c.Get("/").Status == 401
-		})
+		// The worker caches a verdict for each token, so its refusal of another one proves nothing.
+		o.Wait("the worker refuses the session", func() bool { return !b.isLoggedInAt(o.Nodes[1]) })
 		enterOn(b, "[name=check]")
 		b.sees("h1", "your session has ended")
 		b.until("document.querySelector('#text').value.includes('agent_config')")

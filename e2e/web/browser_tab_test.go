@@ -5,6 +5,7 @@ package web
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,6 +22,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"testudo/internal/lab/poll"
+	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/need"
@@ -131,13 +133,24 @@ func runAction[T any](b *tab, action chromedp.Action[T]) T {
 	return result
 }
 
-// sendCommand sends a command of the DevTools protocol.
-func sendCommand[P, R any](b *tab, c cdp.Command[P, R], params P) {
+// sendCommand sends a command of the DevTools protocol, and returns its result.
+func sendCommand[P, R any](b *tab, c cdp.Command[P, R], params P) R {
 	b.t.Helper()
-	runAction(b, chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
-		_, err := cdp.Call(ctx, t, c, params)
-		return err
-	}))
+	return runAction(b, func(ctx context.Context, t *chromedp.Target) (R, error) {
+		return cdp.Call(ctx, t, c, params)
+	})
+}
+
+// isLoggedInAt reports whether a node accepts the tab's cookies. The tab stays as it is.
+func (b *tab) isLoggedInAt(n *apitest.Node) bool {
+	b.t.Helper()
+	client := n.Client()
+	request := client.NewRequest(http.MethodGet, "/page/groups", "")
+	for _, cookie := range sendCommand(b, network.GetCookies, network.GetCookiesParams{}).Cookies {
+		request.AddCookie(&http.Cookie{Name: cookie.Name, Value: cookie.Value})
+	}
+	request.Close = true
+	return strings.Contains(string(client.Send(request).Body), "Logged in as")
 }
 
 func (b *tab) resize(width int64) { runAction(b, chromedp.EmulateViewport(width, 800)) }
