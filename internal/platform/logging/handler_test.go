@@ -15,13 +15,14 @@ import (
 	"unicode/utf8"
 )
 
-var noon = time.Date(2026, 11, 22, 11, 29, 1, 0, time.Local)
+// noon is a function, because TestMain may change the local zone.
+func noon() time.Time { return time.Date(2026, 11, 22, 11, 29, 1, 0, time.Local) }
 
 // line logs one record at a fixed time and returns the output.
 func line(t *testing.T, json bool, level slog.Level, msg string, attrs ...slog.Attr) string {
 	t.Helper()
 	var out bytes.Buffer
-	r := slog.NewRecord(noon, level, msg, 0)
+	r := slog.NewRecord(noon(), level, msg, 0)
 	r.AddAttrs(attrs...)
 	if err := NewHandler(&out, LevelDebug2, json).Handle(context.Background(), r); err != nil {
 		t.Fatal(err)
@@ -147,14 +148,14 @@ func TestHandler_LevelChangesWhileRunning(t *testing.T) {
 
 func TestHandler_JSONLine(t *testing.T) {
 	got := line(t, true, slog.LevelWarn, `say "é"`, Tag("Worker w1"), slog.Int("n", 1), slog.Duration("took", time.Second),
-		slog.Any("list", []string{"a"}), slog.Any("err", io.EOF), slog.Any("bad", func() {}), slog.Time("at", noon))
+		slog.Any("list", []string{"a"}), slog.Any("err", io.EOF), slog.Any("bad", func() {}), slog.Time("at", noon()))
 	var fields map[string]any
 	if err := json.Unmarshal([]byte(got), &fields); err != nil {
 		t.Fatalf("%v: %s", err, got)
 	}
 	delete(fields, "bad") // a func is logged as its address, which varies between runs
 	encoded, _ := json.Marshal(fields)
-	stamp := noon.Format(timeFormat)
+	stamp := noon().Format(timeFormat)
 	want := `{"at":"` + stamp + `","err":"EOF","level":"WARNING","list":["a"],"msg":"say \"é\"","n":1,"tag":"Worker w1","task":"Main","time":"` + stamp + `","took":"1s"}`
 	if string(encoded) != want {
 		t.Errorf("got  %s\nwant %s", encoded, want)
