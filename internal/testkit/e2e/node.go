@@ -40,7 +40,7 @@ func MustRun(t *testing.T, n *fleet.Node, args ...string) string {
 	return out
 }
 
-// Program returns a command that runs testudo in a process of its own.
+// Program returns a command that runs testudo as a child process.
 func Program(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	path, err := os.Executable()

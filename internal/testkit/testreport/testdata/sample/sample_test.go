@@ -1,3 +1,4 @@
+// Package sample is the input of the tests of testreport. Its tests skip and fail on purpose.
 package sample
 
 import (
