@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 )
 
 // groups rereads the changed group directories into s.trees and updates their merged.mg.
@@ -32,7 +33,7 @@ func (s *scan) groups(ctx context.Context) error {
 		}
 		s.readDownloads()
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.changed)) {
+	for _, name := range sorted.Keys(s.changed) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}

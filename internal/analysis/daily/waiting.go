@@ -3,6 +3,7 @@ package daily
 import (
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -60,7 +61,7 @@ func (w *worker) describeUnkept(st stock, limit config.Limit, today time.Time) s
 	if dates == nil {
 		return ""
 	}
-	slices.Sort(dates)
+	sort.Strings(dates)
 	dates = slices.Compact(dates)
 	return fmt.Sprintf("the files of %s up to %s (%s)", screen.Plural(len(dates), "day"), dates[len(dates)-1], screen.Size(size))
 }

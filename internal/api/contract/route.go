@@ -3,6 +3,7 @@ package contract
 import (
 	"errors"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 )
@@ -67,7 +68,7 @@ func Methods(decodedPath string) []string {
 	for _, op := range routes().match(segments, nil) {
 		methods = append(methods, op.Method)
 	}
-	slices.Sort(methods)
+	sort.Strings(methods)
 	return slices.Compact(methods)
 }
 

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -264,7 +265,7 @@ func (h *Handler) nodesAndVersions(r *request) (nodes, versions []string) {
 		nodes, versions = append(nodes, a.Node), append(versions, a.Release())
 	}
 	distinct := func(list []string) []string {
-		slices.Sort(list)
+		sort.Strings(list)
 		return slices.DeleteFunc(slices.Compact(list), func(s string) bool { return s == "" || s == "unknown" })
 	}
 	return distinct(nodes), distinct(versions)

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/platform/sorted"
 )
 
 // This file holds the code that the views of groups and rules share to show the state of a
@@ -121,7 +122,7 @@ func (c *cluster) summarise(what string, rows []fileRow, files survey.Files) fil
 			moving += files
 		}
 	}
-	lacking = slices.Compact(slices.Sorted(slices.Values(lacking)))
+	lacking = slices.Compact(sorted.Strings(slices.Values(lacking)))
 	switch {
 	case len(s.Broken) > 0:
 		s.Title = s.Broken[0].Title + "."

@@ -2,7 +2,6 @@ package page
 
 import (
 	"cmp"
-	"maps"
 	"path"
 	"slices"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/sigma"
+	"testudo/internal/platform/sorted"
 )
 
 // ruleRow is a loaded rule of either language.
@@ -164,8 +164,8 @@ func (p *ruleSearch) addOptions(rows []ruleRow) {
 			techniques[t.ID] = true
 		}
 	}
-	p.Groups = anyOf(p.Query.Get("group"), slices.Sorted(maps.Keys(groups)))
-	p.Techniques = anyOf(p.Query.Get("technique"), slices.Sorted(maps.Keys(techniques)))
+	p.Groups = anyOf(p.Query.Get("group"), sorted.Keys(groups))
+	p.Techniques = anyOf(p.Query.Get("technique"), sorted.Keys(techniques))
 	p.Languages = choose(p.Query.Get("language"), option{Name: "Any"}, option{Value: "xml", Name: "XML"}, option{Value: "sigma", Name: "Sigma"})
 	p.Levels = []option{{Name: "Any"}}
 	for level := 1; level <= 15; level++ {

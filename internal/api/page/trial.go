@@ -3,7 +3,6 @@ package page
 import (
 	"cmp"
 	"encoding/json"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -14,6 +13,7 @@ import (
 	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/sigma"
+	"testudo/internal/platform/sorted"
 )
 
 const (
@@ -147,7 +147,7 @@ func newTrialResult(log string, a *logtest.Answer) trialResult {
 	t.Report, t.Decoder = a.Data.Explanation.Report, t.Output.Decoder.Name
 	t.RuleID, _ = strconv.Atoi(t.Output.Rule.ID) // "" if no rule fired
 	t.Fields = explain.DataFields(must(json.Marshal(t.Output.Data)))
-	for _, name := range slices.Sorted(maps.Keys(t.Report.GeoIP)) {
+	for _, name := range sorted.Keys(t.Report.GeoIP) {
 		t.Fields = append(t.Fields, explain.Field{Name: name, Value: t.Report.GeoIP[name]})
 	}
 	for _, name := range t.Report.GaveUp {

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sheet"
+	"testudo/internal/platform/sorted"
 )
 
 // agentView prints lists and counts of agents.
@@ -248,7 +248,7 @@ func countTable(c agentreader.Counts, width int) string {
 		return cells
 	}
 	rows := make([][]string, 0, len(c.ByNode)+1)
-	for _, node := range slices.Sorted(maps.Keys(c.ByNode)) {
+	for _, node := range sorted.Keys(c.ByNode) {
 		total := 0
 		for _, n := range c.ByNode[node] {
 			total += n

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +13,7 @@ import (
 	"testudo/internal/ops/delivery"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sorted"
 )
 
 // alertsResendCmd implements "testudo alerts resend".
@@ -78,7 +77,7 @@ func resendText(r *delivery.ResendReport, noun string) string {
 	} else {
 		fmt.Fprintf(&b, "Sent to %s: %d.\n", screen.Printable(r.Destination), r.Added)
 	}
-	for _, field := range slices.Sorted(maps.Keys(r.Fallbacks)) {
+	for _, field := range sorted.Keys(r.Fallbacks) {
 		fmt.Fprintf(&b, "Added in a reduced form because of %s: %d.\n", screen.Printable(field), r.Fallbacks[field])
 	}
 	if !r.OK {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 
 	"testudo/internal/node/remotectl"
@@ -29,7 +30,7 @@ func NodeNames(ctx context.Context, node *ctl.Client) []string {
 	for _, n := range connected {
 		names = append(names, n.Name)
 	}
-	slices.Sort(names)
+	sort.Strings(names)
 	return slices.Compact(names)
 }
 

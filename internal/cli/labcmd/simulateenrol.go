@@ -3,8 +3,6 @@ package labcmd
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +10,7 @@ import (
 	"testudo/internal/lab/simulate"
 	"testudo/internal/ops/agentadmin"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sorted"
 )
 
 // simulateEnrolCmd enrols simulated agents.
@@ -159,7 +158,7 @@ func enrolTable(r simulate.EnrolReport, width int) string {
 			})
 		}
 	}
-	for _, text := range slices.Sorted(maps.Keys(r.Failures)) {
+	for _, text := range sorted.Keys(r.Failures) {
 		rows = append(rows, []string{"  without a key", fmt.Sprintf("%d times: %s", r.Failures[text], text)})
 	}
 	for _, h := range r.Homes {

@@ -3,9 +3,7 @@ package labcmd
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"net"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +13,7 @@ import (
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sorted"
 )
 
 // simulateFleetCmd connects simulated agents to nodes and sends events.
@@ -137,7 +136,7 @@ func (c *simulateFleetCmd) keys(e *command.Env, display *simulationScreen) ([]ag
 		return nil, e.Ctx.Err()
 	}
 	if r := run.Report(); r.Problem != "" {
-		return nil, fmt.Errorf("enrol the agents: %s: %s", r.Problem, strings.Join(slices.Sorted(maps.Keys(r.Failures)), "; "))
+		return nil, fmt.Errorf("enrol the agents: %s: %s", r.Problem, strings.Join(sorted.Keys(r.Failures), "; "))
 	}
 	return run.Keys(), nil
 }
@@ -169,7 +168,7 @@ func fleetTable(r simulate.FleetReport, width int) string {
 	if r.Full > 0 {
 		rows = append(rows, []string{"left out", fmt.Sprintf("%d events: the agents' buffers were full", r.Full)})
 	}
-	for _, text := range slices.Sorted(maps.Keys(r.Failures)) {
+	for _, text := range sorted.Keys(r.Failures) {
 		rows = append(rows, []string{"  could not connect", fmt.Sprintf("%d times: %s", r.Failures[text], text)})
 	}
 	if r.Checked {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"testudo/internal/analysis/author/logtest"
 	"testudo/internal/cli/command"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sorted"
 )
 
 // maxWarnings is the maximum number of warnings to print. A ruleset whose CDB lists are
@@ -66,14 +66,14 @@ func (s *logtestSession) text(a *logtest.Answer, line string, number int) string
 
 func resultLines(out *logtest.Output, report *explain.Report) []string {
 	lines := []string{"decoder  " + cmp.Or(out.Decoder.Name, "none")}
-	for _, name := range slices.Sorted(maps.Keys(out.Data)) {
+	for _, name := range sorted.Keys(out.Data) {
 		var value string
 		if json.Unmarshal(out.Data[name], &value) != nil {
 			value = string(out.Data[name])
 		}
 		lines = append(lines, "  "+name+": "+value)
 	}
-	for _, name := range slices.Sorted(maps.Keys(report.GeoIP)) {
+	for _, name := range sorted.Keys(report.GeoIP) {
 		lines = append(lines, "  "+name+": "+report.GeoIP[name])
 	}
 	for _, name := range report.GaveUp {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -184,7 +185,7 @@ func (w *walker) list(dir *sharedFD, d *directory, depth int) error {
 	if err != nil {
 		return err
 	}
-	slices.Sort(names)
+	sort.Strings(names)
 	for name := range d.files {
 		if _, found := slices.BinarySearch(names, name); !found {
 			w.dropFile(d, name)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -69,7 +70,7 @@ func (t *Tree) Scan(ctx context.Context) (*Scan, error) {
 	w := &walker{Tree: t, out: out, pool: newHashPool(ctx, t), names: make([]byte, 32<<10)}
 	paths, all := t.changes()
 	paths = slices.AppendSeq(paths, maps.Keys(t.revisit))
-	slices.Sort(paths)
+	sort.Strings(paths)
 	t.revisit = map[string]bool{}
 	if all = all || t.interrupted; all {
 		t.fullScans++

@@ -3,6 +3,8 @@ package manifest
 import (
 	"slices"
 	"strings"
+
+	"testudo/internal/platform/sorted"
 )
 
 // Difference lists the changes that make a worker's tree equal to its master's
@@ -60,7 +62,7 @@ func (d Difference) Spare(paths, directories []string) Difference {
 	if len(d.Extra) == 0 || len(paths)+len(directories) == 0 {
 		return d
 	}
-	paths = slices.Sorted(slices.Values(paths))
+	paths = sorted.Strings(slices.Values(paths))
 	return d.spare(func(e Entry) bool {
 		if _, found := slices.BinarySearch(paths, e.Path); found {
 			return true

@@ -3,6 +3,8 @@ package manifest
 import (
 	"maps"
 	"slices"
+
+	"testudo/internal/platform/sorted"
 )
 
 // Edits are changes to a manifest, by path. A nil value deletes the path.
@@ -14,7 +16,7 @@ func (m *Manifest) With(edits Edits) *Manifest {
 		return m
 	}
 	chunks, done := make([]*chunk, 0, len(m.chunks)+1), 0
-	for paths := slices.Sorted(maps.Keys(edits)); len(paths) > 0; {
+	for paths := sorted.Keys(edits); len(paths) > 0; {
 		at, n := m.chunkOf(paths[0]), len(paths)
 		if at+1 < len(m.chunks) {
 			n, _ = slices.BinarySearch(paths, m.chunks[at+1].first())

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
+	"sort"
 	"strings"
 
 	"testudo/internal/platform/lazyregexp"
@@ -86,7 +87,7 @@ func (c *Config) Changes(next *Config) []string {
 		}
 	}
 	walk("", reflect.ValueOf(c).Elem(), reflect.ValueOf(next).Elem())
-	slices.Sort(changed)
+	sort.Strings(changed)
 	return slices.Compact(changed)
 }
 

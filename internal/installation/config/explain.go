@@ -2,12 +2,11 @@ package config
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/sorted"
 )
 
 // Setting is one setting with its value and source.
@@ -190,7 +189,7 @@ func quoteAll(texts []string) string {
 	return strings.Join(quoted, ", ")
 }
 
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+func sortedKeys[V any](m map[string]V) []string { return sorted.Keys(m) }
 
 // IsBuiltIn reports whether a setting has its default value because nothing sets it.
 func (c *Config) IsBuiltIn(path string) bool { return c.sources[path] == "" }

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 	"unicode"
 
@@ -229,7 +230,7 @@ func (r *destinationReader) ruleIDs(name string) (ids []int) {
 // to wazuh-logcollector.
 func (d *daemonReader) socketOutputs(global *ossecxml.Element, sockets []*ossecxml.Element, files alertFiles) {
 	names := splitNames(childText(global, "forward_to"))
-	slices.Sort(names)
+	sort.Strings(names)
 	for _, name := range slices.Compact(names) {
 		at := slices.IndexFunc(sockets, func(e *ossecxml.Element) bool { return childText(e, "name") == name })
 		if at < 0 {

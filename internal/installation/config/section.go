@@ -2,10 +2,10 @@ package config
 
 import (
 	"bytes"
-	"maps"
 	"slices"
 
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/sorted"
 )
 
 // jsonMember is one member of a JSON object.
@@ -24,7 +24,7 @@ func (c *Cluster) JSON() ([]byte, error) {
 		{"port", c.Port}, {"bind_addr", c.BindAddr}, {"nodes", c.Nodes}, {"hidden", c.Hidden}, {"disabled", c.Disabled},
 	}
 	extra := make([]jsonMember, 0, len(c.Extra))
-	for _, name := range slices.Sorted(maps.Keys(c.Extra)) {
+	for _, name := range sorted.Keys(c.Extra) {
 		extra = append(extra, jsonMember{name, c.Extra[name]})
 	}
 	if c.HAProxy != nil {

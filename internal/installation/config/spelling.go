@@ -1,11 +1,11 @@
 package config
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/spelling"
 )
 
@@ -13,7 +13,7 @@ import (
 const confRoot = "ossec_config"
 
 // knownSections are the sections of ossec.conf that any daemon of Wazuh 4.7.5 to 4.14 reads.
-var knownSections = slices.Sorted(maps.Keys(sectionDaemons))
+var knownSections = sorted.Keys(sectionDaemons)
 
 // sharedOptions lists the valid options of those elements that several services read,
 // keyed by the element's path. The list is needed to detect unknown options, because
@@ -136,7 +136,7 @@ func (r *report) unknownOption(option *ossecxml.Element, path string, known []st
 // namesBelow returns the names of the options directly below the path parent, taken
 // from the keys of fields.
 func namesBelow(parent string, fields map[string]*field) (names []string) {
-	for _, path := range slices.Sorted(maps.Keys(fields)) {
+	for _, path := range sorted.Keys(fields) {
 		if rest, ok := strings.CutPrefix(path, parent+"."); ok {
 			name, _, _ := strings.Cut(rest, ".")
 			names = append(names, name)

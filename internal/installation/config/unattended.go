@@ -3,12 +3,12 @@ package config
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/sorted"
 )
 
 // Names of the daemons that the code refers to outside serviceTable.
@@ -85,7 +85,7 @@ func (d *daemonReader) demands(global *ossecxml.Element, sections map[string][]*
 		add(MailService.Daemon(), global.Child("email_notification"), false)
 	}
 	d.config.noUpgrades = slices.ContainsFunc(sections["agent-upgrade"], isOff)
-	for _, name := range slices.Sorted(maps.Keys(sections)) {
+	for _, name := range sorted.Keys(sections) {
 		daemon, all := sectionDaemons[name], sections[name]
 		if daemon == scanDaemon || name == "sca" || name == "vulnerability-detection" || name == "indexer" {
 			all = []*ossecxml.Element{joined(all)}

@@ -3,11 +3,10 @@ package fault
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/sorted"
 )
 
 // maxDepth bounds the nesting of an error's JSON, when encoding and when decoding.
@@ -87,7 +86,7 @@ func appendJSON(dst []byte, v any, depth int) []byte {
 		return appendMembers(dst, v, depth)
 	case map[string]any:
 		ordered := make(object, 0, len(v))
-		for _, key := range slices.Sorted(maps.Keys(v)) {
+		for _, key := range sorted.Keys(v) {
 			ordered = append(ordered, member{key, v[key]})
 		}
 		return appendMembers(dst, ordered, depth)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
@@ -69,6 +70,6 @@ func (s Spec) certificateNames() []string {
 	if addr, err := netip.ParseAddr(s.Bind); err == nil && !addr.IsUnspecified() {
 		names = append(names, s.Bind)
 	}
-	slices.Sort(names[min(1, len(names)):])
+	sort.Strings(names[min(1, len(names)):])
 	return slices.Compact(names)
 }

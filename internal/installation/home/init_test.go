@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 	"syscall"
 	"testing"
@@ -253,7 +254,7 @@ func TestInit_CertificateOfAnExistingHome(t *testing.T) {
 					created = append(created, name)
 				}
 			}
-			slices.Sort(created)
+			sort.Strings(created)
 			if diff := cmp.Diff(test.created, created); diff != "" || len(report.Kept) != 1+test.kept || (report.Fingerprint != "") != (created != nil) {
 				t.Errorf("%+v (-want +got):\n%s", report, diff)
 			}

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/statefile"
 )
 
@@ -70,7 +71,7 @@ func (f Files) Equal(other Files) bool { return maps.EqualFunc(f, other, bytes.E
 
 // Changed returns the names of the files that differ in other.
 func (f Files) Changed(other Files) []string {
-	names := slices.Sorted(maps.Keys(f))
+	names := sorted.Keys(f)
 	return slices.DeleteFunc(names, func(name string) bool { return bytes.Equal(f[name], other[name]) })
 }
 

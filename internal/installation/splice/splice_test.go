@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/sorted"
 )
 
 func conf(sections string) string { return "<ossec_config>\n" + sections + "</ossec_config>\n" }
@@ -155,7 +156,7 @@ func FuzzSplice(f *testing.F) {
 			if file == config.ConfPath && slices.Contains([]string{"auth", "remote", "cluster"}, section) {
 				continue // TestSplice covers how these sections are paired
 			}
-			if !slices.Equal(slices.Sorted(slices.Values(result[path])), slices.Sorted(slices.Values(want))) {
+			if !slices.Equal(sorted.Strings(slices.Values(result[path])), sorted.Strings(slices.Values(want))) {
 				t.Fatalf("%s is %q, want %q:\n%s", path, result[path], want, got)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -11,6 +12,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/textfile"
 )
 
@@ -60,7 +62,7 @@ func (v Values) addSections(sections []*ossecxml.Element) {
 			for _, option := range s.Children {
 				names = append(names, option.Name)
 			}
-			slices.Sort(names)
+			sort.Strings(names)
 			v.add(s.Name, strings.Join(names, " "))
 		}
 	}
@@ -98,5 +100,5 @@ func (v Values) Differences(other Values) []string {
 	both := Values{}
 	maps.Copy(both, v)
 	maps.Copy(both, other)
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(both)), func(path string) bool { return slices.Equal(v[path], other[path]) })
+	return slices.DeleteFunc(sorted.Keys(both), func(path string) bool { return slices.Equal(v[path], other[path]) })
 }

@@ -4,13 +4,13 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"sort"
 	"time"
 
 	"testudo/internal/lab/eventmix"
+	"testudo/internal/platform/sorted"
 )
 
 // Table is an agent's table of files, or one table of its inventory. It implements
@@ -61,7 +61,7 @@ func newTable(k *kind, seed uint32, count int) *Table {
 		r := t.newRow()
 		byKey[k.key(r)] = r
 	}
-	for _, key := range slices.Sorted(maps.Keys(byKey)) {
+	for _, key := range sorted.Keys(byKey) {
 		t.rows = append(t.rows, byKey[key])
 	}
 	return t

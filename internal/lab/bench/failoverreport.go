@@ -2,13 +2,12 @@ package bench
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"testudo/internal/lab/simulate"
 	"testudo/internal/lab/stats"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sorted"
 )
 
 // FailoverReport is the result of Failover. Times are in seconds.
@@ -132,7 +131,7 @@ func (r *FailoverReport) Table(width int) string {
 }
 
 func (c *Changes) writeFailures(b *strings.Builder, kind string) {
-	for _, text := range slices.Sorted(maps.Keys(c.Failures)) {
+	for _, text := range sorted.Keys(c.Failures) {
 		fmt.Fprintf(b, "%s: %d times %s\n", kind, c.Failures[text], text)
 	}
 }

@@ -2,11 +2,11 @@ package bench
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sorted"
 )
 
 // tableColumns returns columns with the given titles. The argument text is the number of
@@ -185,7 +185,7 @@ func (r *EnrolReport) Table(width int) string {
 			run.Where, agents, run.load(), fmt.Sprintf("%.0f", run.PerSecond),
 			fmt.Sprintf("%.1fms", run.MS.Median), fmt.Sprintf("%.1fms", run.MS.P99), fmt.Sprint(run.Count),
 		}, run.CPU.cells()...))
-		for _, text := range slices.Sorted(maps.Keys(run.Failures)) {
+		for _, text := range sorted.Keys(run.Failures) {
 			fmt.Fprintf(&failed, "%s, %s: %d times %s\n", run.Where, run.load(), run.Failures[text], text)
 		}
 	}

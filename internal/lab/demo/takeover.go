@@ -3,12 +3,11 @@ package demo
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
 	"testudo/internal/lab/fleet"
+	"testudo/internal/platform/sorted"
 )
 
 // Takeover describes the change of master after a kill. All times count from the kill.
@@ -104,7 +103,7 @@ func (s *show) recount(ctx context.Context) error {
 		f.Arrived[a.Node]++
 	}
 	places := make([]string, 0, len(f.Arrived))
-	for _, node := range slices.Sorted(maps.Keys(f.Arrived)) {
+	for _, node := range sorted.Keys(f.Arrived) {
 		places = append(places, fmt.Sprintf("%d at %s", f.Arrived[node], node))
 	}
 	s.say("%d events sent, %d alerts found by one search: %s. None twice.", f.Sent, len(alerts), strings.Join(places, ", "))

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/sorted"
 )
 
 // Removed counts the agents and groups that Cleanup removed.
@@ -166,7 +167,7 @@ func (s *Simulation) removeGroups(ctx context.Context, removed *Removed) error {
 			return err
 		}
 	}
-	removed.Groups, removed.Left = len(gone), slices.Sorted(maps.Keys(stays))
+	removed.Groups, removed.Left = len(gone), sorted.Keys(stays)
 	return nil
 }
 

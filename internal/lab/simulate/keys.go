@@ -9,6 +9,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"sort"
 	"syscall"
 
 	"testudo/internal/agents/enrol/keystore"
@@ -147,7 +148,7 @@ func groupsOf(root confine.Dir) ([]string, error) {
 		return nil, fmt.Errorf("look for groups: %w", err)
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return !groupName.MatchString(name) })
-	slices.Sort(names)
+	sort.Strings(names)
 	return names, nil
 }
 

@@ -4,12 +4,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/platform/sorted"
 )
 
 const (
@@ -98,7 +98,7 @@ func (b *book) update(now time.Time, v view, submit func(event.Health) error) er
 			failure = err
 		}
 	}
-	for _, key := range slices.Sorted(maps.Keys(b.records)) {
+	for _, key := range sorted.Keys(b.records) {
 		if err := b.end(now, v, key, exists[key], submit); err != nil {
 			failure = err
 		}

@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/platform/sorted"
 )
 
 // record is a problem that an alert has announced. The exported fields are stored
@@ -29,7 +30,7 @@ type record struct {
 // newRecord returns the record of p. old is its previous one, or nil.
 func newRecord(p why.Problem, severity why.Severity, since time.Time, old *record) *record {
 	r := &record{Name: p.Name, Title: cmp.Or(p.Title, "The node has raised "+p.Name), Severity: severity, Since: since}
-	r.Nodes = slices.Sorted(slices.Values(p.Nodes))
+	r.Nodes = sorted.Strings(slices.Values(p.Nodes))
 	if old == nil {
 		return r
 	}

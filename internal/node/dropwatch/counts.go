@@ -7,14 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 )
 
 const (
@@ -116,7 +115,7 @@ func fingerprint(c drops.Counts) (sum uint64) {
 func Event(loss drops.Loss) event.Health {
 	var lines uint64
 	var worst string
-	for _, name := range slices.Sorted(maps.Keys(loss.Logs)) {
+	for _, name := range sorted.Keys(loss.Logs) {
 		lines += loss.Logs[name]
 		if loss.Logs[name] > loss.Logs[worst] {
 			worst = name

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 
 	"testudo/internal/cluster/election/findmaster"
@@ -198,7 +199,7 @@ func addresses(list []findmaster.Master) []string {
 	for i, m := range list {
 		all[i] = m.Address
 	}
-	slices.Sort(all)
+	sort.Strings(all)
 	return slices.Compact(all)
 }
 

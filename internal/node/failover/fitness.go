@@ -12,6 +12,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/status"
 )
 
@@ -174,7 +175,7 @@ func (c *Controller) findFault(own *replica.Replica) fault {
 		return fault{}
 	}
 	names, most := own.LossyStandbys()
-	names = slices.Compact(slices.Sorted(slices.Values(append(names, c.announcer.Lossy(lease.Term())...))))
+	names = slices.Compact(sorted.Strings(slices.Values(append(names, c.announcer.Lossy(lease.Term())...))))
 	if !most && (len(names) < 2 || len(names) <= c.countWorkersBesides(own, names)) {
 		return fault{}
 	}

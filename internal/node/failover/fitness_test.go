@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
-	"slices"
+	"sort"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -101,7 +101,7 @@ func (v voter) expect(d time.Duration, master, conditions string) {
 	for _, raised := range v.cfg.Health.All() {
 		names = append(names, raised.Name)
 	}
-	slices.Sort(names)
+	sort.Strings(names)
 	if got := v.Replica().Status().Master; got != master || strings.Join(names, " ") != conditions {
 		v.t.Fatalf("the master is %q with the conditions %q, want %q with %q", got, names, master, conditions)
 	}

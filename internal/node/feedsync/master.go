@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -216,7 +217,7 @@ func (m *Master) stragglers(ctx context.Context) []Straggler {
 	defer cancel()
 	peers := m.peers.All()
 	names := slices.AppendSeq(m.expected(), maps.Keys(peers))
-	slices.Sort(names)
+	sort.Strings(names)
 	names = slices.Compact(names)
 
 	list := make([]Straggler, len(names))

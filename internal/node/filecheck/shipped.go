@@ -2,7 +2,6 @@ package filecheck
 
 import (
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/sorted"
 )
 
 // Ruleset returns an error if the ruleset of cfg wouldn't load with shipped as the content of
@@ -49,7 +49,7 @@ func (c *Checker) withShipped(files []ruleset.File, dirs []ruleset.Dir, shipped 
 		used = append(used, name)
 		return strings.HasPrefix(name, "ruleset/")
 	})
-	for _, name := range slices.Sorted(maps.Keys(shipped)) {
+	for _, name := range sorted.Keys(shipped) {
 		isIn := func(dir ruleset.Dir) bool { return ruleset.HomePath(c.cfg.Home, dir.Path) == path.Dir(name) }
 		if slices.Contains(used, name) || slices.ContainsFunc(dirs, isIn) && c.kindOf(name) == ruleset.XML && !home.Superseded(c.cfg.Home, name) {
 			files = c.withFile(files, name, shipped[name])

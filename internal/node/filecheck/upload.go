@@ -2,7 +2,6 @@ package filecheck
 
 import (
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/sorted"
 )
 
 // maxSkipped is the maximum number of already broken files that Upload skips. Each costs
@@ -64,7 +64,7 @@ func (c *Checker) sigmaMistake(f ruleset.File) error {
 func Edits(cfg *config.Config, files map[string][]byte) error {
 	c, ofRuleset := New(cfg, false), map[string][]byte{}
 	c.Select()
-	for _, name := range slices.Sorted(maps.Keys(files)) {
+	for _, name := range sorted.Keys(files) {
 		var err error
 		switch content, kind := files[name], c.kindOf(name); {
 		case isAgentConf(name) && content != nil:

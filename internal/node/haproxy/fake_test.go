@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/memnet"
@@ -157,7 +158,7 @@ func (w *world) Agents(context.Context) (map[string][]string, error) {
 	w.Lock()
 	defer w.Unlock()
 	byNode := map[string][]string{}
-	for _, id := range slices.Sorted(maps.Keys(w.agents)) {
+	for _, id := range sorted.Keys(w.agents) {
 		byNode[w.agents[id].server] = append(byNode[w.agents[id].server], id)
 	}
 	delete(byNode, w.silent)
@@ -176,7 +177,7 @@ func (w *world) Reconnect(_ context.Context, ids []string) (int, error) {
 		w.agents[id].old = true
 	}
 	load := w.load()
-	usable := slices.DeleteFunc(slices.Sorted(maps.Keys(load)), func(name string) bool { return w.state(name) != "UP" })
+	usable := slices.DeleteFunc(sorted.Keys(load), func(name string) bool { return w.state(name) != "UP" })
 	if len(usable) == 0 {
 		w.refused += len(ids)
 		return len(ids), nil
@@ -201,7 +202,7 @@ func (w *world) state(server string) string {
 
 func below(conf map[string]object, path string) []object {
 	list := []object{}
-	for _, key := range slices.Sorted(maps.Keys(conf)) {
+	for _, key := range sorted.Keys(conf) {
 		if name, ok := strings.CutPrefix(key, path+"/"); ok && !strings.Contains(name, "/") {
 			list = append(list, conf[key])
 		}

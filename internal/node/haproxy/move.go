@@ -5,9 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
+
+	"testudo/internal/platform/sorted"
 )
 
 const (
@@ -47,7 +48,7 @@ func (h *Helper) rebalance(ctx context.Context, c *client, servers []Server) err
 	}
 	var ids []string
 	surplus := 0
-	for _, name := range slices.Sorted(maps.Keys(moves)) {
+	for _, name := range sorted.Keys(moves) {
 		ids, surplus = append(ids, agents[name][:min(moves[name], len(agents[name]))]...), surplus+moves[name]
 	}
 	h.Log.Info("Agent imbalance detected; asking agents to reconnect.", "surplus", surplus, "able_to_reconnect", len(ids))

@@ -22,6 +22,7 @@ import (
 	"testudo/internal/node/filecheck"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/sorted"
 )
 
 // Files is the Source of the files that the master synchronises to its workers.
@@ -70,7 +71,7 @@ func (f *Files) Check(_ context.Context, edits Edits) error {
 // Install implements Source.
 func (f *Files) Install(_ context.Context, edits Edits) error {
 	_, removed := groupChanges(f.Snapshot(), edits)
-	for _, name := range slices.Sorted(maps.Keys(edits)) {
+	for _, name := range sorted.Keys(edits) {
 		if !slices.Contains(removed, groupOf(name)) {
 			if err := f.write(name, edits[name]); err != nil {
 				return err
@@ -147,7 +148,7 @@ func groupChanges(now *Snapshot, edits Edits) (restored, removed []string) {
 	for name, content := range edits {
 		after[groupOf(name)] = after[groupOf(name)] || content != nil
 	}
-	for _, group := range slices.Sorted(maps.Keys(after)) {
+	for _, group := range sorted.Keys(after) {
 		switch {
 		case group == "" || group == agent.DefaultGroup || before[group] == after[group]:
 		case after[group]:

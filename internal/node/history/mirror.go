@@ -13,6 +13,7 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/lastgood"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 )
 
 // ErrNoEffect is an error of Mirror.
@@ -22,7 +23,7 @@ var ErrNoEffect = errors.New("has no effect")
 func (h *History) Stamp(ctx context.Context) (stamp string, known bool) {
 	known = true
 	err := h.locked(ctx, func() error {
-		for _, name := range slices.Sorted(maps.Keys(h.cfg.Sources)) {
+		for _, name := range sorted.Keys(h.cfg.Sources) {
 			s := h.cfg.Sources[name].Snapshot()
 			if known = known && s != nil; known {
 				stamp += fmt.Sprint(s.Files.Fingerprint())
@@ -57,7 +58,7 @@ func (h *History) Mirror(ctx context.Context, name string, wanted Edits) error {
 		if err := source.Check(ctx, edits); err != nil {
 			return err
 		}
-		paths, w := slices.Sorted(maps.Keys(edits)), h.authors.begin(write{by: Author{Kind: ByMount}})
+		paths, w := sorted.Keys(edits), h.authors.begin(write{by: Author{Kind: ByMount}})
 		defer h.authors.forget(w)
 		err := source.Install(ctx, edits)
 		h.authors.finish(w, paths)
@@ -86,7 +87,7 @@ func (h *History) Mirror(ctx context.Context, name string, wanted Edits) error {
 
 // checkEmptied returns an error if a mounted file would empty a file of settings.
 func checkEmptied(ctx context.Context, before *Snapshot, edits Edits) error {
-	for _, path := range slices.Sorted(maps.Keys(edits)) {
+	for _, path := range sorted.Keys(edits) {
 		e, exists := before.Files.Lookup(path)
 		if !exists || !lastgood.Covers(path) {
 			continue

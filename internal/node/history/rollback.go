@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/grace"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 )
 
 // savedPrefix plus a time names the directory of the held edits that one rollback replaced.
@@ -115,7 +116,7 @@ func (q query) install(ctx context.Context, r *Report, revisions []revision, edi
 	w := q.authors.begin(write{by: Author{Kind: ByRollback, User: q.User, Account: logging.Cut(q.Account)}, note: note})
 	defer q.authors.forget(w)
 	var paths []string
-	for _, name := range slices.Sorted(maps.Keys(edits)) {
+	for _, name := range sorted.Keys(edits) {
 		paths = slices.AppendSeq(paths, maps.Keys(edits[name]))
 		if err = q.cfg.Sources[name].Install(ctx, edits[name]); err != nil {
 			err = fmt.Errorf("the rollback is incomplete; repeat it with a number: %w", err)

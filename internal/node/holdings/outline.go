@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
+	"sort"
 	"time"
 
 	"testudo/internal/cluster/transport/member"
@@ -43,7 +43,7 @@ func (all records) outline(master string) outline {
 			o.Losses[node] = append(o.Losses[node], l)
 		}
 	}
-	slices.Sort(o.Workers)
+	sort.Strings(o.Workers)
 	return o
 }
 

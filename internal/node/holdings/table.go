@@ -5,13 +5,13 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/sorted"
 )
 
 // A node has two entries in the table, so that a new alert rewrites only the small one. The
@@ -76,7 +76,7 @@ func (all records) commit(ctx context.Context, store *ledger.Store, saved record
 // periods returns the losses of all nodes, sorted by node and time. The result isn't nil.
 func (all records) periods() []alertapi.Loss {
 	periods := make([]alertapi.Loss, 0, len(all))
-	for _, node := range slices.Sorted(maps.Keys(all)) {
+	for _, node := range sorted.Keys(all) {
 		periods = append(periods, all[node].periods(node)...)
 	}
 	return periods

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -100,7 +101,7 @@ func (m *Master) Handle(ctx context.Context, r Request) (Report, error) {
 	workers := m.calls.Workers()
 	names := append(m.Expected(), m.Own.Name)
 	names = slices.AppendSeq(names, maps.Keys(workers))
-	slices.Sort(names)
+	sort.Strings(names)
 	names = slices.Compact(names)
 	switch {
 	case r.Node == "" && r.Consent != nil:

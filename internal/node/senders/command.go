@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -148,8 +149,8 @@ func (m *Master) callNodes(ctx context.Context, report *Report) map[string]httpi
 		})
 	}
 	calls.Wait()
-	slices.Sort(report.Unable)
-	slices.Sort(report.Unreached)
+	sort.Strings(report.Unable)
+	sort.Strings(report.Unreached)
 	report.Unreached = slices.Compact(report.Unreached)
 	return counts
 }

@@ -2,13 +2,13 @@ package sourcewatch
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/platform/sorted"
 )
 
 // askTime is how long a node may take to send all its rows, or all shapes.
@@ -117,6 +117,6 @@ func (c *census) blindNodes(id string, s source.Source) []string {
 	if s.HasAgent() || s.LocalTo != "" {
 		return nil
 	}
-	nodes := slices.Sorted(maps.Keys(c.nodes))
+	nodes := sorted.Keys(c.nodes)
 	return slices.DeleteFunc(nodes, func(node string) bool { return c.wouldShow(node, id, s) })
 }

@@ -6,11 +6,13 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sort"
 	"strings"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 )
 
 // maxWithShapes bounds the sources of one list that get their shapes.
@@ -55,7 +57,7 @@ func (c *census) list(ctx context.Context, items map[string]source.Item, q Query
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	gaps = append([]source.Gap{}, gaps...)
-	for _, name := range slices.Sorted(maps.Keys(c.nodes)) {
+	for _, name := range sorted.Keys(c.nodes) {
 		n := c.nodes[name]
 		err := n.err
 		if err == nil {
@@ -144,7 +146,7 @@ func (v viewer) describe(senders []source.Sender) string {
 // enumerate sorts names, and joins the first few.
 func enumerate(names []string) string {
 	const shown = 5
-	slices.Sort(names)
+	sort.Strings(names)
 	if len(names) > shown {
 		return strings.Join(names[:shown], ", ") + " and others"
 	}

@@ -4,8 +4,6 @@ package agentadmin
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +15,7 @@ import (
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sorted"
 )
 
 // Admin manages the agents and groups of one cluster. Its errors have their remedies already.
@@ -128,7 +127,7 @@ func (a *Admin) Restart(ctx context.Context, words []string, by keyadmin.By) (ou
 			byID[o.ID] = o
 		}
 	}
-	failed := a.node.RestartAgents(ctx, slices.Sorted(maps.Keys(byID)))
+	failed := a.node.RestartAgents(ctx, sorted.Keys(byID))
 	for id, o := range byID {
 		o.Sent = failed[id] == nil
 		if !o.Sent {

@@ -7,6 +7,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 
 	"testudo/internal/installation/layout"
@@ -111,7 +112,7 @@ func (w walker) list(dir string) ([]string, error) {
 		return nil, err
 	}
 	names, err := f.Readdirnames(0)
-	slices.Sort(names)
+	sort.Strings(names)
 	return names, errors.Join(err, f.Close())
 }
 

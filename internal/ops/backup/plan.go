@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/sorted"
 )
 
 // plan decides which files to write and which to delete.
@@ -17,7 +18,7 @@ func (r *restorer) plan() error {
 	if err := r.planDays(); err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(r.archive.entries)) {
+	for _, name := range sorted.Keys(r.archive.entries) {
 		if err := r.planFile(name); err != nil {
 			return err
 		}

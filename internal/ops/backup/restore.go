@@ -15,6 +15,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"sort"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -29,6 +30,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/owned"
+	"testudo/internal/platform/sorted"
 )
 
 const (
@@ -191,7 +193,7 @@ func (c *Contents) Preview(t Target) (replaced, deleted []string, err error) {
 	}
 	err = r.checkSpace(r.days.Needed)
 	files := func(names []string) []string {
-		slices.Sort(names)
+		sort.Strings(names)
 		return slices.DeleteFunc(names, func(name string) bool { return !r.isReported(name) })
 	}
 	return files(r.replaced), files(r.surplus), err
@@ -298,7 +300,7 @@ func (r *restorer) apply(ctx context.Context, archive io.Reader) error {
 	if err := r.deleteSurplus(); err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(r.Extra)) {
+	for _, name := range sorted.Keys(r.Extra) {
 		h := &tar.Header{Mode: cmp.Or(r.archive.entries[name].mode, 0o640), Uid: -1}
 		if err := r.writeText(name, h, r.Extra[name]); err != nil {
 			return err

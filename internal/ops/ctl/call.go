@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"testudo/internal/api/call/dapi"
@@ -14,6 +12,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/sorted"
 )
 
 // Args are the named arguments of an API function.
@@ -137,7 +136,7 @@ func encodeCall(call contract.Call, args Args) ([]byte, error) {
 			r.Args = append(r.Args, result.Member{Name: a.Name, Value: json.RawMessage(a.Value)})
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(args)) {
+	for _, name := range sorted.Keys(args) {
 		if err := r.Args.Set(name, args[name]); err != nil {
 			return nil, err
 		}

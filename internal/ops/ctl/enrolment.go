@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
+	"sort"
 
 	"testudo/internal/api/contract"
 )
@@ -48,6 +48,6 @@ func (s EnrolmentSettings) Differences(other EnrolmentSettings) (names []string)
 			names = append(names, name)
 		}
 	}
-	slices.Sort(names)
+	sort.Strings(names)
 	return names
 }

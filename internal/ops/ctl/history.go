@@ -4,8 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,6 +11,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/node/history"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sorted"
 )
 
 // History sends a request about the master's history of changes.
@@ -132,7 +131,7 @@ func authorText(by history.Author) string {
 }
 
 func notesText(r history.Report) (text string) {
-	for _, path := range slices.Sorted(maps.Keys(r.Held)) {
+	for _, path := range sorted.Keys(r.Held) {
 		reason := r.Held[path]
 		if !strings.HasPrefix(reason, path+":") {
 			reason = path + ", " + reason

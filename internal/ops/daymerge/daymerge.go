@@ -28,6 +28,7 @@ import (
 	"testudo/internal/analysis/spool"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/sorted"
 )
 
 // asideSuffix ends the files that an earlier release has restored beside the home's own.
@@ -102,7 +103,7 @@ func Plan(home confine.Dir, b Backup) (*Merge, error) {
 	if err := m.listHome(); err != nil {
 		return nil, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(b.Files)) {
+	for _, name := range sorted.Keys(b.Files) {
 		m.addArchived(name)
 	}
 	for _, d := range m.days {

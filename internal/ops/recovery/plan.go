@@ -3,16 +3,17 @@ package recovery
 import (
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sorted"
 )
 
 // Options say where and how to restore a node.
@@ -84,8 +85,8 @@ func (p *Plan) ChangedAgents() (lost, returning []string) {
 		}
 		delete(newer, agent)
 	}
-	slices.Sort(returning)
-	return slices.Sorted(maps.Keys(newer)), returning
+	sort.Strings(returning)
+	return sorted.Keys(newer), returning
 }
 
 // IsSameDisk reports whether the home has run on since the backup.

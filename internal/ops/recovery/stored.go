@@ -12,6 +12,7 @@ import (
 	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/objectstore"
 	"testudo/internal/platform/screen"
+	"testudo/internal/platform/sorted"
 )
 
 const (
@@ -77,7 +78,7 @@ func (s *Shelf) Newest(ctx context.Context) (Stored, error) {
 	if len(latest) > 1 {
 		return Stored{}, fmt.Errorf("%s has backups of %d clusters or nodes, and a later one may be empty; give the URL of one. "+
 			"The newest of each: %s",
-			s.at, len(latest), strings.Join(slices.Sorted(maps.Values(latest)), ", "))
+			s.at, len(latest), strings.Join(sorted.Strings(maps.Values(latest)), ", "))
 	}
 	return all[len(all)-1], nil
 }

@@ -9,7 +9,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -21,6 +20,7 @@ import (
 
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/status"
 )
 
@@ -189,7 +189,7 @@ func (s *Share) Refused(host string) {
 // and clears it otherwise.
 func (b *Budget) updateLocked() {
 	var full []string
-	for _, name := range slices.Sorted(maps.Keys(b.shares)) {
+	for _, name := range sorted.Keys(b.shares) {
 		if s := b.shares[name]; time.Since(s.last) < quietTime {
 			full = append(full, fmt.Sprintf("%s (at most %d)", name, s.Limit()))
 		}

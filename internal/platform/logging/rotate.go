@@ -11,7 +11,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -155,7 +155,7 @@ func (l *Log) rotatedFiles() ([]rotatedFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	slices.Sort(names)
+	sort.Strings(names)
 	var list []rotatedFile
 	for _, name := range names {
 		date, digits, _ := strings.Cut(name[len(l.o.Path)+1:], ".")

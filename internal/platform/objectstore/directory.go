@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"sort"
 	"strings"
 	"syscall"
 
@@ -174,7 +175,7 @@ func (w *walker) names(folder string) (names []string, _ error) {
 			names = append(names, name)
 		}
 	}
-	slices.Sort(names)
+	sort.Strings(names)
 	return names, nil
 }
 

@@ -3,6 +3,7 @@ package spelling
 
 import (
 	"slices"
+	"sort"
 	"strings"
 )
 
@@ -28,7 +29,7 @@ func Closest(word string, known []string) []string {
 		}
 		found = append(found, name)
 	}
-	slices.Sort(found)
+	sort.Strings(found)
 	found = slices.Compact(found)
 	return found[:min(len(found), maxSuggestions)]
 }

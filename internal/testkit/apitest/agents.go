@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/sqlfile"
 )
@@ -87,7 +87,7 @@ func (n *Node) writeAgents() {
 }
 
 func insertAgents(ctx context.Context, store *agentdb.Store) error {
-	groups := slices.Sorted(maps.Keys(members))
+	groups := sorted.Keys(members)
 	for _, group := range groups {
 		if err := store.InsertGroup(ctx, group); err != nil {
 			return err

@@ -2,7 +2,7 @@ package arch
 
 import (
 	"fmt"
-	"slices"
+	"sort"
 	"strings"
 )
 
@@ -125,7 +125,7 @@ func (m *project) checkUnused(p *folderRules) (problems []string) {
 			problems = append(problems, fmt.Sprintf("folders.txt: %s -> %s is listed but not used", pair[0], pair[1]))
 		}
 	}
-	slices.Sort(problems)
+	sort.Strings(problems)
 	return problems
 }
 

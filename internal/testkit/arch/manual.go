@@ -3,11 +3,12 @@ package arch
 import (
 	"fmt"
 	"io/fs"
-	"maps"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
+
+	"testudo/internal/platform/sorted"
 )
 
 var (
@@ -112,7 +113,7 @@ func (m *manual) resolve(target string) error {
 
 // checkLinks reports relative links that don't resolve.
 func (m *manual) checkLinks() (problems []string) {
-	for _, name := range slices.Sorted(maps.Keys(m.pages)) {
+	for _, name := range sorted.Keys(m.pages) {
 		for _, l := range m.pages[name].links {
 			if err := m.resolve(l.target); err != nil {
 				problems = append(problems, fmt.Sprintf("%s:%d: %v", name, l.line, err))
@@ -127,7 +128,7 @@ func (m *manual) checkIndex(index, dir string) (problems []string) {
 	if m.pages[index] == nil {
 		return []string{index + " doesn't exist"}
 	}
-	for _, name := range slices.Sorted(maps.Keys(m.pages)) {
+	for _, name := range sorted.Keys(m.pages) {
 		linked := slices.ContainsFunc(m.pages[index].links, func(l link) bool { return l.target == name })
 		if path.Dir(name) == dir && name != index && !linked {
 			problems = append(problems, fmt.Sprintf("%s doesn't link to %s", index, name))

@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"regexp"
 	"slices"
+	"sort"
 	"strings"
 	"testing"
 
@@ -33,7 +34,7 @@ func TestDocs_Metrics(t *testing.T) {
 			}
 		}
 	})
-	slices.Sort(rows)
+	sort.Strings(rows)
 	const head = "| Metric | Type | Labels | Meaning |\n|---|---|---|---|\n"
 	docpage.Check(t, root+"/docs/reference/metrics.md", "metrics", head+strings.Join(slices.Compact(rows), ""))
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"time"
@@ -84,7 +85,7 @@ func describe(d manifest.Difference) string {
 			parts = append(parts, class+" "+e.Path)
 		}
 	}
-	slices.Sort(parts)
+	sort.Strings(parts)
 	return strings.Join(parts, ", ")
 }
 

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"path"
@@ -15,6 +14,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"testudo/internal/platform/sorted"
 )
 
 // A Mock answers bulk requests and stores templates and pipelines, as OpenSearch does. It
@@ -189,7 +190,7 @@ func badRequest(reason string) (status int, answer any) {
 // get returns the templates or pipelines in dir whose names match pattern.
 func (m *Mock) get(dir, pattern string) (status int, answer any) {
 	byName, list := object{}, []any{}
-	for _, key := range slices.Sorted(maps.Keys(m.stored)) {
+	for _, key := range sorted.Keys(m.stored) {
 		if matches(dir+pattern, key) {
 			var body any
 			_ = json.Unmarshal(m.stored[key], &body) // checked when it was stored
@@ -231,7 +232,7 @@ func noSuchIndex(name string) (status int, answer any) {
 // templates returns the rows of _cat/templates?format=json.
 func (m *Mock) templates(pattern string) []any {
 	rows := []any{}
-	for _, key := range slices.Sorted(maps.Keys(m.stored)) {
+	for _, key := range sorted.Keys(m.stored) {
 		var template struct {
 			Patterns        []string `json:"index_patterns"`
 			Order, Priority int

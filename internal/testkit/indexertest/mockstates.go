@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"sort"
 	"strings"
 )
 
@@ -46,7 +47,7 @@ func (m *Mock) searchStates(index string, body []byte) (status int, answer any) 
 			ids = append(ids, key[1])
 		}
 	}
-	slices.Sort(ids)
+	sort.Strings(ids)
 	hits := make([]object, min(len(ids), search.Size))
 	for i := range hits {
 		hits[i] = object{"_id": ids[i], "_source": m.documents[[2]string{index, ids[i]}], "sort": ids[i : i+1]}

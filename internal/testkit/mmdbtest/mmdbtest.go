@@ -3,10 +3,11 @@ package mmdbtest
 
 import (
 	"encoding/binary"
-	"maps"
 	"math"
 	"net/netip"
 	"slices"
+
+	"testudo/internal/platform/sorted"
 )
 
 // Record is a map in a database. Its values are of the types string, int, float64, Record and []Record.
@@ -25,7 +26,7 @@ func City(country, region, city string) Record {
 func Build(networks map[string]Record) []byte {
 	var data []byte
 	nodes := [][2]int{{}} // a child is a node's index, 0 for none, or -1 minus an offset in data
-	for _, text := range slices.Sorted(maps.Keys(networks)) {
+	for _, text := range sorted.Keys(networks) {
 		prefix := netip.MustParsePrefix(text)
 		ip := prefix.Addr().As16()
 		length := prefix.Bits()
@@ -97,7 +98,7 @@ func appendValue(dst []byte, value any) []byte {
 		dst = binary.BigEndian.AppendUint32(dst, uint32(v))
 	case Record:
 		dst = append(dst, typeMap<<5|byte(len(v)))
-		for _, key := range slices.Sorted(maps.Keys(v)) {
+		for _, key := range sorted.Keys(v) {
 			dst = appendValue(dst, key)
 			dst = appendValue(dst, v[key])
 		}

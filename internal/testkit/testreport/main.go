@@ -15,7 +15,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"slices"
+	"sort"
 	"strings"
 )
 
@@ -68,6 +68,6 @@ func longPattern(list string) string {
 			patterns = append(patterns, "^"+levels+"$")
 		}
 	}
-	slices.Sort(patterns)
+	sort.Strings(patterns)
 	return strings.Join(patterns, "|")
 }

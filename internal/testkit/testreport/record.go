@@ -5,10 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"strings"
 
+	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/long"
 )
 
@@ -81,7 +80,7 @@ func (o outputs) endPackage(action string) string {
 	}
 	delete(o, "")
 	var lines []string
-	for _, test := range slices.Sorted(maps.Keys(o)) {
+	for _, test := range sorted.Keys(o) {
 		lines = append(lines, o[test]...)
 	}
 	return strings.Join(append(lines, own...), "")

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/membership"
 	"testudo/internal/platform/owned"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/sums"
 )
@@ -37,7 +38,7 @@ func (s *Store) adopt(ctx context.Context, lease ledger.Lease) error {
 			return err
 		}
 		names, err := readGroupNames(c)
-		own.names = slices.Sorted(maps.Values(names))
+		own.names = sorted.Strings(maps.Values(names))
 		return err
 	})
 	if err != nil {
@@ -132,7 +133,7 @@ func (t *tx) adoptGroups(lease ledger.Lease, names []string) (used map[string]bo
 			wanted[r.Key] = true
 		}
 	}
-	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(name string) bool {
+	missing := slices.DeleteFunc(sorted.Keys(wanted), func(name string) bool {
 		_, exists := slices.BinarySearch(names, name)
 		return exists
 	})

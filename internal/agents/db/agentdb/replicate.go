@@ -11,6 +11,7 @@ import (
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -116,7 +117,7 @@ func readGroupTables(c *sqlitedb.Conn) (groupTables, error) {
 	if err != nil {
 		return groupTables{}, err
 	}
-	g := groupTables{names: slices.Sorted(maps.Values(names)), members: map[agent.ID]string{}}
+	g := groupTables{names: sorted.Strings(maps.Values(names)), members: map[agent.ID]string{}}
 	err = sqlitedb.Select(c, "SELECT id_agent, id_group FROM belongs ORDER BY id_agent, priority", func(st *sqlitedb.Stmt) error {
 		id, text := agent.ID(st.ColumnInt64(0)), names[st.ColumnInt64(1)]
 		if earlier, ok := g.members[id]; ok {

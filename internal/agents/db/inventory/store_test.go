@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"testing"
@@ -311,8 +312,8 @@ func TestSchema(t *testing.T) {
 	dropped := regexp.MustCompile(`^index \w+ (fim_\w+|(programs|processes|net\w+|hotfix)_id|\w+_id_check_index) `)
 	want = slices.DeleteFunc(want, dropped.MatchString)
 	got = slices.DeleteFunc(got, func(line string) bool { return strings.Contains(line, "_sync 0 ") })
-	slices.Sort(want)
-	slices.Sort(got)
+	sort.Strings(want)
+	sort.Strings(got)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -192,7 +192,7 @@ func attributeNames() string {
 		"NOT_CONTENT_INDEXED": 13, "ENCRYPTED": 14, "INTEGRITY_STREAM": 15, "VIRTUAL": 16,
 		"NO_SCRUB_DATA": 17, "RECALL_ON_OPEN": 18, "RECALL_ON_DATA_ACCESS": 22,
 	}
-	terms := slices.Sorted(maps.Keys(bits))
+	terms := sorted.Keys(bits)
 	for i, name := range terms {
 		terms[i] = fmt.Sprintf("iif(attributes & %d, '%s', NULL)", 1<<bits[name], name)
 	}

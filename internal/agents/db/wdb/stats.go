@@ -1,7 +1,6 @@
 package wdb
 
 import (
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/release"
+	"testudo/internal/platform/sorted"
 )
 
 // actorStats counts the requests to one database (actor), and the time spent on them.
@@ -46,7 +46,7 @@ func (a *actor) count(verb string) {
 func (s *Server) appendStats(dst []byte, prefix string, figure func(*verbStats) int64, whole func(*actorStats) int64) []byte {
 	var sum int64
 	var parts []byte
-	for i, name := range slices.Sorted(maps.Keys(s.actors)) {
+	for i, name := range sorted.Keys(s.actors) {
 		a := s.actors[name]
 		n := whole(a.stats)
 		sum += n

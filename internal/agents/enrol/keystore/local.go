@@ -10,7 +10,6 @@ import (
 	"log/slog"
 	"maps"
 	"os"
-	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -23,6 +22,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -171,7 +171,7 @@ func (l *Local) restoreLocked(info fs.FileInfo) error {
 	}
 	newest := l.arrivedLocked(state.Text, info)
 	missing := make([]Entry, 0, len(l.learned))
-	for _, id := range slices.Sorted(maps.Keys(l.learned)) {
+	for _, id := range sorted.Keys(l.learned) {
 		if numericID(id) < newest {
 			delete(l.learned, id) // the master's file has later ids but not this one: the agent was removed
 			continue

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/sorted"
 )
 
 // errTermOver replaces ErrClosed in a store with a ledger. It also wraps ledger.ErrDeposed,
@@ -201,7 +202,7 @@ func (s *Store) groupChanges(p *plan, batch []*op) (changes []ledger.Change) {
 			named[name] = true
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(named)) {
+	for _, name := range sorted.Keys(named) {
 		if _, exists := s.o.Ledger.Get(ledger.Groups, name); !exists { // the group's directory is too new to be in the ledger, so add the group
 			changes = append(changes, agentrecord.PutGroup(name))
 		}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
 )
@@ -278,8 +280,8 @@ func TestLedger_FollowsTheFile(t *testing.T) {
 					committed = append(committed, line.Text.Reveal()+"\n")
 				}
 			}
-			slices.Sort(committed)
-			if file := slices.Sorted(strings.Lines(m.text(t))); !slices.Equal(file, committed) {
+			sort.Strings(committed)
+			if file := sorted.Strings(strings.Lines(m.text(t))); !slices.Equal(file, committed) {
 				t.Fatalf("seed %d, step %d:\nfile   %q\nledger %q", seed, step, file, committed)
 			}
 		}

@@ -3,6 +3,7 @@ package registrar
 import (
 	"context"
 	"slices"
+	"sort"
 	"sync"
 )
 
@@ -21,7 +22,7 @@ type lock struct {
 // acquire locks all names and returns a function that unlocks them. If ctx ends first,
 // it returns the cause and holds no lock.
 func (l *namedLocks) acquire(ctx context.Context, names ...string) (release func(), err error) {
-	slices.Sort(names) // a fixed order prevents deadlocks
+	sort.Strings(names) // a fixed order prevents deadlocks
 	names = slices.Compact(names)
 	taken := make([]*lock, 0, len(names))
 	release = func() {

@@ -1,7 +1,7 @@
 package push
 
 import (
-	"slices"
+	"sort"
 	"strings"
 
 	"testudo/internal/agents/groups"
@@ -37,6 +37,6 @@ func (s *sumCache) combinations() (texts []string) {
 			texts = append(texts, text)
 		}
 	}
-	slices.Sort(texts)
+	sort.Strings(texts)
 	return texts
 }

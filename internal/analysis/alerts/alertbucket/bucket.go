@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"time"
@@ -86,7 +87,7 @@ func (b *Bucket) list(ctx context.Context, folder string, limit int) (names []st
 		}
 		names = append(names, e.Name)
 	}
-	slices.Sort(names)
+	sort.Strings(names)
 	return slices.Compact(names), nil
 }
 

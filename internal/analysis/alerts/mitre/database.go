@@ -4,11 +4,11 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -33,7 +33,7 @@ func database(objects []*object, metadata map[string]string) (content []byte, er
 	w := &writer{c: c, tables: map[string]string{}, tactics: map[string]string{}}
 	w.err = sqlitedb.ExecAll(c, strings.Split("BEGIN;\n"+strings.TrimSpace(schema), ";\n")...)
 	w.insert("metadata", "db_version", "1")
-	for _, key := range slices.Sorted(maps.Keys(metadata)) {
+	for _, key := range sorted.Keys(metadata) {
 		w.insert("metadata", key, metadata[key])
 	}
 	for _, o := range objects {

@@ -3,9 +3,7 @@ package exception
 import (
 	"encoding/json"
 	"errors"
-	"maps"
 	"regexp/syntax"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -13,6 +11,7 @@ import (
 	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/platform/lazyregexp"
+	"testudo/internal/platform/sorted"
 )
 
 // Summary says what a saved exception silences, and why.
@@ -171,7 +170,7 @@ func readFilter(f File) (s Summary, _ error) {
 	}
 
 	s.Rule = s.readTitle(d.Title)
-	for _, key := range slices.Sorted(maps.Keys(d.Filter.Silenced)) {
+	for _, key := range sorted.Keys(d.Filter.Silenced) {
 		value := d.Filter.Silenced[key]
 		field, modifier, _ := strings.Cut(key, "|")
 		if origin, ok := originFields[field]; ok {

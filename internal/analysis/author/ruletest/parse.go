@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/analysis/rules/sigma"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/textfile"
 )
 
@@ -178,7 +178,7 @@ func (l *log) set(key, value string) error {
 	case "module":
 		var known bool
 		if l.source, known = sources[strings.ToLower(value)]; !known {
-			return fmt.Errorf("module must be one of %s, not %.40q", strings.Join(slices.Sorted(maps.Keys(sources)), ", "), value)
+			return fmt.Errorf("module must be one of %s, not %.40q", strings.Join(sorted.Keys(sources), ", "), value)
 		}
 	case "location":
 		if value == "" || value[0] == '[' {

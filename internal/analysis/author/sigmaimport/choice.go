@@ -1,7 +1,6 @@
 package sigmaimport
 
 import (
-	"maps"
 	"runtime"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/platform/lazyregexp"
+	"testudo/internal/platform/sorted"
 )
 
 // Choice selects rules. The zero value selects all that aren't deprecated or unsupported.
@@ -75,7 +75,7 @@ func (r *Release) outlines(names []string) []sigma.Outline {
 // choose selects whole files: those with a selected rule, a filter or a mapping, those with a rule
 // that a selected correlation counts, and the licences.
 func (r *Release) choose(c Choice) *selection {
-	s, names := &selection{files: map[string][]byte{}}, slices.Sorted(maps.Keys(r.files))
+	s, names := &selection{files: map[string][]byte{}}, sorted.Keys(r.files)
 	outlines, byReference := r.outlines(names), map[string][]int{}
 	var pending []int
 	for i, o := range outlines {

@@ -12,7 +12,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,6 +21,7 @@ import (
 	"testudo/internal/installation/removal"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/owned"
+	"testudo/internal/platform/sorted"
 )
 
 type tree map[string]string
@@ -142,7 +142,7 @@ func TestImport_Sources(t *testing.T) {
 		home := newHome(t, tree{})
 		r := must(install(t, Options{Home: home}, source))
 		if got := installed(home); !maps.Equal(got, want) || r.Active != 2 || r.NotChosen != (NotChosen{Retired: 1}) || len(r.LeftOut) > 0 || (len(r.Warnings) > 0) != (name == "tar") {
-			t.Errorf("%s: installed %q, with the report\n%s", name, slices.Sorted(maps.Keys(got)), r)
+			t.Errorf("%s: installed %q, with the report\n%s", name, sorted.Keys(got), r)
 		}
 		if !maps.Equal(r.Skipped, map[string]int{"deprecated": 2, "unsupported": 1, "tests": 1}) ||
 			!strings.Contains(r.String(), " 2 YAML files are skipped because they aren't Sigma\n") ||
@@ -176,7 +176,7 @@ func TestImport_Choice(t *testing.T) {
 	home := newHome(t, tree{"etc/rules/own.yml": rule("replaced", "low", "test")})
 	r := must(install(t, Options{Home: home, Choice: Choice{Level: "high", Statuses: []string{"stable", "test"}}}, release.dir(t)))
 	if got := installed(home); !maps.Equal(got, want) {
-		t.Errorf("installed %q", slices.Sorted(maps.Keys(got)))
+		t.Errorf("installed %q", sorted.Keys(got))
 	}
 	for _, line := range []string{
 		"9 added, 0 changed, 0 removed", " 4 rules are active", " 1 isn't installed because of --level", " 1 isn't installed because of --status",

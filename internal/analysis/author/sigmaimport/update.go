@@ -8,10 +8,12 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"sort"
 
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/sorted"
 )
 
 // ErrUnrelated means that an update would remove every installed rule.
@@ -67,7 +69,7 @@ func (r *Release) Plan(o Options) (*Update, error) {
 			u.files[broken.File] = text
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(u.files)) {
+	for _, name := range sorted.Keys(u.files) {
 		if text, ok := installed[name]; !ok {
 			u.Added = append(u.Added, name)
 		} else if !bytes.Equal(text, u.files[name]) {
@@ -76,7 +78,7 @@ func (r *Release) Plan(o Options) (*Update, error) {
 		delete(installed, name)
 	}
 	u.Removed = slices.AppendSeq(u.Removed, maps.Keys(installed))
-	slices.Sort(u.Removed)
+	sort.Strings(u.Removed)
 	return u, nil
 }
 

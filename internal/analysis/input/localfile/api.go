@@ -1,8 +1,6 @@
 package localfile
 
 import (
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -10,6 +8,7 @@ import (
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/sorted"
 )
 
 type members = map[string]any
@@ -107,7 +106,7 @@ func (c *Collector) state(now time.Time) members {
 	defer c.mu.Unlock()
 	period := func(start time.Time, base func(*outlet) counts) members {
 		files := make([]members, 0, len(c.outlets))
-		for _, location := range slices.Sorted(maps.Keys(c.outlets)) {
+		for _, location := range sorted.Keys(c.outlets) {
 			n, from := c.outlets[location].counts(), base(c.outlets[location])
 			files = append(files, members{"location": location, "events": n.events - from.events, "bytes": n.bytes - from.bytes,
 				"targets": []members{{"name": "agent", "drops": n.drops - from.drops}}})

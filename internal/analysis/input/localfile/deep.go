@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 )
 
@@ -51,7 +52,7 @@ func (l *listing) descend(roots []string, limit int) []string {
 			}
 		}
 	}
-	slices.Sort(dirs)
+	sort.Strings(dirs)
 	return append(slices.Compact(dirs), links...)
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/sorted"
 )
 
 // Times in seconds.
@@ -218,7 +219,7 @@ func (t *Table) Rows(after string, limit int) []Row {
 		row.IsImproved = row.IsImproved && t.newRules.Load() >= n.previous.start
 		byID[n.id].Add(row)
 	})
-	ids := slices.Sorted(maps.Keys(byID))
+	ids := sorted.Keys(byID)
 	rows := make([]Row, min(len(ids), limit))
 	for i := range rows {
 		rows[i] = *byID[ids[i]]

@@ -7,16 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/sorted"
 )
 
 const (
@@ -195,7 +194,7 @@ func (d *Decoder) save(line string) error {
 
 func (d *Decoder) rewrite() error {
 	text := make([]byte, 0, d.size)
-	for _, address := range slices.Sorted(maps.Keys(d.ports)) {
+	for _, address := range sorted.Keys(d.ports) {
 		text = append(text, line(address, d.ports[address])...)
 	}
 	dir, err := os.OpenRoot(filepath.Dir(d.path))

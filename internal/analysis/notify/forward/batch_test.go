@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sort"
 	"testing"
 	"time"
 )
@@ -39,7 +40,7 @@ func TestBatched(t *testing.T) {
 			s.start(d)
 			got := s.take(5 * time.Minute)
 			s.stop()
-			slices.Sort(got)
+			sort.Strings(got)
 			status := s.pool.Status()[0]
 			if !slices.Equal(got, want) || status.Failed != 1 || status.Delivered != 3000 || requests > 80 {
 				t.Errorf("%d alerts in %d requests: %+v", len(got), requests, status)

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 	"testing"
 	"time"
@@ -136,7 +137,7 @@ func TestBulk_ChangesOfTheClock(t *testing.T) {
 				write(cmp.Or(test.last, "Feb/07"))
 				s.stop()
 				got := strings.Split(strings.Join(s.received, "+"), "+")
-				slices.Sort(got)
+				sort.Strings(got)
 				if !slices.Equal(got, want) || s.pool.Status()[0].Unreadable > 0 {
 					t.Errorf("got %q, want %q; %+v", got, want, s.pool.Status())
 				}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sort"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -179,7 +180,7 @@ func TestFolded_Refusals(t *testing.T) {
 			}
 			s.fail(refuseFolded(refusal))
 			got := s.take(time.Hour)
-			slices.Sort(got)
+			sort.Strings(got)
 			status := s.pool.Status()[0]
 			if fmt.Sprint(got) != "[10 a 10 a 10 a 30 The text]" || status.Failed != 2 || status.Delivered != 59 {
 				t.Errorf("got %q, %+v", got, status)

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"testing"
@@ -193,7 +194,7 @@ func (s *testHome) expectStatus(want Status, conditions ...string) {
 	for _, c := range s.health.All() {
 		names = append(names, c.Name)
 	}
-	slices.Sort(names)
+	sort.Strings(names)
 	if !slices.Equal(names, conditions) {
 		s.t.Errorf("conditions are %q, want %q", names, conditions)
 	}

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/statefile"
 )
 
@@ -98,7 +99,7 @@ func (r Restore) Positions() (map[string][]byte, error) {
 	own, hasDir := r.ownStates()
 	files := map[string][]byte{}
 	archived := map[string]*state{}
-	for _, name := range slices.Sorted(maps.Keys(r.Archived)) {
+	for _, name := range sorted.Keys(r.Archived) {
 		s, err := statefile.Decode(savedState(name), r.Archived[name])
 		heir := r.heirOf(name, &s, own)
 		if heir == "" {
@@ -149,7 +150,7 @@ func (r Restore) heirOf(name string, archived *state, own map[string]*state) str
 		return name
 	}
 	_, source, _ := splitStateFile(name)
-	for _, other := range slices.Sorted(maps.Keys(own)) {
+	for _, other := range sorted.Keys(own) {
 		_, otherSource, _ := splitStateFile(other)
 		_, isTaken := r.Archived[other]
 		if !isTaken && otherSource == source && own[other].Destination == archived.Destination {

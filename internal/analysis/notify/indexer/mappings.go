@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/platform/opensearch"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/status"
 )
 
@@ -54,7 +55,7 @@ var requiredTypes = map[string][]string{
 	"cluster.node": {"keyword"},
 }
 
-var requiredFields = slices.Sorted(maps.Keys(requiredTypes))
+var requiredFields = sorted.Keys(requiredTypes)
 
 // mappings holds the mapping of each index or legacy template, by its name.
 type mappings map[string]struct{ Mappings mapping }
@@ -220,7 +221,7 @@ func (s *setup) checkTypes(ctx context.Context) {
 	}
 
 	var faults []string
-	for _, index := range slices.Backward(slices.Sorted(maps.Keys(found))) {
+	for _, index := range slices.Backward(sorted.Keys(found)) {
 		if fault := found[index].Mappings.fault(); fault != "" {
 			faults = append(faults, fmt.Sprintf("%.255q has %s", index, fault))
 		}

@@ -3,6 +3,7 @@ package pcre
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"testudo/internal/platform/fold"
 )
@@ -96,7 +97,7 @@ func (n *node) needed(members int) required {
 		for i := range texts {
 			texts[i] = fold.ToLower(texts[i])
 		}
-		slices.Sort(texts)
+		sort.Strings(texts)
 		return required{exact: slices.Compact(texts)}
 	case kindSequence:
 		return neededInSequence(n.subs, members)

@@ -2,11 +2,10 @@ package pcre
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"testing"
 
+	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/long"
 )
 
@@ -18,7 +17,7 @@ func TestProperties_AsLibrary(t *testing.T) {
 		texts = append(texts, string([]byte{byte(c)}))
 	}
 	var questions []question
-	for _, name := range slices.Sorted(maps.Keys(properties())) {
+	for _, name := range sorted.Keys(properties()) {
 		if properties()[name] == nil {
 			t.Errorf("%s is short for an unknown property", name)
 		}

@@ -3,6 +3,7 @@ package decoder
 import (
 	"maps"
 	"slices"
+	"sort"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/pattern/match"
@@ -13,7 +14,7 @@ import (
 // in the bytewise sorted list of all names, starting at 1.
 func (s *Set) Numbers() map[string]int {
 	names := slices.Concat(slices.Collect(maps.Keys(s.names)), builtIn)
-	slices.Sort(names)
+	sort.Strings(names)
 	numbers := make(map[string]int, len(names))
 	for i, name := range slices.Compact(names) {
 		numbers[name] = i + 1

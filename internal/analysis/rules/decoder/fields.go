@@ -2,11 +2,11 @@ package decoder
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/sorted"
 )
 
 // ftsFields maps names in <fts> to static fields.
@@ -92,7 +92,7 @@ func (d *draft) setFTS(text string) error {
 func (d *draft) wrongFTS(item string) error {
 	blanks := len(item) - len(strings.TrimLeft(item, " "))
 	item = item[:blanks+len(firstWord(item))]
-	return d.Advise("<fts> takes name, location, %s, and the fields that <order> names before its first static field.", strings.Join(slices.Sorted(maps.Keys(ftsFields)), ", ")).
+	return d.Advise("<fts> takes name, location, %s, and the fields that <order> names before its first static field.", strings.Join(sorted.Keys(ftsFields), ", ")).
 		Refuse(fmt.Sprintf("decode-xml: Wrong field '%s' in the fts decoder '%s'", item, d.name))
 }
 

@@ -2,12 +2,12 @@ package decoder
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"testudo/internal/analysis/pattern/match"
 	"testudo/internal/analysis/rules/rulexml"
+	"testudo/internal/platform/sorted"
 )
 
 // refinementAttributes lists the elements of a refinement, with their attributes.
@@ -59,7 +59,7 @@ func (d *draft) refinement(decoder *rulexml.Element) error {
 func (d *draft) checkRefining(e *rulexml.Element) error {
 	attributes, isKnown := refinementAttributes[strings.ToLower(e.Name)]
 	if !isKnown {
-		known := slices.Sorted(maps.Keys(refinementAttributes))
+		known := sorted.Keys(refinementAttributes)
 		return d.RefuseWithOwnText("A decoder with <refines> can't have <%s>. %s", e.Name, rulexml.OneOf(e.Name, known...))
 	}
 	for _, a := range e.Attrs {

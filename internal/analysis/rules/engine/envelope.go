@@ -2,6 +2,7 @@ package engine
 
 import (
 	"slices"
+	"sort"
 	"strings"
 
 	"testudo/internal/analysis/event"
@@ -64,7 +65,7 @@ func (w *Worker) takeOffEnvelope(e *event.Event) {
 		w.decodeRepeated(e)
 	}
 	gaveUp := slices.Concat(other.GaveUp, e.GaveUp)
-	slices.Sort(gaveUp)
+	sort.Strings(gaveUp)
 	e.GaveUp = slices.Compact(gaveUp)
 
 	full := other.Full

@@ -3,7 +3,6 @@ package engine
 import (
 	"encoding/json"
 	"io/fs"
-	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/recording"
 )
 
@@ -186,7 +186,7 @@ func TestProcess_CustomRulesets(t *testing.T) {
 				t.Skip("not applicable: the recording shows a bug that Wazuh mended in 4.12")
 			}
 			c := readCustom(t, name)
-			w := session(t, load(t, c.Files, testSettings(slices.Sorted(maps.Keys(c.Lists))...)))
+			w := session(t, load(t, c.Files, testSettings(sorted.Keys(c.Lists)...)))
 			for _, a := range c.Answers {
 				if a.Event == "K tm dstip=1.2.3.4" {
 					continue // Wazuh wrongly compares this IPv4 address with part of an IPv6 one

@@ -4,8 +4,9 @@ package list
 
 import (
 	"net/netip"
-	"slices"
 	"strings"
+
+	"testudo/internal/platform/sorted"
 )
 
 // List is a parsed, immutable list.
@@ -96,7 +97,7 @@ func (l *List) Size() int {
 func (l *List) HasRanges() bool { return l.hasRanges }
 
 // Keys returns the keys, sorted.
-func (l *List) Keys() []string { return slices.Sorted(l.entries.keys) }
+func (l *List) Keys() []string { return sorted.Strings(l.entries.keys) }
 
 // GetAddress returns the value of the most specific key that covers an address: the same text, a
 // network, or a prefix that ends in a dot, such as "10.1." for 10.1.0.0/16.

@@ -4,15 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path"
-	"slices"
 	"strings"
 	"syscall"
 
 	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/sorted"
 )
 
 // Source is an uncompiled ruleset: its files in load order, and the options that affect
@@ -73,7 +72,7 @@ func ReadXML(home string, s Settings) (*Source, error) {
 func Shipped() (*Source, error) {
 	files, err := homes.ShippedFiles()
 	s := new(Source)
-	for _, name := range slices.Sorted(maps.Keys(files)) {
+	for _, name := range sorted.Keys(files) {
 		f := File{Name: name, Text: files[name]}
 		switch {
 		case path.Ext(name) != ".xml":

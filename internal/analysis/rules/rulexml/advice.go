@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/spelling"
 )
 
@@ -24,7 +25,7 @@ func Suggest(word string, known []string, fallback string) string {
 
 // OneOf is like Suggest, and lists all known words if none is similar.
 func OneOf(word string, known ...string) string {
-	return Suggest(word, known, "Write one of: "+strings.Join(slices.Sorted(slices.Values(known)), ", ")+".")
+	return Suggest(word, known, "Write one of: "+strings.Join(sorted.Strings(slices.Values(known)), ", ")+".")
 }
 
 // PatternAdvice returns the reason why a pattern doesn't compile, with a remedy for the common

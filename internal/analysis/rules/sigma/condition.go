@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"testudo/internal/platform/sorted"
 )
 
 // node is a part of a rule's condition.
@@ -205,7 +207,7 @@ func (p *conditionParser) several(quantity, pattern string) (*node, error) {
 func (p *conditionParser) named(name string) (*node, error) {
 	definition := p.definitions[name]
 	if definition == nil {
-		return nil, mistake(p.at, "the condition names %.64q, but the selections are %.200s; correct the name", name, strings.Join(slices.Sorted(slices.Values(p.selections)), ", "))
+		return nil, mistake(p.at, "the condition names %.64q, but the selections are %.200s; correct the name", name, strings.Join(sorted.Strings(slices.Values(p.selections)), ", "))
 	}
 	if p.compiled[name] == nil {
 		before := p.budget

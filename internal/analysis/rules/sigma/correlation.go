@@ -3,7 +3,6 @@ package sigma
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"testudo/internal/analysis/rules/correlate"
+	"testudo/internal/platform/sorted"
 )
 
 // Correlation is the part of a Rule that counts the matches of other rules.
@@ -97,7 +97,7 @@ func (l *loader) addCorrelation(d *document) error {
 	c.generates = strings.EqualFold(cmp.Or(textOf(section, "generate"), textOf(d.Node, "generate")), "true")
 	var ok bool
 	if c.Kind, ok = correlationTypes[c.Type]; !ok {
-		return mistake(cmp.Or(member(section, "type"), section), "%.64q is no type of correlation; use one of %s", c.Type, strings.Join(slices.Sorted(maps.Keys(correlationTypes)), ", "))
+		return mistake(cmp.Or(member(section, "type"), section), "%.64q is no type of correlation; use one of %s", c.Type, strings.Join(sorted.Keys(correlationTypes), ", "))
 	}
 	if c.Span, ok = parseTimespan(textOf(section, "timespan")); !ok {
 		return mistake(cmp.Or(member(section, "timespan"), section),

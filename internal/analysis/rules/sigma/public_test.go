@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/analysis/rules/sigma"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/recording"
 )
@@ -83,8 +85,8 @@ func TestPublicRules_MatchTheRecordedEvents(t *testing.T) {
 		for _, match := range m.Match(e) {
 			got = append(got, match.Rule.Sigma.UUID)
 		}
-		slices.Sort(got)
-		if !slices.Equal(got, slices.Sorted(slices.Values(c.Matches))) {
+		sort.Strings(got)
+		if !slices.Equal(got, sorted.Strings(slices.Values(c.Matches))) {
 			t.Errorf("%s:\n got %v\nwant %v", c.Rule, got, c.Matches)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"testudo/internal/analysis/rules/correlate"
+	"testudo/internal/platform/sorted"
 )
 
 // selection compiles a map of fields, a list of such maps, or a list of keywords.
@@ -81,7 +82,7 @@ func parseModifiers(key *yaml.Node, names []string) (m modifiers, _ error) {
 			isValid, m.kind = isValid && m.kind == "", name
 		default:
 			known := slices.Concat(kinds, slices.Collect(maps.Keys(flags)), slices.Collect(maps.Keys(positions)), slices.Collect(maps.Keys(transforms)), slices.Collect(maps.Keys(timeParts)))
-			return m, mistake(key, "the modifier %.64q is unknown; use one of %s", name, strings.Join(slices.Sorted(slices.Values(known)), ", "))
+			return m, mistake(key, "the modifier %.64q is unknown; use one of %s", name, strings.Join(sorted.Strings(slices.Values(known)), ", "))
 		}
 	}
 	if m.timePart != "" && m.kind == "" {

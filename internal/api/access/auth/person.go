@@ -13,6 +13,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 )
 
 // maxPersonRoles keeps a person's token small enough for a cookie.
@@ -121,7 +122,7 @@ func (p person) refuse(text string) *Refusal {
 		r.Text += " Your email address doesn’t count, because the provider hasn’t confirmed it with email_verified or xms_edov."
 	}
 	var names []string
-	for _, name := range slices.Sorted(maps.Keys(p.claims)) {
+	for _, name := range sorted.Keys(p.claims) {
 		if !slices.Contains(protocolClaims, name) && len(names) < maxShownClaims {
 			names = append(names, name)
 			r.Claims = append(r.Claims, logging.Shorten(name+": "+string(p.claims[name]), maxProviderText))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 
 	"testudo/internal/api/call/rbac"
@@ -167,7 +168,7 @@ func (s *Store) completeDefaults(ctx context.Context, before *Snapshot) *Snapsho
 			roles = append(roles, role.Name)
 		}
 	}
-	slices.Sort(roles)
+	sort.Strings(roles)
 	s.cfg.Log.Info(fmt.Sprintf("Added the action agent:uninstall to the API's default policy %s, which these roles have: %s.",
 		after.Policies[agentsPolicy].Name, logging.Quote(strings.Join(roles, ", "))))
 	return after

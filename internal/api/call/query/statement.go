@@ -3,6 +3,7 @@ package query
 import (
 	"encoding/json"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 
@@ -208,7 +209,7 @@ func (t *Table) order(s *Sort) (fields []*Field, err error) {
 
 func (t *Table) badSort(wrong []string) error {
 	allowed := t.names()
-	slices.Sort(allowed)
+	sort.Strings(allowed)
 	text := strings.Builder{}
 	for i, name := range allowed {
 		if i > 0 {

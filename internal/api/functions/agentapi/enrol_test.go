@@ -3,7 +3,7 @@ package agentapi
 import (
 	"encoding/base64"
 	"fmt"
-	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"testing"
@@ -91,7 +91,7 @@ func TestDeleteAgents(t *testing.T) {
 	})
 	w.expect(apiCall{function: deleting, args: `{"agent_list": ["001", "007", "009", "010", "099", "000", "002"], "purge": true, "filters": {"status": ["active"]}}`},
 		`"001" "002" | 1701 [099 009] | 1703 [000] | 1731 [007] | 1757 [010] `)
-	slices.Sort(r.requests)
+	sort.Strings(r.requests)
 	if diff := cmp.Diff(`{"arguments":{"id":"001","purge":true},"function":"remove"}`, r.requests[0]); diff != "" {
 		t.Error(diff)
 	}

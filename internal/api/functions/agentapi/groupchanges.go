@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"sort"
 	"strings"
 
 	"testudo/internal/agents/db/agentdb"
@@ -116,7 +117,7 @@ func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroups
 			x.deleteRow(ctx, name)
 		}
 	}
-	slices.Sort(gone)
+	sort.Strings(gone)
 	for _, name := range gone {
 		if err := r.Add(name); err != nil {
 			return nil, err

@@ -13,14 +13,13 @@ import (
 	"hash"
 	"io"
 	"io/fs"
-	"maps"
-	"slices"
 	"strings"
 
 	"golang.org/x/crypto/blake2b"
 	"golang.org/x/crypto/blake2s"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/sorted"
 )
 
 // sumFunc creates a hash.
@@ -48,7 +47,7 @@ func hasher(name string) (sumFunc, error) {
 	}
 	sum, ok := algorithms[name]
 	if !ok {
-		known := slices.Sorted(maps.Keys(algorithms))
+		known := sorted.Keys(algorithms)
 		return nil, fault.New(fault.BadHash, "Available algorithms are "+strings.Join(known, ", "))
 	}
 	return sum, nil

@@ -3,7 +3,6 @@ package agentapi
 import (
 	"context"
 	"encoding/json"
-	"maps"
 	"slices"
 
 	"testudo/internal/api/call/dapi"
@@ -11,6 +10,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/sorted"
 )
 
 // defaultLimit is the page size for a request without a limit.
@@ -178,7 +178,7 @@ func (a *API) where(table *query.Table, p *permit, f query.Filters, req *query.R
 	if err := p.restrict(w); err != nil {
 		return nil, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(f)) {
+	for _, name := range sorted.Keys(f) {
 		if err := a.filter(w, name, f[name]); err != nil {
 			return nil, err
 		}

@@ -3,6 +3,7 @@ package agentapi
 import (
 	"encoding/json"
 	"slices"
+	"sort"
 	"strings"
 	"testing"
 
@@ -65,7 +66,7 @@ func normalised(t *testing.T, o result.Outcome) any {
 		check.Must(t, err)
 		failed = append(failed, string(f.Err.InnerJSON())+string(text))
 	}
-	slices.Sort(failed)
+	sort.Strings(failed)
 	object["failed"] = failed
 	return v
 }

@@ -3,8 +3,6 @@ package agentapi
 import (
 	"context"
 	"encoding/json"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -13,6 +11,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/sorted"
 )
 
 // notManager is the SQL condition that excludes the manager's row.
@@ -104,7 +103,7 @@ func (a *API) summaryOS(ctx context.Context, c *dapi.Call, args namedArgs) (resu
 	}
 	p.addFailures(r)
 	if store := a.storeFor(&p); store != nil {
-		for _, platform := range slices.Sorted(maps.Keys(platformsOf(new(store.Summary())))) {
+		for _, platform := range sorted.Keys(platformsOf(new(store.Summary()))) {
 			r.Items, r.Total = append(r.Items, appendText(nil, []byte(platform))), r.Total+1
 		}
 		return r, nil

@@ -2,8 +2,6 @@ package agentapi
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"strconv"
 	"time"
 
@@ -13,6 +11,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/sorted"
 )
 
 const taskStatus = "task:status"
@@ -103,7 +102,7 @@ func (a *API) limitTasks(ctx context.Context, p rbac.Permissions, w *query.Where
 
 func tasksWhere(t *query.Table, f query.Filters, req *query.Request) (*query.Where, error) {
 	w := t.Where()
-	for _, name := range slices.Sorted(maps.Keys(f)) {
+	for _, name := range sorted.Keys(f) {
 		field := name
 		if other, ok := taskFilters[name]; ok {
 			field = other

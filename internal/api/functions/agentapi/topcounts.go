@@ -2,7 +2,6 @@ package agentapi
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strconv"
 
@@ -10,6 +9,7 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sorted"
 )
 
 // maxTop is how many of the most frequent platforms and groups get_agents_summary lists.
@@ -64,7 +64,7 @@ func (a *API) topValues(ctx context.Context, p *permit) (platforms, groups resul
 
 // topOf returns the maxTop keys with the highest counts. Ties go to the lower key.
 func topOf(counts map[string]int) (result.Object, error) {
-	keys := slices.Sorted(maps.Keys(counts))
+	keys := sorted.Keys(counts)
 	slices.SortStableFunc(keys, func(a, b string) int { return counts[b] - counts[a] })
 	top := result.Object{}
 	for _, key := range keys[:min(len(keys), maxTop)] {

@@ -3,6 +3,7 @@ package agentapi
 import (
 	"context"
 	"slices"
+	"sort"
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/api/call/dapi"
@@ -153,7 +154,7 @@ func (x *Changes) removeFromGroups(ctx context.Context, c *dapi.Call, a removeAr
 			return nil, err
 		}
 	}
-	slices.Sort(leaves)
+	sort.Strings(leaves)
 	for _, group := range leaves {
 		if err := r.Add(group); err != nil {
 			return nil, err

@@ -3,9 +3,9 @@ package alertapi
 import (
 	"cmp"
 	"context"
-	"maps"
 	"math"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"time"
@@ -14,6 +14,7 @@ import (
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/notify/bucketout"
+	"testudo/internal/platform/sorted"
 )
 
 // This file adds the bucket to the answers of the nodes (docs/internals/bucket.md#searching). The master
@@ -132,7 +133,7 @@ func (r *round) needingBucket() (nodes []string) {
 	}
 
 	query, _ := alertquery.Parse(r.Text)
-	slices.Sort(nodes)
+	sort.Strings(nodes)
 	return slices.DeleteFunc(slices.Compact(nodes), func(node string) bool { return !mayMatchOn(query, node) })
 }
 
@@ -242,7 +243,7 @@ func (b *bucketPart) isWhole(p *part) bool {
 func (r *round) unsaved() []Loss {
 	covered := r.fromBucket.coverages()
 	rest := slices.DeleteFunc(slices.Clone(r.Lost), func(l Loss) bool { return covered[l.Node] != nil })
-	for _, node := range slices.Sorted(maps.Keys(covered)) {
+	for _, node := range sorted.Keys(covered) {
 		unsaved := covered[node].Unsaved
 		if !r.fromBucket.request.ChecksLosses {
 			unsaved = slices.DeleteFunc(slices.Clone(r.bucket.Saved.Unsaved), func(l Loss) bool { return l.Node != node })
@@ -300,7 +301,7 @@ func (r *round) withBucket() []part {
 
 func (b *bucketPart) suppliedNodes() []string {
 	covered := b.coverages()
-	nodes := slices.Sorted(maps.Keys(covered))
+	nodes := sorted.Keys(covered)
 	return slices.DeleteFunc(nodes, func(node string) bool { return len(covered[node].Supplied) == 0 })
 }
 
@@ -317,7 +318,7 @@ func (b *bucketPart) describe(found *Result, kind string) {
 		return
 	}
 	covered := b.coverages()
-	for _, node := range slices.Sorted(maps.Keys(covered)) {
+	for _, node := range sorted.Keys(covered) {
 		c := covered[node]
 		if c.Expiring != 0 {
 			date := midnightOf(c.Expiring).Format(time.DateOnly)

@@ -5,10 +5,10 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +17,7 @@ import (
 	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/storetest"
 )
@@ -92,7 +93,7 @@ func (w *bucketWorld) prune(n *testNode, age int) {
 }
 
 func (w *bucketWorld) keys(suffix string) []string {
-	all := slices.Sorted(maps.Keys(w.server.Objects()))
+	all := sorted.Keys(w.server.Objects())
 	return slices.DeleteFunc(all, func(key string) bool { return !strings.HasSuffix(key, suffix) })
 }
 
@@ -109,17 +110,17 @@ func (w *bucketWorld) zcat() string {
 			all = append(all, row.Description)
 		}
 	}
-	slices.Sort(all)
+	sort.Strings(all)
 	return strings.Join(all, " ")
 }
 
 // want searches the last ten days.
-func (w *bucketWorld) want(sorted string, gaps ...string) *Result {
+func (w *bucketWorld) want(ids string, gaps ...string) *Result {
 	w.t.Helper()
 	r := w.ask(admin, Query{Since: "10d", Rows: 100, Count: true})
-	got := strings.Join(slices.Sorted(slices.Values(names(r))), " ")
-	if got != sorted || len(gaps) == 0 && r.Counts.Total() != len(r.Rows) {
-		w.t.Errorf("found %q and counted %d, want %q", got, r.Counts.Total(), sorted)
+	got := strings.Join(sorted.Strings(slices.Values(names(r))), " ")
+	if got != ids || len(gaps) == 0 && r.Counts.Total() != len(r.Rows) {
+		w.t.Errorf("found %q and counted %d, want %q", got, r.Counts.Total(), ids)
 	}
 	wantGaps(w.t, r, gaps...)
 	return r

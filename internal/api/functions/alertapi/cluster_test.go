@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"testing"
@@ -13,6 +14,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/check"
 )
 
@@ -43,9 +45,9 @@ func TestPagesShowEveryAlertOnce(t *testing.T) {
 		}
 		n.compress(daysAgo(1))
 	}
-	slices.Sort(want)
+	sort.Strings(want)
 	for _, rows := range []int{1, 7, 100} {
-		if got := slices.Sorted(slices.Values(w.allPages(admin, Query{Rows: rows}))); !slices.Equal(got, want) {
+		if got := sorted.Strings(slices.Values(w.allPages(admin, Query{Rows: rows}))); !slices.Equal(got, want) {
 			t.Errorf("pages of %d rows show\n%v, want\n%v", rows, got, want)
 		}
 	}

@@ -3,7 +3,6 @@ package alertapi
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sorted"
 )
 
 const (
@@ -169,7 +169,7 @@ func (t *translator) condition(e *alertquery.Expr, field string) object {
 		return t.ofType(e, field, "keyword")
 	}
 	var clauses []object
-	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
+	for _, kind := range sorted.Keys(kinds) {
 		clause := t.ofType(e, field, kind)
 		if len(kinds) > 1 {
 			clause = allOf(object{"terms": object{"_index": kinds[kind].Indices}}, clause)

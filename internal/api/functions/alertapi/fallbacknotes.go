@@ -2,13 +2,13 @@ package alertapi
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 )
 
 func minute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
@@ -52,7 +52,7 @@ func (f *fallback) account(s *indexerSearch) {
 		if isSupplied {
 			problems = append(problems, s.all()...)
 		}
-		return strings.Join(slices.Compact(slices.Sorted(slices.Values(problems))), " ")
+		return strings.Join(slices.Compact(sorted.Strings(slices.Values(problems))), " ")
 	}
 	f.accountForOthers(trouble(s != nil))
 	f.accountForLosses(trouble(s != nil))
@@ -130,7 +130,7 @@ func (f *fallback) keepUndelivered(p *part) {
 
 // accountForOthers handles the nodes that only the indexer knows.
 func (f *fallback) accountForOthers(trouble string) {
-	others := slices.DeleteFunc(slices.Sorted(maps.Keys(f.before)), func(name string) bool { return f.partOf(name) != nil })
+	others := slices.DeleteFunc(sorted.Keys(f.before), func(name string) bool { return f.partOf(name) != nil })
 	names := listOf(others)
 	f.noteLeftOut()
 	switch {
@@ -154,7 +154,7 @@ func (f *fallback) accountForOthers(trouble string) {
 // noteLeftOut names the former nodes that have alerts in the time that the files cover.
 func (f *fallback) noteLeftOut() {
 	var names []string
-	for _, name := range slices.Sorted(maps.Keys(f.census.nodes)) {
+	for _, name := range sorted.Keys(f.census.nodes) {
 		held := f.census.nodes[name]
 		isAccounted := f.partOf(name) != nil || isLost(f.Lost, name, f.since, f.until)
 		isInPeriod := !held.last.Before(f.since) && isBefore(held.first, f.until)

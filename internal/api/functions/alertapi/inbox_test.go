@@ -16,6 +16,7 @@ import (
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/check"
 )
 
@@ -62,12 +63,12 @@ func (w *world) act(action inbox.Action, groups []Group) []*inbox.Entry {
 	return a.Data.Changed
 }
 
-func (w *world) wantState(state inbox.State, sorted string) *Result {
+func (w *world) wantState(state inbox.State, ids string) *Result {
 	w.t.Helper()
 	r := w.ask(admin, Query{State: state, Since: "100d", Rows: 100, Groups: 100})
-	got := strings.Join(slices.Sorted(slices.Values(names(r))), " ")
-	if got != sorted || r.Counts.Total() != len(r.Rows) {
-		w.t.Errorf("%s are %q, counted as %d; want %q\n%v %v", state, got, r.Counts.Total(), sorted, r.Gaps, r.Notes)
+	got := strings.Join(sorted.Strings(slices.Values(names(r))), " ")
+	if got != ids || r.Counts.Total() != len(r.Rows) {
+		w.t.Errorf("%s are %q, counted as %d; want %q\n%v %v", state, got, r.Counts.Total(), ids, r.Gaps, r.Notes)
 	}
 	return r
 }

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sorted"
 )
 
 const (
@@ -111,7 +112,7 @@ func between(since, until time.Time) object {
 // ofNodes returns clauses for the alerts of some nodes, each before its time unless that is zero.
 func (in *indices) ofNodes(before map[string]time.Time) []object {
 	byLimit := map[time.Time][]string{}
-	for _, name := range slices.Sorted(maps.Keys(before)) {
+	for _, name := range sorted.Keys(before) {
 		byLimit[before[name]] = append(byLimit[before[name]], name)
 	}
 	clauses := make([]object, 0, len(byLimit))

@@ -3,13 +3,13 @@ package alertapi
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sorted"
 )
 
 // This file applies the states of the inbox to the indexer's documents. They don't have their places
@@ -101,7 +101,7 @@ type closings struct {
 func (s *indexerSearch) closedDocuments(f *filter, t translator) object {
 	byQuery, isCut := closingsIn(f)
 	var clauses []object
-	for _, key := range slices.Sorted(maps.Keys(byQuery)) { // those without a query come first
+	for _, key := range sorted.Keys(byQuery) { // those without a query come first
 		c := byQuery[key]
 		matching, ok := translateCover(t, c.example)
 		if !ok || len(clauses) == maxIndexerQueries {

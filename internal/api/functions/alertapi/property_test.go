@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"regexp"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"testing"
@@ -17,6 +18,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/check"
 )
 
@@ -192,8 +194,8 @@ func TestEveryQueryAgreesWithAPlainScan(t *testing.T) {
 		for _, g := range r.Groups {
 			groups[g.key()] = g.Count
 		}
-		slices.Sort(want)
-		got := fmt.Sprint(slices.Sorted(slices.Values(names(r))), r.Counts.Total(), tags, groups, r.Complete())
+		sort.Strings(want)
+		got := fmt.Sprint(sorted.Strings(slices.Values(names(r))), r.Counts.Total(), tags, groups, r.Complete())
 		if want := fmt.Sprint(want, len(want), wantTags, wantGroups, true); got != want {
 			t.Fatalf("%s finds\n%s, want\n%s", q.Text, got, want)
 		}

@@ -3,6 +3,7 @@ package fleetapi
 import (
 	"context"
 	"slices"
+	"sort"
 	"strings"
 
 	"testudo/internal/agents/vulnerability/finding"
@@ -55,7 +56,7 @@ func (s *scan) updateOf(digests []*digest) Update {
 
 // distinct sorts texts and removes repetitions, in place.
 func distinct(texts []string) []string {
-	slices.Sort(texts)
+	sort.Strings(texts)
 	return slices.Compact(texts)
 }
 

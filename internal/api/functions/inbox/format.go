@@ -9,12 +9,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/klauspost/compress/flate"
+
+	"testudo/internal/platform/sorted"
 )
 
 // This file has the formats of the ledger's table and of tickets (docs/internals/inbox.md#formats).
@@ -63,7 +64,7 @@ func unpack[T head | act | ticket](u *unpacker, packed []byte, into *T) (size in
 // decodeTable returns the acts in their order.
 func decodeTable(records map[string][]byte) (h head, acts []*act, err error) {
 	var u unpacker
-	for _, key := range slices.Sorted(maps.Keys(records)) {
+	for _, key := range sorted.Keys(records) {
 		switch {
 		case key == headKey:
 			_, err = unpack(&u, records[key], &h)

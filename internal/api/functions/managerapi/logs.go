@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"maps"
 	"os"
 	"slices"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/sorted"
 )
 
 const (
@@ -119,7 +119,7 @@ func (a *API) logSummary(ctx context.Context, c *dapi.Call, _ noArgs) (result.Re
 			}
 			n.count(line.Level)
 		}
-		for _, tag := range slices.Sorted(maps.Keys(counts)) {
+		for _, tag := range sorted.Keys(counts) {
 			if err := r.Add(map[string]*logCounts{tag: counts[tag]}); err != nil {
 				return err
 			}

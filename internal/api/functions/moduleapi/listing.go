@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/sorted"
 )
 
 const (
@@ -51,7 +51,7 @@ func (a *API) newListing(v *view, args *listArgs) (*listing, error) {
 	if l.fields, err = t.Selected(request.Select, always); err != nil {
 		return nil, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(args.Filters)) {
+	for _, name := range sorted.Keys(args.Filters) {
 		if err := l.where.Filter(cmp.Or(v.aliases[name], name), args.Filters[name]); err != nil {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 
 	"testudo/internal/api/call/result"
@@ -87,7 +88,7 @@ func filterKey(root *ossecxml.Element) string {
 	for _, a := range root.Attrs {
 		parts = append(parts, a.Name+"\x00"+a.Value)
 	}
-	slices.Sort(parts)
+	sort.Strings(parts)
 	return strings.Join(parts, "\x01")
 }
 

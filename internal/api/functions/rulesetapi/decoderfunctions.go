@@ -9,6 +9,7 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/sorted"
 )
 
 var decoderQueryRules = query.Rules{
@@ -63,7 +64,7 @@ func (a *API) getDecoders(ctx context.Context, c *dapi.Call, args decodersArgs) 
 			items = append(items, d.json)
 		}
 	}
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(args.Named))) {
+	for _, name := range slices.Compact(sorted.Strings(slices.Values(args.Named))) {
 		if !found[name] {
 			r.Fail(fault.New(fault.DecoderAbsent, nil), fault.TextID(name))
 		}

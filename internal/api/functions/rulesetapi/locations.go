@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"syscall"
@@ -220,7 +221,7 @@ func namesIn(home confine.Dir, dir string, limit int) ([]string, error) {
 	if len(names) > limit {
 		return nil, tooManyFiles(dir, limit)
 	}
-	slices.Sort(names)
+	sort.Strings(names)
 	return names, nil
 }
 

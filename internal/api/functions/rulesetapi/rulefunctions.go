@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 
@@ -224,7 +225,7 @@ func (a *API) distinctValues(ctx context.Context, c *dapi.Call, r *result.Affect
 			}
 		}
 	}
-	slices.Sort(all)
+	sort.Strings(all)
 	items := make([]json.RawMessage, len(all))
 	for i, value := range all {
 		items[i] = appendText(nil, value)

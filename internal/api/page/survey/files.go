@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"maps"
 	"path"
 	"slices"
 	"strconv"
@@ -17,6 +16,7 @@ import (
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/lazyregexp"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/status"
 )
 
@@ -166,7 +166,7 @@ func (s *Service) readFiles(ctx context.Context, q FileQuery) (Files, error) {
 		return Files{}, err
 	}
 	answer := Files{Truncated: set.truncated, Local: s.cfg.Master == nil}
-	for _, name := range slices.Sorted(maps.Keys(set.files)) {
+	for _, name := range sorted.Keys(set.files) {
 		f := set.files[name]
 		if info, err := s.cfg.Home.Stat(name); err == nil && !info.IsDir() {
 			f.Size, f.Changed = info.Size(), info.ModTime()
@@ -192,7 +192,7 @@ func (s *Service) collect(ctx context.Context, q FileQuery, set *fileSet) error 
 	if err != nil {
 		return err
 	}
-	for _, node := range slices.Sorted(maps.Keys(counts)) {
+	for _, node := range sorted.Keys(counts) {
 		differing := counts[node][filestate.Pending] + counts[node][filestate.Failed] + counts[node][filestate.ToBeDeleted]
 		if differing == 0 || node != cmp.Or(q.Behind, node) {
 			continue

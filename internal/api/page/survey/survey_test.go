@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"testing"
@@ -117,7 +118,7 @@ func TestCluster_MasterAsksOnlyTestudoWorkers(t *testing.T) {
 				t.Error(diff)
 			}
 		}
-		slices.Sort(nodes.asked)
+		sort.Strings(nodes.asked)
 		if !slices.Equal(nodes.asked, []string{"frozen", "old", "w1"}) || time.Since(now) != workerTimeout {
 			t.Errorf("asked %q in %v", nodes.asked, time.Since(now))
 		}

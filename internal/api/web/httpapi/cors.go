@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"testudo/internal/api/contract"
 	"testudo/internal/api/web/operation"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/sorted"
 )
 
 // cors lets web pages of other origins call the API. It never applies to the node's own
@@ -65,7 +65,7 @@ func (c *cors) allow(r *http.Request, header http.Header) {
 	if origin := r.Header.Get("Origin"); c.accepts(origin) {
 		exposed, all := c.Expose.Names()
 		if all {
-			exposed = slices.Sorted(maps.Keys(header))
+			exposed = sorted.Keys(header)
 		}
 		if len(exposed) > 0 && !c.isPreflight(r) {
 			header.Set("Access-Control-Expose-Headers", strings.Join(exposed, ","))

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 )
 
 // Bounds on what the access log shows of a request.
@@ -72,7 +72,7 @@ func unescape(text string) string {
 
 func appendHeaders(b []byte, header http.Header) []byte {
 	b = append(b, '{')
-	for _, name := range slices.Sorted(maps.Keys(header)) {
+	for _, name := range sorted.Keys(header) {
 		b = appendPair(b, name, logging.Cut(header.Get(name)))
 	}
 	return append(b, '}')

@@ -2,11 +2,10 @@ package operation
 
 import (
 	"encoding/json"
-	"maps"
-	"slices"
 	"strings"
 
 	"testudo/internal/api/access/audit"
+	"testudo/internal/platform/sorted"
 )
 
 // This file is like changes.go, for the operators' commands that arrive through the API.
@@ -105,7 +104,7 @@ func addCommand(pairs *audit.Pairs, command, request string) {
 	if decodeCommand(request, &members) != nil {
 		return
 	}
-	names := slices.Sorted(maps.Keys(members))
+	names := sorted.Keys(members)
 	for _, name := range names[:min(len(names), maxListed)] {
 		if !strings.EqualFold(name, "data") && !strings.EqualFold(name, "message") {
 			pairs.Add(name, plainText(members[name]))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"sort"
 	"strconv"
 
 	"testudo/internal/api/access/audit"
@@ -94,6 +95,6 @@ func distinctIDs(ids []int) []string {
 	for i, id := range ids {
 		texts[i] = strconv.Itoa(id)
 	}
-	slices.Sort(texts)
+	sort.Strings(texts)
 	return slices.Compact(texts)
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"math"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -119,7 +120,7 @@ func checkNames(op *contract.Operation, given map[string][]string) error {
 	if len(unknown) == 0 {
 		return nil
 	}
-	slices.Sort(unknown)
+	sort.Strings(unknown)
 	return invalid("Extra query parameter(s) %s not in spec", clip(strings.Join(unknown, ", ")))
 }
 

@@ -3,14 +3,13 @@ package operation
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
-	"slices"
 	"strings"
 
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/lazyregexp"
+	"testudo/internal/platform/sorted"
 )
 
 // refusal is an error with an HTTP status but no error number, for example for an invalid
@@ -91,7 +90,7 @@ func appendRemedy(b []byte, e *fault.Error, paths pathCutter) []byte {
 // appendNodeErrors appends the value of "dapi_errors": the error of each node.
 func appendNodeErrors(b []byte, nodes map[string]any, paths pathCutter) []byte {
 	b = append(b, '{')
-	for i, node := range slices.Sorted(maps.Keys(nodes)) {
+	for i, node := range sorted.Keys(nodes) {
 		if i > 0 {
 			b = append(b, ", "...)
 		}

@@ -3,7 +3,7 @@ package findmaster
 import (
 	"fmt"
 	"log/slog"
-	"slices"
+	"sort"
 
 	"testudo/internal/cluster/election/masterport"
 )
@@ -68,6 +68,6 @@ func (a *Announcer) Lossy(term uint64) (names []string) {
 			names = append(names, s.Worker().Name)
 		}
 	}
-	slices.Sort(names)
+	sort.Strings(names)
 	return names
 }

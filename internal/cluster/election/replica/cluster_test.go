@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -278,7 +279,7 @@ func (n *node) keys() []string {
 	for record := range n.All(ledger.Keys) {
 		keys = append(keys, record.Key)
 	}
-	slices.Sort(keys)
+	sort.Strings(keys)
 	return keys
 }
 

@@ -2,13 +2,13 @@ package replica
 
 import (
 	"bytes"
-	"maps"
 	"slices"
 	"sync"
 	"testing"
 	"time"
 
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/check"
 )
 
@@ -45,7 +45,7 @@ func (m *mirror) Changed(before, after *ledger.Record) {
 func (m *mirror) has(keys ...string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.Equal(slices.Sorted(maps.Keys(m.records)), keys)
+	return slices.Equal(sorted.Keys(m.records), keys)
 }
 
 func TestFeed_FollowsCommitsSnapshotsAndRestores(t *testing.T) {

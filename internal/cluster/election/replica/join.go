@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"time"
@@ -43,7 +44,7 @@ func (r *Replica) contacts(all bool) []string {
 	for _, s := range members {
 		addresses = append(addresses, s.Address)
 	}
-	slices.Sort(addresses)
+	sort.Strings(addresses)
 	return slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == r.cfg.Address && (!all || len(members) == 0) })
 }
 
@@ -196,10 +197,10 @@ func (a answers) describeErrors() string {
 	}
 	texts := make([]string, 0, len(addresses))
 	for text, list := range addresses {
-		slices.Sort(list)
+		sort.Strings(list)
 		texts = append(texts, strings.Join(list, ", ")+": "+text)
 	}
-	slices.Sort(texts)
+	sort.Strings(texts)
 	return " (" + strings.Join(texts, "; ") + ")"
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -138,7 +139,7 @@ func (r *waitingRoom) split(ctx context.Context, all []entry) (ready, early []en
 	if err != nil {
 		return nil, nil, err
 	}
-	slices.Sort(groups)
+	sort.Strings(groups)
 	mayCome := func(name string) bool {
 		_, there := slices.BinarySearch(groups, name)
 		return !there && agent.CheckGroupName(name) == nil

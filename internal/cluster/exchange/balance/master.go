@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -134,7 +134,7 @@ func (m *Master) survey(ctx context.Context, orders map[string]Order) []State {
 	workers := m.calls.Workers()
 	states := make([]State, 1+len(workers))
 	var asking sync.WaitGroup
-	for i, name := range slices.Sorted(maps.Keys(workers)) {
+	for i, name := range sorted.Keys(workers) {
 		asking.Go(func() {
 			var s State
 			if unsupported, unknown := protocol.Ask(ctx, workers[name], orders[name], &s); unsupported+unknown != "" {

@@ -4,13 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 
 	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/platform/sorted"
 )
 
 // Master is the master's end of the exchange.
@@ -40,7 +40,7 @@ func (m *Master) Report(ctx context.Context, r Report) error { return m.Book.ent
 // Handle answers Command.
 func (m *Master) Handle(ctx context.Context, r Request) (Survey, error) {
 	workers := m.calls.Workers()
-	names := append([]string{m.Name}, slices.Sorted(maps.Keys(workers))...)
+	names := append([]string{m.Name}, sorted.Keys(workers)...)
 	names = slices.DeleteFunc(names, func(name string) bool { return r.Node != "" && name != r.Node })
 
 	samples := make([]Sample, len(names))

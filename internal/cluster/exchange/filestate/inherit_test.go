@@ -2,7 +2,6 @@ package filestate
 
 import (
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -116,7 +116,7 @@ func mutateFiles(t *rapid.T, files map[string]Row) {
 // nextRows returns the rows that a node should have for the given files. Rows that are
 // unchanged from old keep their time.
 func nextRows(old []Row, files map[string]Row, node string, now time.Time) (rows []Row) {
-	for _, file := range slices.Sorted(maps.Keys(files)) {
+	for _, file := range sorted.Keys(files) {
 		r := files[file]
 		r.Node, r.Since = node, now
 		for _, o := range old {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"time"
 
 	"testudo/internal/platform/sqlitedb"
@@ -138,7 +139,7 @@ func moveAside(path string, now time.Time) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("list %s: %w", path+mark+"*", err)
 	}
-	slices.Sort(names)
+	sort.Strings(names)
 	for _, name := range slices.Backward(names) {
 		stamp := name[:len(aside)]
 		stamps[stamp] = true

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"sort"
 	"time"
 
 	"testudo/internal/files/manifest"
@@ -85,7 +86,7 @@ func changedFiles(a, b *indexedSnapshot, limit int) (files []string, ok bool) {
 	}
 	files = slices.Collect(maps.Keys(d.Edits()))
 	files = slices.AppendSeq(slices.AppendSeq(files, maps.Keys(a.others)), maps.Keys(b.others))
-	slices.Sort(files)
+	sort.Strings(files)
 	return slices.DeleteFunc(slices.Compact(files), func(f string) bool { return a.row(f).change(0) == b.row(f).change(0) }), true
 }
 

@@ -4,9 +4,10 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"maps"
 	"slices"
 	"time"
+
+	"testudo/internal/platform/sorted"
 )
 
 // write is the main loop of the writer goroutine.
@@ -178,7 +179,7 @@ func (s *Store) writeBatch(ctx context.Context, batch map[string]*update, all bo
 	if err := s.rewriteNodes(ctx); err != nil {
 		return nil, err
 	}
-	names := slices.Sorted(maps.Keys(batch))
+	names := sorted.Keys(batch)
 	if err := s.writeNodes(ctx, names, batch); err != nil {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -48,7 +49,7 @@ func (m *Master) Await(ctx context.Context, paths []string) []Arrival {
 		workers := maps.Clone(m.workers)
 		m.mu.Unlock()
 		list, waiting := make([]Arrival, 0, len(workers)), false
-		for _, name := range slices.Sorted(maps.Keys(workers)) {
+		for _, name := range sorted.Keys(workers) {
 			a := Arrival{Worker: name}
 			if err != nil {
 				a.Pending = err.Error()

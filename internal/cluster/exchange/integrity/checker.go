@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/status"
 )
 
@@ -118,7 +118,7 @@ const maxNamed = 8
 // describe takes a map from path to reason. It returns the first maxNamed paths in
 // sorted order, and a "path, reason" text for each.
 func describe(reasons map[string]string) (paths, texts []string) {
-	paths = slices.Sorted(maps.Keys(reasons))[:min(len(reasons), maxNamed)]
+	paths = sorted.Keys(reasons)[:min(len(reasons), maxNamed)]
 	for _, path := range paths {
 		texts = append(texts, path+", "+reasons[path])
 	}

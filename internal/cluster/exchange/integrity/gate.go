@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sort"
 	"time"
 
 	"testudo/internal/files/filetree"
@@ -69,7 +70,7 @@ func (g *gate) toInspect(scan *filetree.Scan) []string {
 			paths = append(paths, e.Path)
 		}
 	}
-	slices.Sort(paths)
+	sort.Strings(paths)
 	return slices.Compact(paths)
 }
 

@@ -4,13 +4,13 @@ import (
 	"context"
 	"log/slog"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/status"
 )
 
@@ -67,7 +67,7 @@ type holdReport struct {
 // It lists the deletions if there are any, and otherwise the broken files. It returns
 // "" if nothing is held back.
 func summary(lost losses, broken map[string]string) string {
-	texts := slices.Sorted(maps.Values(lost))
+	texts := sorted.Strings(maps.Values(lost))
 	if len(lost) == 0 {
 		_, texts = describe(broken)
 	} else if len(texts) > maxNamed {
@@ -116,7 +116,7 @@ func (r *holdReport) update(ctx context.Context, lost losses, lostFiles int, bro
 }
 
 func (r *holdReport) updateBroken(broken map[string]string) {
-	for _, path := range slices.Sorted(maps.Keys(broken)) {
+	for _, path := range sorted.Keys(broken) {
 		if broken[path] != r.broken[path] {
 			r.log.Error("A broken file is held back: " + path + ", " + broken[path] + ". To go on: " + remedyBroken + ".")
 		}

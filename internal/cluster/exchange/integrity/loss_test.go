@@ -1,13 +1,12 @@
 package integrity
 
 import (
-	"maps"
-	"slices"
 	"strings"
 	"testing"
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/sorted"
 )
 
 // filesIn returns a manifest of the names below dir, plus three unrelated files. A
@@ -49,7 +48,7 @@ func TestFindLosses(t *testing.T) {
 		{"multigroups", multigroupsDir, "1/merged.mg 2/merged.mg", "", ""},
 	} {
 		found := findLosses(filesIn(test.dir, test.before), filesIn(test.dir, test.now), 0.5, func(dir string) bool { return strings.Contains(dir, "stays") })
-		if got := strings.Join(slices.Sorted(maps.Keys(found)), " "); got != test.want {
+		if got := strings.Join(sorted.Keys(found), " "); got != test.want {
 			t.Errorf("%s: %v", test.name, found)
 		}
 	}

@@ -2,10 +2,10 @@ package integrity
 
 import (
 	"maps"
-	"slices"
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/status"
 )
 
@@ -114,7 +114,7 @@ func (m *Master) LeftOut(worker string) (files []LeftOut, total int) {
 	reasons := make(map[string]string, len(c.failed)+len(c.pending.leftOut))
 	maps.Copy(reasons, c.failed)
 	maps.Copy(reasons, c.pending.leftOut)
-	for _, path := range slices.Sorted(maps.Keys(reasons))[:min(len(reasons), maxLeftOut)] {
+	for _, path := range sorted.Keys(reasons)[:min(len(reasons), maxLeftOut)] {
 		files = append(files, LeftOut{path, reasons[path]})
 	}
 	return files, len(reasons)

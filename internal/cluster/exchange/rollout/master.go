@@ -3,7 +3,6 @@ package rollout
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/sorted"
 )
 
 // settleTime is how long the master waits for its followers to settle.
@@ -103,7 +103,7 @@ func (m *Master) describeElection(ctx context.Context, report *Report) {
 func (m *Master) states(ctx context.Context, workers map[string]*session.Session) []State {
 	states, publishes := make([]State, 1+len(workers)), m.cfg.Settings.Publishes()
 	var asking sync.WaitGroup
-	for i, name := range slices.Sorted(maps.Keys(workers)) {
+	for i, name := range sorted.Keys(workers) {
 		asking.Go(func() {
 			s := ask(ctx, workers[name], Request{})
 			s.Behind = ""

@@ -3,13 +3,13 @@ package settings
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/textfile"
 )
 
@@ -93,7 +93,7 @@ func (h *home) newFault(faults map[string]string, good Set) error {
 		return nil
 	}
 	known := h.faults(good)
-	for _, key := range slices.Sorted(maps.Keys(faults)) {
+	for _, key := range sorted.Keys(faults) {
 		if known[key] == "" {
 			return softError{errors.New(faults[key])}
 		}
@@ -140,7 +140,7 @@ func checkDaemonOptions(cfg *config.Config, local, next Set) error {
 		return nil
 	}
 	needed, offered := splice.ValuesOf(config.OptionsPath, local[config.OptionsPath]), next.values()
-	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(needed)), func(name string) bool { return offered[name] != nil })
+	missing := slices.DeleteFunc(sorted.Keys(needed), func(name string) bool { return offered[name] != nil })
 	if len(missing) == 0 {
 		return nil
 	}

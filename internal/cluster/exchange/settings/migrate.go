@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 	"strconv"
 	"time"
 
@@ -58,7 +59,7 @@ func (k *Keeper) Differences(set Set) ([]string, error) {
 		}
 	}
 	before, after := k.effective(local), k.effective(next)
-	slices.Sort(names)
+	sort.Strings(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { // drop settings with the same effect, such as a default that is spelt out
 		return before[name] != "" && before[name] != "***" && before[name] == after[name]
 	}), nil

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 
 	"testudo/internal/cluster/transport/session"
@@ -184,7 +185,7 @@ func (m *Master) setProblem(s *session.Session, problem string) {
 	for follower, problem := range m.problems {
 		all = append(all, logging.Quote(follower.Name())+": "+problem)
 	}
-	slices.Sort(all)
+	sort.Strings(all)
 	if len(all) == 0 {
 		m.problemLog.Recovered(m.log, "No connected node has a problem with the settings any more.")
 		m.cfg.Health.Clear(condNotFollowed)

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/installation/splice"
+	"testudo/internal/platform/sorted"
 )
 
 // Set maps paths in the home to the contents of files, which must not be modified. The exported
@@ -139,7 +140,7 @@ func (s Set) withoutOverrides() Set {
 
 func (s Set) equal(other Set) bool { return maps.EqualFunc(s, other, bytes.Equal) }
 
-func (s Set) paths() []string { return slices.Sorted(maps.Keys(s)) }
+func (s Set) paths() []string { return sorted.Keys(s) }
 
 // changesTo returns the files that differ in next. A file that next lacks has the content nil.
 func (s Set) changesTo(next Set) Set {

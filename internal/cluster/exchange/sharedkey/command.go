@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -94,7 +95,7 @@ func (m *Master) users(s state) (nodes []Node) {
 		links[name], all[name] = *l, user{l.session.Key().Fingerprint(), l.public != nil || all[name].Follows}
 	}
 	m.mu.Unlock()
-	for _, name := range slices.Sorted(maps.Keys(all)) {
+	for _, name := range sorted.Keys(all) {
 		l, connected := links[name]
 		if connected || !m.cfg.HasIdentity(name) {
 			at := m.position(all[name].Key)

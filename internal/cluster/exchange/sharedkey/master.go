@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -142,7 +143,7 @@ func (m *Master) set(s state) {
 func (m *Master) Keys() []*wire.Key { return *m.accepted.Load() }
 
 // Users returns the nodes that have used a shared key under any master, and aren't forgotten.
-func (m *Master) Users() []string { return slices.Sorted(maps.Keys(m.observe().Users)) }
+func (m *Master) Users() []string { return sorted.Keys(m.observe().Users) }
 
 // position returns 0 for the fingerprint of the current key, more for a previous key, and -1
 // for a key that isn't accepted.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"testudo/internal/platform/sorted"
 )
 
 // SettleTime is how long a worker may take to get a change, or to check its files after it has
@@ -89,7 +91,7 @@ const maxListed = 5
 
 // ListNodes joins the names that come first in the alphabet, and counts the rest.
 func ListNodes(names []string) string {
-	names = slices.Sorted(slices.Values(names))
+	names = sorted.Strings(slices.Values(names))
 	if len(names) > maxListed {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), len(names)-maxListed)
 	}

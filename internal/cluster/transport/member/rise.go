@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sorted"
 )
 
 const (
@@ -99,7 +100,7 @@ func (m *Master) peers() (peers []Peer, followers []string) {
 	}
 	m.rise.followers = following
 	slices.SortFunc(peers, func(a, b Peer) int { return cmp.Or(a.Version.Compare(b.Version), strings.Compare(a.Name, b.Name)) })
-	return peers, slices.Sorted(maps.Keys(following))
+	return peers, sorted.Keys(following)
 }
 
 func (m *Master) hasNewHome() bool {

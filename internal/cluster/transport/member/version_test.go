@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -65,7 +66,7 @@ func (w *world) wantVersions(want string) {
 	for _, m := range w.Members() {
 		list = append(list, m.Name+"="+m.Version)
 	}
-	slices.Sort(list)
+	sort.Strings(list)
 	if strings.Join(list, " ") != want {
 		w.t.Errorf("the master lists %v, want %s", list, want)
 	}
