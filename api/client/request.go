@@ -22,15 +22,23 @@ type request struct {
 
 // call sends a request and decodes its JSON answer.
 func call[Answer any](ctx context.Context, c *Client, r request) (*Answer, error) {
-	body, err := c.send(ctx, r)
-	if err != nil {
+	answer := new(Answer)
+	if err := c.fetch(ctx, r, answer); err != nil {
 		return nil, err
 	}
-	answer := new(Answer)
-	if err := json.Unmarshal(body, answer); err != nil {
-		return nil, fmt.Errorf("decode the answer to %s %s: %w", r.method, r.path, err)
-	}
 	return answer, nil
+}
+
+// fetch sends a request and decodes its answer. It is apart from call so that Go compiles it only once.
+func (c *Client) fetch(ctx context.Context, r request, answer any) error {
+	body, err := c.send(ctx, r)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(body, answer); err != nil {
+		return fmt.Errorf("decode the answer to %s %s: %w", r.method, r.path, err)
+	}
+	return nil
 }
 
 // send sends a request and returns the body of its answer.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"strings"
 
 	"testudo/internal/api/call/dapi"
@@ -60,8 +59,8 @@ func escapeCells(cells []fleetCell) []fleetCell {
 
 // fleetSource is a question without its type of rows.
 type fleetSource struct {
+	function string
 	fill     func(context.Context, fleetapi.Caller, *fleetPage) error
-	writeCSV func(context.Context, fleetapi.Caller, fleetapi.Query, io.Writer) (fleetapi.Coverage, error)
 }
 
 func sourceOf[R fleetapi.Row](q fleetapi.Question[R], cells func(*fleetPage, R) []fleetCell) fleetSource {
@@ -77,10 +76,7 @@ func sourceOf[R fleetapi.Row](q fleetapi.Question[R], cells func(*fleetPage, R) 
 		}
 		return nil
 	}
-	writeCSV := func(ctx context.Context, call fleetapi.Caller, query fleetapi.Query, w io.Writer) (fleetapi.Coverage, error) {
-		return fleetapi.WriteCSV(ctx, call, q, query, w)
-	}
-	return fleetSource{fill, writeCSV}
+	return fleetSource{string(q), fill}
 }
 
 // fleetCaller returns a Caller that has the user's permissions.

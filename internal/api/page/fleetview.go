@@ -55,7 +55,7 @@ func (h *Handler) showFleet(r *request, p *fleetPage) (content, error) {
 	call := h.fleetCaller(r)
 	if r.isExport() {
 		return h.exportCSV(r, p.Many, func(w io.Writer) error {
-			_, err := p.source.writeCSV(r.Context(), call, p.query, w)
+			_, err := fleetapi.WriteCSV(r.Context(), call, p.source.function, p.query, w)
 			return err
 		})
 	}

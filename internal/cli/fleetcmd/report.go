@@ -124,7 +124,7 @@ type list[R fleetapi.Row] struct {
 func (l list[R]) print(r *report) error {
 	switch {
 	case r.flags.CSV:
-		coverage, err := fleetapi.WriteCSV(r.env.Ctx, r.call, l.question, r.query, r.out)
+		coverage, err := fleetapi.WriteCSV(r.env.Ctx, r.call, string(l.question), r.query, r.out)
 		r.addCoverage(coverage)
 		return err
 	case r.flags.JSON:

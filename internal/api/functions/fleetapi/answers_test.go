@@ -117,7 +117,7 @@ func TestCoverage_NamesEveryLimit(t *testing.T) {
 	w.cfg.Scanning.Use(feedtest.Compile(t, feedtest.OSV(t, advisory)))
 	check.Must(t, w.cfg.Accepted.Home.Mkdir(accepted.Path, 0o750))
 	var file strings.Builder
-	c, err := WriteCSVUpTo(t.Context(), w.call, Findings, Query{}, &file, 2)
+	c, err := writeCSVUpTo(t.Context(), w.call, string(Findings), Query{}, &file, 2)
 	if err != nil || c.Agents != 6 || c.Covered != 3 {
 		t.Errorf("got %+v, %v", c, err)
 	}

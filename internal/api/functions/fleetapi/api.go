@@ -102,7 +102,7 @@ func define[R Row](q Question[R], s subject, list func(context.Context, *inquiry
 		return result.Data(a)
 	}
 	writeCSV := func(ctx context.Context, call Caller, query Query, w io.Writer, maxRows int) (Coverage, error) {
-		return WriteCSVUpTo(ctx, call, q, query, w, maxRows)
+		return writeRows(ctx, call, q, query, w, maxRows)
 	}
 	return question{string(q), s, answer, writeCSV}
 }

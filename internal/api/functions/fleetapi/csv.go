@@ -25,14 +25,30 @@ const namesPerLine = 200
 
 var errCut = errors.New("too many rows")
 
-// WriteCSV writes all rows. The file also names the agents that it lacks, and the feeds' dates.
-// If the first page fails, nothing is written. After a later failure, the file says that it is incomplete.
-func WriteCSV[R Row](ctx context.Context, call Caller, q Question[R], query Query, w io.Writer) (Coverage, error) {
-	return WriteCSVUpTo(ctx, call, q, query, w, math.MaxInt)
+// WriteCSV writes all rows of the Question with this name. The file also names the agents that it lacks,
+// and the feeds' dates. If the first page fails, nothing is written. After a later failure, the file
+// says that it is incomplete.
+func WriteCSV(ctx context.Context, call Caller, function string, query Query, w io.Writer) (Coverage, error) {
+	return writeCSVUpTo(ctx, call, function, query, w, math.MaxInt)
 }
 
-// WriteCSVUpTo is like WriteCSV, but stops after maxRows rows, and says so in the file and the Coverage.
-func WriteCSVUpTo[R Row](ctx context.Context, call Caller, q Question[R], query Query, w io.Writer, maxRows int) (Coverage, error) {
+// Export is WriteCSV for the HTTP API. It writes at most 50,000 rows.
+func Export(ctx context.Context, call Caller, function string, query Query, w io.Writer) error {
+	_, err := writeCSVUpTo(ctx, call, function, query, w, maxExported)
+	return err
+}
+
+// writeCSVUpTo is like WriteCSV, but stops after maxRows rows, and says so in the file and the Coverage.
+func writeCSVUpTo(ctx context.Context, call Caller, function string, query Query, w io.Writer, maxRows int) (Coverage, error) {
+	i := slices.IndexFunc(questions, func(q question) bool { return q.name == function })
+	if i < 0 {
+		return Coverage{}, invalid("%s has no CSV", function)
+	}
+	return questions[i].writeCSV(ctx, call, query, w, maxRows)
+}
+
+// writeRows implements question.writeCSV.
+func writeRows[R Row](ctx context.Context, call Caller, q Question[R], query Query, w io.Writer, maxRows int) (Coverage, error) {
 	t := newTable(w, reflect.TypeFor[R]())
 	rows := 0
 	coverage, err := Each(ctx, call, q, query, func(row R) error {
@@ -53,16 +69,6 @@ func WriteCSVUpTo[R Row](ctx context.Context, call Caller, q Question[R], query 
 	}
 	t.writeCoverage(&coverage)
 	return coverage, cmp.Or(err, t.w.Flush())
-}
-
-// Export is WriteCSV for the HTTP API. It takes the name of a Question, and writes at most 50,000 rows.
-func Export(ctx context.Context, call Caller, function string, query Query, w io.Writer) error {
-	i := slices.IndexFunc(questions, func(q question) bool { return q.name == function })
-	if i < 0 {
-		return invalid("%s has no CSV", function)
-	}
-	_, err := questions[i].writeCSV(ctx, call, query, w, maxExported)
-	return err
 }
 
 // table writes rows with one column for each member of their JSON.
