@@ -281,7 +281,7 @@ func (s *roleRunner) masterKeys(r *role, lease ledger.Lease) (err error) {
 // it, so a cluster without an API never gets one.
 func (s *roleRunner) masterUsers(ctx context.Context, r *role, lease ledger.Lease) error {
 	m := r.master
-	m.hasher = newHasher(s.cfg, s.options.PasswordCost)
+	m.hasher = NewHasher(s.cfg)
 	c := UsersConfig(s.cfg, m.hasher)
 	c.Ledger, c.Log, c.Health = lease, s.taskLog("API"), r.health
 	c.Release, c.Presented = s.homeRelease(), s.releases.presented

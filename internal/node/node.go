@@ -25,7 +25,6 @@ import (
 	"testudo/internal/analysis/respond/firewall"
 	"testudo/internal/analysis/respond/response"
 	"testudo/internal/api/access/auth"
-	"testudo/internal/api/access/password"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
@@ -74,9 +73,6 @@ type Options struct {
 	// that it accepts besides those in its register.
 	Mounted  mounted.Dirs
 	Standing []*identity.Standing
-	// PasswordCost lets tests use password.Cheap. It must never be exposed as a setting or
-	// flag.
-	PasswordCost password.Cost
 
 	// Downloads fetches lists and agents' packages; nil means http.DefaultTransport.
 	Downloads http.RoundTripper

@@ -16,6 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"testudo/internal/api/access/password"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
@@ -26,6 +27,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	password.Default = password.Cheap
 	long.Parallel(8)
 	long.UseMemory()
 	long.AvoidMidnight()

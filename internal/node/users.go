@@ -26,10 +26,8 @@ func newTokens(b *base, audit *auditLog, roles *roleSwitch) *auth.Service {
 
 // NewHasher returns the password hasher for a master's home. It uses Wazuh's hash format as
 // long as Wazuh's own API may read the user database.
-func NewHasher(cfg *config.Config) *password.Hasher { return newHasher(cfg, password.Default) }
-
-func newHasher(cfg *config.Config, cost password.Cost) *password.Hasher {
-	return password.New(password.Config{Cost: cost, Parallel: cfg.API.LoginPool, Shared: func() bool {
+func NewHasher(cfg *config.Config) *password.Hasher {
+	return password.New(password.Config{Parallel: cfg.API.LoginPool, Shared: func() bool {
 		_, err := os.Stat(filepath.Join(cfg.Home, "bin/wazuh-apid"))
 		return err == nil
 	}})

@@ -12,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/api/access/password"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
@@ -90,7 +89,8 @@ func (n *Node) serve(ctx context.Context, cfg *config.Config, built chan<- error
 		n.configure(cfg)
 		run, stop := context.WithCancel(ctx)
 		o := node.Options{Config: cfg, Log: log, Metrics: node.NewRegistry(n.Name, string(cfg.Cluster.Role))}
-		o.Host, o.PasswordCost, cfg = hostName(n.Name), password.Cheap, nil
+		o.Host = hostName(n.Name)
+		cfg = nil
 		o.Downloads = Downloads
 		o.Restart = func(next *config.Config, _ []config.Problem) {
 			cfg = next

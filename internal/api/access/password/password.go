@@ -35,7 +35,7 @@ type Cost struct {
 var (
 	// Default has OWASP's parameters for argon2id, and Wazuh's for PBKDF2.
 	Default = Cost{MemoryKiB: 19 << 10, Passes: 2, Rounds: 260_000}
-	// Cheap is for tests. It protects nothing.
+	// Cheap is for tests, whose TestMain may make it the Default. It protects nothing.
 	Cheap = Cost{MemoryKiB: 8, Passes: 1, Rounds: 1}
 )
 
