@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -116,26 +115,36 @@ func (b *scanBench) measureNewFeed(ctx context.Context) error {
 	if !b.o.SkipsAlerts {
 		lifecycle.Sleep(ctx, alertsAfter-time.Since(b.firstScan))
 	}
+	alerts := map[string]*poll.Tail{} // by node
+	for _, n := range b.cluster.Nodes() {
+		tail, err := poll.OpenTail(filepath.Join(n.Home, layout.AlertsJSON))
+		if err != nil {
+			return err
+		}
+		defer tail.Close()
+		alerts[n.Name] = tail
+	}
 	b.report.NewFeed, err = b.measure(func() error {
 		if err := b.apply(ctx, path); err != nil || b.o.SkipsAlerts {
 			return err
 		}
-		return b.awaitAlerts(ctx, advisoryOfEdition(0).cve())
+		return awaitAlerts(ctx, alerts, advisoryOfEdition(0).cve())
 	})
 	return err
 }
 
 // awaitAlerts waits until each node has written an alert about a CVE.
-func (b *scanBench) awaitAlerts(ctx context.Context, cve string) error {
+func awaitAlerts(ctx context.Context, alerts map[string]*poll.Tail, cve string) error {
 	ctx, cancel := context.WithTimeout(ctx, eventSettle)
 	defer cancel()
-	for _, n := range b.cluster.Nodes() {
-		err := poll.UntilTrue(ctx, 20*time.Millisecond, func() bool {
-			alerts, _ := os.ReadFile(filepath.Join(n.Home, layout.AlertsJSON)) // it may not exist yet
-			return bytes.Contains(alerts, []byte(cve))
+	for node, tail := range alerts {
+		found := false
+		err := poll.Until(ctx, 20*time.Millisecond, func() (bool, error) {
+			err := tail.Drain(func(line []byte) { found = found || bytes.Contains(line, []byte(cve)) })
+			return found, err
 		})
 		if err != nil {
-			return fmt.Errorf("%s has no alert about %s: %w", n.Name, cve, err)
+			return fmt.Errorf("%s has no alert about %s: %w", node, cve, err)
 		}
 	}
 	return nil

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/layout"
+	"testudo/internal/lab/poll"
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/lazyregexp"
 )
@@ -42,6 +43,11 @@ var replaced = lazyregexp.New(`^\{"timestamp":"[^"]*"|"id":"\d{10,}\.\d+"|\b\d{1
 // sample has the node analyse messages, and returns the mean size of their alerts.
 func (h *searchHistory) sample(ctx context.Context, home string, messages [][]byte) (size int, err error) {
 	h.dir, h.end = alertindex.Dir{Home: home}, time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -2)
+	alerts, err := poll.OpenTail(filepath.Join(home, layout.AlertsJSON))
+	if err != nil {
+		return 0, err
+	}
+	defer alerts.Close()
 	t, err := newEventTarget(ctx, home)
 	if err != nil {
 		return 0, err
@@ -50,22 +56,27 @@ func (h *searchHistory) sample(ctx context.Context, home string, messages [][]by
 		err = errors.Join(err, t.send(ctx, message))
 	}
 	_, settleErr := t.settle(ctx, len(messages))
-	text, readErr := os.ReadFile(filepath.Join(home, layout.AlertsJSON))
+	readErr := alerts.Drain(func(line []byte) {
+		h.samples = append(h.samples, cutAroundValues(bytes.Clone(line)))
+		size += len(line)
+	})
 	if err = errors.Join(err, settleErr, readErr, t.close()); err != nil {
 		return 0, err
-	}
-	for line := range bytes.Lines(text[:bytes.LastIndexByte(text, '\n')+1]) {
-		var pieces [][]byte // text and replaced value in turn
-		at := 0
-		for _, m := range replaced.FindAllIndex(line, -1) {
-			pieces, at = append(pieces, line[at:m[0]], line[m[0]:m[1]]), m[1]
-		}
-		h.samples, size = append(h.samples, append(pieces, line[at:])), size+len(line)
 	}
 	if len(h.samples) == 0 {
 		return 0, errors.New("the events have raised no alert")
 	}
 	return size / len(h.samples), nil
+}
+
+// cutAroundValues returns an alert's fixed texts and replaced values in turn.
+func cutAroundValues(line []byte) (pieces [][]byte) {
+	at := 0
+	for _, m := range replaced.FindAllIndex(line, -1) {
+		pieces = append(pieces, line[at:m[0]], line[m[0]:m[1]])
+		at = m[1]
+	}
+	return append(pieces, line[at:])
 }
 
 func (h *searchHistory) start() time.Time { return h.end.AddDate(0, 0, -h.days) }

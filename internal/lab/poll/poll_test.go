@@ -5,10 +5,13 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 func TestUntil(t *testing.T) {
@@ -119,4 +122,36 @@ func TestTail_FileAppearsLater(t *testing.T) {
 	if lines, err := tail.Next(); string(lines) != "first\n" || err != nil {
 		t.Errorf("got %q, %v", lines, err)
 	}
+}
+
+func TestTail_ReadsTheLastLineBeforeARotation(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "log")
+	check.Must(t, os.WriteFile(path, nil, 0o600))
+	for round := range 500 {
+		tail, err := OpenTail(path)
+		check.Must(t, err, os.WriteFile(path+".new", []byte("first\n"), 0o600))
+		rotated := make(chan error, 1)
+		go func() { rotated <- appendAndRotate(path, "last\n") }()
+		var got []byte
+		for len(got) == 0 && err == nil {
+			got, err = tail.Next()
+			runtime.Gosched()
+		}
+		tail.Close()
+		check.Must(t, err, <-rotated)
+		if string(got) != "last\n" {
+			t.Fatalf("round %d: got %q first", round, got)
+		}
+	}
+}
+
+// appendAndRotate appends a line to a file, and replaces the file with path.new.
+func appendAndRotate(path, line string) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	_, writeErr := file.WriteString(line)
+	return errors.Join(writeErr, os.Rename(path+".new", path))
 }

@@ -56,22 +56,32 @@ func (t *Tail) Next() ([]byte, error) {
 				return nil, err
 			}
 		}
-		n, err := t.file.ReadAt(t.buffer, t.offset)
-		if err != nil && !errors.Is(err, io.EOF) {
-			return nil, err
+		lines, err := t.read()
+		if len(lines) > 0 || err != nil || !t.isReplaced() {
+			return lines, err
 		}
-		if end := bytes.LastIndexByte(t.buffer[:n], '\n') + 1; end > 0 {
-			t.offset += int64(end)
-			return t.buffer[:end], nil
-		}
-		if n == len(t.buffer) {
-			return nil, fmt.Errorf("a line of %s has more than %d bytes", t.path, n)
-		}
-		if !t.isReplaced() {
-			return nil, nil
+		lines, err = t.read() // the file may have grown just before it was replaced
+		if len(lines) > 0 || err != nil {
+			return lines, err
 		}
 		t.Close()
 	}
+}
+
+// read is Next for the open file.
+func (t *Tail) read() ([]byte, error) {
+	n, err := t.file.ReadAt(t.buffer, t.offset)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	if end := bytes.LastIndexByte(t.buffer[:n], '\n') + 1; end > 0 {
+		t.offset += int64(end)
+		return t.buffer[:end], nil
+	}
+	if n == len(t.buffer) {
+		return nil, fmt.Errorf("a line of %s has more than %d bytes", t.path, n)
+	}
+	return nil, nil
 }
 
 // Drain calls take for each new complete line, including its newline.
