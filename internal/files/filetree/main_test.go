@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/long"
+	"testudo/internal/testkit/testlog"
 )
 
 func TestMain(m *testing.M) {
@@ -26,7 +28,7 @@ func TestMain(m *testing.M) {
 	}
 	long.SampleProperties(20)
 	long.Parallel(8)
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(testlog.Compacting(m))
 }
 
 // home is a temporary installation directory with helper methods.
@@ -145,7 +147,7 @@ func listing(m *manifest.Manifest) []string {
 
 func wantFiles(t tester, m *manifest.Manifest, want ...string) {
 	t.Helper()
-	slices.Sort(want)
+	sort.Strings(want)
 	if got := listing(m); !slices.Equal(got, want) {
 		t.Errorf("files\n got %q\nwant %q", got, want)
 	}

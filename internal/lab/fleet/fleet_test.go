@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/node/feedsync"
 	"testudo/internal/testkit/long"
+	"testudo/internal/testkit/testlog"
 )
 
 // TestMain acts as a fake node when this binary is started as "testudo". The fake
@@ -29,7 +30,7 @@ func TestMain(m *testing.M) {
 		os.Exit(actAsNode(os.Args[1:]))
 	}
 	long.UseMemory()
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(testlog.Compacting(m))
 }
 
 func actAsNode(args []string) int {

@@ -10,11 +10,13 @@ import (
 	"testudo/internal/testkit/long"
 
 	"go.uber.org/goleak"
+
+	"testudo/internal/testkit/testlog"
 )
 
 func TestMain(m *testing.M) {
 	long.AvoidMidnight()
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(testlog.Compacting(m))
 }
 
 // open opens a log in a fresh directory.

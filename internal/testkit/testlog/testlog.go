@@ -6,11 +6,13 @@ package testlog
 
 import (
 	"bytes"
+	"errors"
 	"flag"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -27,8 +29,8 @@ func DependOn(t testing.TB, dir string) {
 // M runs the tests of a package, like a [testing.M].
 type M struct{ tests *testing.M }
 
-// Compacting returns an M that removes the repeated lines of the log after the tests. Use it in
-// TestMain.
+// Compacting returns an M that removes the needless lines of the log after the tests: repeats, and
+// those about temporary files that are gone. Use it in TestMain.
 func Compacting(tests *testing.M) M { return M{tests} }
 
 // Run runs the tests, and returns their exit code.
@@ -56,14 +58,18 @@ func compactFile(path string) error {
 	return os.Rename(path+".new", path)
 }
 
-// compact returns the log without repeated lines, or unchanged if its format is unknown.
+// compact returns the log without needless lines, or unchanged if its format is unknown.
 func compact(log []byte) []byte {
 	if !bytes.HasPrefix(log, []byte("# test log\n")) {
 		return log
 	}
 	var kept []byte
 	seen := map[string]bool{}
+	temporary := newTemporaryDirs()
 	for line := range bytes.Lines(log) {
+		if temporary.isGone(fileOf(line)) {
+			continue
+		}
 		if bytes.HasPrefix(line, []byte("chdir ")) { // relative paths now name other files
 			clear(seen)
 		}
@@ -73,4 +79,46 @@ func compact(log []byte) []byte {
 		}
 	}
 	return kept
+}
+
+// fileOf returns the path that a line names as opened or examined, or else "".
+func fileOf(line []byte) string {
+	operation, path, _ := strings.Cut(string(line), " ")
+	if operation != "open" && operation != "stat" {
+		return ""
+	}
+	return strings.TrimSuffix(path, "\n")
+}
+
+// temporaryDirs remembers which of the tests' temporary directories have been removed.
+type temporaryDirs struct {
+	parents []string // each ends in a slash
+	removed map[string]bool
+}
+
+func newTemporaryDirs() temporaryDirs {
+	parents := []string{filepath.Clean(os.TempDir()) + "/", "/tmp/", "/dev/shm/"} // TMPDIR may have changed
+	return temporaryDirs{parents, map[string]bool{}}
+}
+
+// isGone reports whether path is in a temporary directory that has been removed. Go ignores such a
+// path, because it can't lead into the module.
+func (t temporaryDirs) isGone(path string) bool {
+	for _, parent := range t.parents {
+		if below, ok := strings.CutPrefix(path, parent); ok {
+			name, _, _ := strings.Cut(below, "/")
+			return t.isRemoved(parent + name)
+		}
+	}
+	return false
+}
+
+func (t temporaryDirs) isRemoved(dir string) bool {
+	isRemoved, isKnown := t.removed[dir]
+	if !isKnown {
+		_, err := os.Lstat(dir)
+		isRemoved = errors.Is(err, fs.ErrNotExist)
+		t.removed[dir] = isRemoved
+	}
+	return isRemoved
 }

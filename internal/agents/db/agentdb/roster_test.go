@@ -20,6 +20,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/sums"
 	"testudo/internal/testkit/long"
+	"testudo/internal/testkit/testlog"
 )
 
 func TestMain(m *testing.M) {
@@ -31,7 +32,7 @@ func TestMain(m *testing.M) {
 		}
 	}
 	long.UseMemory()
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(testlog.Compacting(m))
 }
 
 // checkRoster checks that the in-memory records (s.roster) match the agent table.

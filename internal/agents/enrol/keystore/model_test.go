@@ -3,10 +3,10 @@ package keystore
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"testing"
@@ -17,12 +17,14 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/long"
+	"testudo/internal/testkit/testlog"
 )
 
 func TestMain(m *testing.M) {
 	long.SampleProperties(20)
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(testlog.Compacting(m))
 }
 
 // liveLines reads client.keys without the store and returns the lines of agents that
@@ -80,7 +82,7 @@ func (w *model) randomEntry(rt *rapid.T) Entry {
 	if len(w.entries) == 0 {
 		return Entry{ID: "none"}
 	}
-	return w.entries[rapid.SampledFrom(slices.Sorted(maps.Keys(w.entries))).Draw(rt, "which")]
+	return w.entries[rapid.SampledFrom(sorted.Keys(w.entries)).Draw(rt, "which")]
 }
 
 func (w *model) add(rt *rapid.T) {
@@ -161,8 +163,8 @@ func (w *model) check(rt *rapid.T) {
 		}
 	}
 	got := liveLines(rt, w.dir)
-	slices.Sort(got)
-	slices.Sort(want)
+	sort.Strings(got)
+	sort.Strings(want)
 	if !slices.Equal(got, want) {
 		rt.Fatalf("the file has %q, want %q", got, want)
 	}

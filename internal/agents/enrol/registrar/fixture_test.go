@@ -22,11 +22,12 @@ import (
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/long"
+	"testudo/internal/testkit/testlog"
 )
 
 func TestMain(m *testing.M) {
 	long.UseMemory()
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(testlog.Compacting(m))
 }
 
 // fakeDatabase is an in-memory agent database that can simulate an outage.

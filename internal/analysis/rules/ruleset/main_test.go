@@ -4,9 +4,10 @@ import (
 	"testing"
 
 	"testudo/internal/testkit/long"
+	"testudo/internal/testkit/testlog"
 )
 
 func TestMain(m *testing.M) {
 	long.UseMemory()
-	m.Run()
+	testlog.Compacting(m).Run()
 }

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"sort"
 	"strings"
 	"testing"
 	"time"
@@ -22,15 +23,17 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/indexertest"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
+	"testudo/internal/testkit/testlog"
 )
 
 func TestMain(m *testing.M) {
 	long.AvoidMidnight()
-	code := m.Run()
+	code := testlog.Compacting(m).Run()
 	indexertest.StopShared()
 	os.Exit(code)
 }
@@ -104,7 +107,7 @@ func describe(r *Result) string {
 		row.quoted = nil
 		rows = append(rows, fmt.Sprint(row))
 	}
-	slices.Sort(rows)
+	sort.Strings(rows)
 	fmt.Fprintln(&b, strings.Join(rows, "\n"), r.Counts, r.AnyLevel, r.Bars, r.FirstBar, r.Step, r.Gaps, r.MoreGroups)
 	for _, top := range r.Top {
 		for _, v := range top.Values {
@@ -148,8 +151,8 @@ func TestOpenSearch_EveryQueryAgreesWithAPlainScan(t *testing.T) {
 				want = append(want, s.name)
 			}
 		}
-		slices.Sort(want)
-		got := fmt.Sprint(slices.Sorted(slices.Values(names(r))), r.Counts.Total())
+		sort.Strings(want)
+		got := fmt.Sprint(sorted.Strings(slices.Values(names(r))), r.Counts.Total())
 		if want := fmt.Sprint(want, len(want)); got != want {
 			t.Fatalf("%s finds\n%s, want\n%s\n%s", query.text, got, want, said)
 		}
@@ -281,9 +284,9 @@ func TestOpenSearch_PagesShowEveryAlertOnce(t *testing.T) {
 	w.nodes[1].Testudo = false
 	w.nodes[0].cfg.RetentionDays = func(bool) int { return 2 }
 	check.Must(t, os.Remove(w.nodes[0].path(daysAgo(4))))
-	want = slices.Sorted(slices.Values(append(want, "former")))
+	want = sorted.Strings(slices.Values(append(want, "former")))
 	for _, rows := range []int{1, 5, 100} {
-		if got := slices.Sorted(slices.Values(w.allPages(admin, Query{Rows: rows}))); !slices.Equal(got, want) {
+		if got := sorted.Strings(slices.Values(w.allPages(admin, Query{Rows: rows}))); !slices.Equal(got, want) {
 			t.Errorf("pages of %d rows show\n%v, want\n%v", rows, got, want)
 		}
 	}

@@ -15,11 +15,12 @@ import (
 	"testudo/internal/testkit/clustertest"
 	"testudo/internal/testkit/faultnet"
 	"testudo/internal/testkit/long"
+	"testudo/internal/testkit/testlog"
 )
 
 func TestMain(m *testing.M) {
 	long.UseMemory()
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(testlog.Compacting(m))
 }
 
 // inStep is how long a change may take to reach a worker with the default intervals. It
