@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/sorted"
 )
 
 // checker validates an enabled <cluster> section. It runs Wazuh's checks in Wazuh's
@@ -134,7 +135,7 @@ func (ch *checker) others() {
 	if h := ch.cluster.Hidden; h != "yes" && h != "no" {
 		ch.warn("hidden", "other daemons accept only 'yes' and 'no' for 'hidden'")
 	}
-	for _, name := range sortedKeys(ch.cluster.Extra) {
+	for _, name := range sorted.Keys(ch.cluster.Extra) {
 		switch name {
 		case "interval", "socket_timeout", "connection_timeout": // known options without effect; idleOptions has their warnings
 		default:

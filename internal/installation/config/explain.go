@@ -97,7 +97,7 @@ func (c *Config) explainCluster(add func(path, value string)) {
 	add("cluster.bind_addr", strconv.Quote(cl.BindAddr))
 	add("cluster.nodes", quoteAll(cl.Nodes))
 	add("cluster.hidden", strconv.Quote(cl.Hidden))
-	for _, name := range sortedKeys(cl.Extra) {
+	for _, name := range sorted.Keys(cl.Extra) {
 		add("cluster."+printable(name), strconv.Quote(cl.Extra[name]))
 	}
 }
@@ -188,8 +188,6 @@ func quoteAll(texts []string) string {
 	}
 	return strings.Join(quoted, ", ")
 }
-
-func sortedKeys[V any](m map[string]V) []string { return sorted.Keys(m) }
 
 // IsBuiltIn reports whether a setting has its default value because nothing sets it.
 func (c *Config) IsBuiltIn(path string) bool { return c.sources[path] == "" }

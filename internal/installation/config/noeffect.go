@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/sorted"
 )
 
 // idleOptions lists the options of ossec.conf that the node accepts but doesn't use, each
@@ -160,7 +161,7 @@ func (c *Config) unusedInternalOptions(shipped, local *optionFile) {
 	changed := c.changed(slices.Concat(optionFields(), remoteOptionFields(), analysisOptionFields(), execdOptionFields()))
 	for _, file := range []*optionFile{shipped, local} {
 		values := parseOptions(file.text)
-		for _, name := range sortedKeys(values) {
+		for _, name := range sorted.Keys(values) {
 			line := values[name].line
 			prefix, _, _ := strings.Cut(name, ".")
 			daemon := optionDaemons[prefix]

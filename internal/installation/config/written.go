@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/sorted"
 )
 
 // The sections that listSections skips, because Explain gets their options elsewhere: those
@@ -106,7 +107,7 @@ func (c *Config) explainAPI(add func(path, value string)) {
 		values[f.path] = show(f.at(c))
 	}
 	values["api.host"] = quoteAll(api.hosts())
-	for _, path := range sortedKeys(values) {
+	for _, path := range sorted.Keys(values) {
 		if c.Runs(APIService) || strings.HasPrefix(path, upload) && c.hasAPIConf() {
 			add(path, values[path])
 		}
