@@ -2,7 +2,8 @@
 // HTTP API. Each node serves HTTPS on a loopback port.
 //
 // Start gives a cluster as "testudo init" leaves it. StartFixture gives one with agents,
-// groups, users, logs and statistics.
+// groups, users, logs and statistics. Logins are slow unless TestMain sets password.Default to
+// password.Cheap.
 package apitest
 
 import (
