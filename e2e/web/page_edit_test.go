@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"testudo/internal/api/functions/editapi"
-	"testudo/internal/node/history"
+	"testudo/internal/feature/history"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"testudo/internal/analysis/input/httpinput"
+	"testudo/internal/feature/senders"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
-	"testudo/internal/node/senders"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"

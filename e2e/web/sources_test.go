@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"testudo/internal/analysis/input/source"
+	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/sourcewatch"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"

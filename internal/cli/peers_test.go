@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"testudo/internal/api/access/userdb"
+	"testudo/internal/feature/mounted"
 	"testudo/internal/installation/config"
-	"testudo/internal/node/mounted"
 	"testudo/internal/ops/setup"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"

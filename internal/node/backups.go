@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 
+	"testudo/internal/feature/dailybackup"
 	"testudo/internal/installation/config"
-	"testudo/internal/node/dailybackup"
 )
 
 // backups holds the daily backup's settings and state. Its work is done by the roles.

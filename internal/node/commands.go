@@ -14,15 +14,15 @@ import (
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/feature/feedsync"
+	"testudo/internal/feature/history"
+	"testudo/internal/feature/holdings"
+	"testudo/internal/feature/pruning"
+	"testudo/internal/feature/senders"
+	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/node/drain"
 	"testudo/internal/node/failover"
-	"testudo/internal/node/feedsync"
-	"testudo/internal/node/history"
-	"testudo/internal/node/holdings"
-	"testudo/internal/node/pruning"
 	"testudo/internal/node/report"
-	"testudo/internal/node/senders"
-	"testudo/internal/node/sourcewatch"
 )
 
 // operatorCommands lists the commands that a node takes from operators, on its local socket and

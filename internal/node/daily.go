@@ -6,8 +6,8 @@ import (
 	"testudo/internal/analysis/daily"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/analysis/notify/mail"
+	"testudo/internal/feature/pruning"
 	"testudo/internal/installation/config"
-	"testudo/internal/node/pruning"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/status"
 )

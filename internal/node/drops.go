@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/feature/dropwatch"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/node/dropwatch"
 	"testudo/internal/node/services"
 )
 

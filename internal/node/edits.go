@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/editapi"
-	"testudo/internal/node/filecheck"
+	"testudo/internal/feature/filecheck"
 )
 
 // editConfig configures the functions that edit files and silences.

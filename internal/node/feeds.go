@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/feature/feedsync"
 	"testudo/internal/installation/config"
-	"testudo/internal/node/feedsync"
 )
 
 // feedService keeps the node's feeds of vulnerabilities, and sets base.scanning.

@@ -3,7 +3,7 @@ package node
 import (
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/api/functions/fleetapi"
-	"testudo/internal/node/feedsync"
+	"testudo/internal/feature/feedsync"
 )
 
 // fleet builds a role's answers about all agents. r.hosts must be set.

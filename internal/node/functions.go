@@ -20,10 +20,10 @@ import (
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/feature/filecheck"
+	"testudo/internal/feature/holdings"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/node/filecheck"
-	"testudo/internal/node/holdings"
 	"testudo/internal/node/remotectl"
 )
 

@@ -5,9 +5,9 @@ import (
 
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/feature/alarm"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/reserve"
-	"testudo/internal/node/alarm"
 	"testudo/internal/node/checkup"
 	"testudo/internal/node/preflight"
 	"testudo/internal/node/report"

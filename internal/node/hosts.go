@@ -7,8 +7,8 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/hostfacts"
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/feature/hostcopy"
 	"testudo/internal/installation/agent"
-	"testudo/internal/node/hostcopy"
 	"testudo/internal/platform/sqlitedb"
 )
 

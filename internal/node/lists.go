@@ -3,8 +3,8 @@ package node
 import (
 	"testudo/internal/analysis/rules/ruleset"
 	analyser "testudo/internal/analysis/service"
+	"testudo/internal/feature/listrefresh"
 	"testudo/internal/installation/config"
-	"testudo/internal/node/listrefresh"
 )
 
 // masterLists adds the task that refreshes lists from their URLs.

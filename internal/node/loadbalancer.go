@@ -4,7 +4,7 @@ import (
 	"net"
 	"time"
 
-	"testudo/internal/node/haproxy"
+	"testudo/internal/feature/haproxy"
 	"testudo/internal/platform/logging"
 )
 

@@ -25,12 +25,12 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/feature/history"
+	"testudo/internal/feature/pruning"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/node/history"
-	"testudo/internal/node/pruning"
 )
 
 // The names under which workers address the master's daemons.

@@ -11,11 +11,11 @@ import (
 	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/inbox"
+	"testudo/internal/feature/holdings"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/grace"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/node/holdings"
 	"testudo/internal/platform/logging"
 )
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"testudo/internal/analysis/input/httpinput"
+	"testudo/internal/feature/senders"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/node/senders"
 )
 
 // newSenders opens this node's copy of the senders' tokens.

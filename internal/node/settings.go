@@ -6,11 +6,11 @@ import (
 	"fmt"
 
 	"testudo/internal/cluster/exchange/settings"
+	"testudo/internal/feature/filecheck"
+	"testudo/internal/feature/mounted"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/node/filecheck"
-	"testudo/internal/node/mounted"
 	"testudo/internal/platform/logging"
 )
 

@@ -2,8 +2,8 @@ package node
 
 import (
 	"testudo/internal/analysis/input/source"
+	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/node/sourcewatch"
 )
 
 // ownSources gives a role access to this node's table of sources.

@@ -20,9 +20,9 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/feature/holdings"
+	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/installation/fault"
-	"testudo/internal/node/holdings"
-	"testudo/internal/node/sourcewatch"
 	"testudo/internal/platform/logging"
 )
 

@@ -19,8 +19,8 @@ import (
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/api/page/survey"
+	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/node/remotectl"
-	"testudo/internal/node/sourcewatch"
 	"testudo/internal/testkit/docpage"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/cli/command"
-	"testudo/internal/node/holdings"
+	"testudo/internal/feature/holdings"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
 )

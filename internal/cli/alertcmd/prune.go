@@ -10,10 +10,10 @@ import (
 
 	"testudo/internal/analysis/daily"
 	"testudo/internal/cli/command"
+	"testudo/internal/feature/pruning"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
-	"testudo/internal/node/pruning"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/screen"

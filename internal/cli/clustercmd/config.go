@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"testudo/internal/cli/command"
-	"testudo/internal/node/history"
+	"testudo/internal/feature/history"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
 )

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/cli/command"
-	"testudo/internal/node/feedsync"
+	"testudo/internal/feature/feedsync"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/garbage"
 	"testudo/internal/platform/owned"

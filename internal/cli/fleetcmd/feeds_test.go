@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/cli/command"
-	"testudo/internal/node/feedsync"
+	"testudo/internal/feature/feedsync"
 	"testudo/internal/testkit/check"
 )
 

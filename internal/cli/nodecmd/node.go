@@ -11,11 +11,11 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/cli/setupcmd"
+	"testudo/internal/feature/mounted"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/lastgood"
-	"testudo/internal/node/mounted"
 	"testudo/internal/node/preflight"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"

@@ -10,8 +10,8 @@ import (
 
 	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/cli/command"
+	"testudo/internal/feature/senders"
 	"testudo/internal/installation/config"
-	"testudo/internal/node/senders"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
 )

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"testudo/internal/cli/command"
+	"testudo/internal/feature/mounted"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
-	"testudo/internal/node/mounted"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/ops/setup"
 )

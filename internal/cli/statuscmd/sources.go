@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/cli/command"
-	"testudo/internal/node/sourcewatch"
+	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/ops/apiclient"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"

@@ -17,8 +17,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"testudo/internal/feature/feedsync"
 	"testudo/internal/installation/config"
-	"testudo/internal/node/feedsync"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/testlog"
 )

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/node/feedsync"
+	"testudo/internal/feature/feedsync"
 )
 
 var (

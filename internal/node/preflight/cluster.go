@@ -9,11 +9,11 @@ import (
 
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/feature/haproxy"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
-	"testudo/internal/node/haproxy"
 )
 
 // isEligible reports whether a node with this configuration takes part in an election.

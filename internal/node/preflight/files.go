@@ -15,11 +15,11 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/enrol/keyadmin"
+	"testudo/internal/feature/filecheck"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/filecheck"
 	"testudo/internal/platform/opensearch"
 	"testudo/internal/platform/unixsock"
 )

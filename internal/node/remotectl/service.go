@@ -17,11 +17,11 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/feature/history"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
-	"testudo/internal/node/history"
 )
 
 // MastersRequest is a failover.Request of a user of the API. A change of the masters can end the

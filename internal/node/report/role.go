@@ -5,7 +5,7 @@ import (
 
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/node/haproxy"
+	"testudo/internal/feature/haproxy"
 )
 
 // Identity holds the fields that describe the node itself at the top of /status.

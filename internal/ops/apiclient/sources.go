@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/api/contract"
-	"testudo/internal/node/sourcewatch"
+	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/ops/ctl"
 )
 

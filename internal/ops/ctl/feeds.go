@@ -7,9 +7,9 @@ import (
 
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/agents/vulnerability/finding"
+	"testudo/internal/feature/feedsync"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/node/feedsync"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/feature/history"
 	"testudo/internal/installation/fault"
-	"testudo/internal/node/history"
 	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sorted"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/node/history"
+	"testudo/internal/feature/history"
 )
 
 func TestHistoryText_ShortensRows(t *testing.T) {

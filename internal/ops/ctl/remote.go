@@ -13,10 +13,10 @@ import (
 	"testudo/internal/api/contract"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/installation/fault"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/remotectl"
-	"testudo/internal/node/sourcewatch"
 	"testudo/internal/platform/lifecycle"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"testudo/internal/analysis/input/source"
-	"testudo/internal/node/sourcewatch"
+	"testudo/internal/feature/sourcewatch"
 )
 
 // Sources lists all sources of logs that match a text.

@@ -5,9 +5,9 @@ import (
 	"errors"
 
 	"testudo/internal/agents/enrol/keyadmin"
+	"testudo/internal/feature/filecheck"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/filecheck"
 )
 
 // content validates client.keys and the agent.conf of each group. Other checks report

@@ -6,9 +6,9 @@ import (
 
 	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/cluster/exchange/settings"
+	"testudo/internal/feature/pruning"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/node/pruning"
 	"testudo/internal/platform/atomicfile"
 )
 

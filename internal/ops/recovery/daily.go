@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/feature/dailybackup"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/dailybackup"
 	"testudo/internal/ops/backup"
 	"testudo/internal/platform/objectstore/storeconfig"
 	"testudo/internal/platform/owned"

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/feature/dailybackup"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/grace"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/dailybackup"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/preflight"
 	"testudo/internal/ops/backup"

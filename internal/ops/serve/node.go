@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/feature/dailybackup"
+	"testudo/internal/feature/mounted"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/grace"
 	"testudo/internal/installation/home"
@@ -18,8 +20,6 @@ import (
 	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/node"
-	"testudo/internal/node/dailybackup"
-	"testudo/internal/node/mounted"
 	"testudo/internal/node/preflight"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/doctor"

@@ -8,10 +8,10 @@ import (
 	"os"
 	"path/filepath"
 
+	"testudo/internal/feature/mounted"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/mounted"
 	"testudo/internal/platform/atomicfile"
 )
 

@@ -18,12 +18,12 @@ import (
 
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/cli"
+	"testudo/internal/feature/feedsync"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/simulate"
-	"testudo/internal/node/feedsync"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/alertfile"
 	"testudo/internal/testkit/apitest"

@@ -21,8 +21,8 @@ import (
 	"testudo/internal/api/functions/moduleapi"
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/functions/securityapi"
+	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/node/remotectl"
-	"testudo/internal/node/sourcewatch"
 	"testudo/internal/testkit/sample"
 )
 

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/feature/history"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/splice"
-	"testudo/internal/node/history"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
